@@ -79,6 +79,8 @@ export interface SnapshotOptions extends ExecuteOptions {
    * fails with OVERLOADED at the deadline. Others never wait, because an idle cursor can hold memory for a minute.
    */
   readonly isProtected?: boolean
+  /** M15: the query's first snapshot has found room for both. Waiting again while it holds that could deadlock. */
+  readonly hasRoom?: boolean
   /** Is asked to release another snapshot while there is no room. Returns false if it cannot. */
   readonly makeRoom?: () => boolean
   /** A read to use as the barrier, for data that expires by rules of its own. */

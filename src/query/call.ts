@@ -3,7 +3,6 @@
 import type { Actor } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { ParameterValue, SqlRequest } from '../api/sql.ts'
-import type { TablesView } from '../engine/tables/tables.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
@@ -13,7 +12,7 @@ import type { Name } from '../sql/parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions, TableDefinition } from '../sql/schema/definition.ts'
 import type { NameResolution } from '../sql/schema/resolver.ts'
-import type { QueryHost } from './host.ts'
+import type { CatalogView, QueryHost } from './host.ts'
 import type {
   StatementCallback,
   StatementOutcome,
@@ -32,7 +31,7 @@ export interface StatementCall {
   readonly parameters: readonly ParameterValue[]
   readonly definitions: Definitions
   /** The newest schema and row counts that the statement may see, with the changes of its transaction. */
-  readonly tables: TablesView
+  readonly tables: CatalogView
   /** Null if the statement is a transaction by itself and has no write set. */
   readonly transaction: Transaction | null
   /** Its session ends with its HTTP request. */
@@ -66,6 +65,8 @@ export interface WriteRecord {
   readonly rows: SqlRequest['rows']
   /** To be set once the write has looked its key up at apply. */
   isChecked: boolean
+  /** The group that stores the answer; null until the step has been routed (M16). */
+  home: QueryHost | null
   /** The answer is that of an earlier request. */
   isReplay: boolean
   /** The outcome of the earlier request that stored `reply`. */
@@ -109,6 +110,8 @@ export type RunAs = Pick<Actor, 'user' | 'role'>
 /** What the layers below StatementExecutor see of it. */
 export interface SessionExecutor
   extends Pick<StatementCall, 'session' | 'control' | 'options' | 'isRequest'> {
+  /** The current statement is neither nested nor one of several in its step. */
+  readonly isWholeStep: boolean
   /** What names mean now. */
   readonly resolution: NameResolution
   /** Throws SqlFailure if the actor may not use the objects that the statement's names mean in `resolution`. */

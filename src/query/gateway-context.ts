@@ -12,27 +12,40 @@ import { SchemaLookup } from './catalogs/lookup.ts'
 import { CatalogObjects } from './catalogs/objects.ts'
 import type { QueryHost } from './host.ts'
 import type { NodeIds } from './runtime/node-ids.ts'
+import type { ReadDeps } from './scans/reads.ts'
 
 export class GatewayContext implements StatementContext {
-  readonly nowMs: number
+  nowMs: number
   readonly user: string
   readonly gateway: StatementCall | undefined
   readonly meter = new QueryMeter()
 
-  readonly #host: QueryHost
-  readonly #ids: NodeIds | null
+  #host: QueryHost
+  #ids: NodeIds | null
   /** Whether statement_timestamp() has been evaluated here. */
   hasShownTime = false
 
   /** `caller` is a statement, or only a user's name. `ids` must have been prepared; null forbids generating ids. */
   constructor(host: QueryHost, caller: StatementCall | string, ids: NodeIds | null = null) {
-    const { group } = host
     this.#host = host
     this.#ids = ids
     this.gateway = typeof caller === 'string' ? undefined : caller
     this.user = typeof caller === 'string' ? caller : caller.actor.user
-    const logTimeMs = this.gateway?.session.transactionMs ?? group.logTimeMs()
-    this.nowMs = group.state.wallTime.toWall(Math.floor(logTimeMs))
+    this.nowMs = this.#readTime()
+  }
+
+  /** M14: a statement uses the clock and the ids of its home. Nothing may have been evaluated yet. */
+  moveTo({ host, reads }: ReadDeps): void {
+    if (host === this.#host) return
+    this.#host = host
+    this.#ids &&= reads.ids
+    this.nowMs = this.#readTime()
+  }
+
+  #readTime(): number {
+    const transactionMs = this.gateway?.session.transactionMs ?? null
+    const { group } = transactionMs === null ? this.#host : this.#host.hosts.meta
+    return group.state.wallTime.toWall(Math.floor(transactionMs ?? group.logTimeMs()))
   }
 
   get nowMicros(): number {
@@ -43,7 +56,7 @@ export class GatewayContext implements StatementContext {
     this.hasShownTime = true
     const { statementMs = null, transactionMs = null } = this.gateway?.session ?? {}
     if (statementMs === null || transactionMs === null) return this.nowMicros
-    return this.#host.group.state.wallTime.toWall(Math.floor(statementMs)) * 1000
+    return this.#host.hosts.meta.group.state.wallTime.toWall(Math.floor(statementMs)) * 1000
   }
 
   /** pg_sleep() pauses only after its row, so the pause that is due counts as past. */

@@ -1,13 +1,18 @@
 /** QueryHost: what statement execution needs from its node and from one group. */
 
 import type { Accounts } from '../api/accounts.ts'
+import { actorOf } from '../api/actor.ts'
 import type { Backends } from '../api/backends.ts'
-import type { NodeStatus } from '../api/execute.ts'
+import type { NodeStatus, Principal } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
+import type { TablesView } from '../engine/tables/tables.ts'
+import { must } from '../lib/assert.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
+import { groupOfOwner } from '../protocol/shards.ts'
+import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { SqlMemoryPool } from './runtime/query-memory.ts'
@@ -37,14 +42,51 @@ export interface QueryHost extends TopicHost {
   readonly checks: Set<CheckProgress>
 }
 
+/** The schema, the sequences and the row counts. Whatever counts in `_seq` must come from the state of one group. */
+export type CatalogView = Pick<TablesView, 'definitions' | 'rowsOf' | 'sequences' | 'parquet'>
+
+/** The meta group's catalog, with the rows of all groups. The count of a sharded table is only an estimate. */
+class ClusterTables implements CatalogView {
+  readonly #meta: Group
+  readonly #all: readonly QueryHost[]
+
+  constructor(meta: Group, all: readonly QueryHost[]) {
+    this.#meta = meta
+    this.#all = all
+  }
+
+  get definitions(): CatalogView['definitions'] {
+    return this.#meta.state.tables.definitions
+  }
+
+  get sequences(): CatalogView['sequences'] {
+    return this.#meta.state.tables.sequences
+  }
+
+  get parquet(): CatalogView['parquet'] {
+    return this.#meta.state.tables.parquet
+  }
+
+  rowsOf(id: number): number {
+    let rows = this.#meta.state.tables.rowsOf(id)
+    if (rows === 0) for (const { group } of this.#all) rows += group.state.tables.rowsOf(id)
+    return rows
+  }
+}
+
 /** The hosts of a node. They differ only in their group, its lock holders and its Parquet export. */
 export class GroupHosts {
   readonly meta: QueryHost
+  /** What statements are planned against, whatever their home. */
+  readonly tables: CatalogView
   readonly #all: QueryHost[]
+  /** A statement asks for the shard of its owner several times. */
+  #last: { readonly owner: string; readonly host: QueryHost } | null = null
 
   constructor(meta: Omit<QueryHost, 'hosts'>) {
     this.meta = { ...meta, hosts: this }
     this.#all = [this.meta]
+    this.tables = new ClusterTables(meta.group, this.#all)
   }
 
   /** Indexed by group. */
@@ -54,6 +96,33 @@ export class GroupHosts {
 
   get hasShards(): boolean {
     return this.#all.length > 1
+  }
+
+  /** The host of the owner's rows in USER and STREAM tables. */
+  ofOwner(owner: string): QueryHost {
+    const { count } = this.meta.group.state.sharding
+    if (count === 0) return this.meta
+    if (this.#last?.owner !== owner)
+      this.#last = { owner, host: must(this.#all[groupOfOwner(owner, count)], 'shard of an owner') }
+    return this.#last.host
+  }
+
+  /** The host of the rows that `owner` sees in a table. */
+  ofTable(table: Pick<TableDefinition, 'kind'>, owner: string): QueryHost {
+    return isOwned(table) ? this.ofOwner(owner) : this.meta
+  }
+
+  /**
+   * The meta group's log time for a transaction, whose home is not known yet. Its NOW() must not precede that of the
+   * account's earlier writes, although the clock of its shard may be ahead.
+   */
+  transactionTimeMs(principal: Principal): number {
+    const { group } = this.meta
+    const nowMs = group.logTimeMs()
+    if (!this.hasShards) return nowMs
+    const shard = this.ofOwner(actorOf(principal)?.owner ?? '').group
+    const aheadMs = shard.state.wallTime.toWall(shard.logTimeMs()) - group.state.wallTime.toWall(nowMs)
+    return nowMs + Math.max(0, aheadMs)
   }
 
   addShard(own: Pick<QueryHost, 'group' | 'holders' | 'files'>): QueryHost {

@@ -170,7 +170,7 @@ export class RaftGroup implements Group {
         deadlineMs,
         (inTime) => {
           if (!inTime) done('BEHIND')
-          else if (!isProtected || store.hasPinRoom) done(store.pin(isProtected))
+          else if (!isProtected || options.hasRoom || store.hasPinRoom) done(store.pin(isProtected))
           else if (options.makeRoom?.() === true)
             clock.defer(() => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
           else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')

@@ -282,7 +282,7 @@ export class ConnectionRun implements StatementRun {
   /** All steps of a transaction share one NOW(). */
   #fixTime(): void {
     const { session, host } = this.#state
-    session.statementMs ??= host.group.logTimeMs()
+    session.statementMs ??= host.hosts.transactionTimeMs(session.principal)
     session.transactionMs ??= session.statementMs
   }
 

@@ -24,6 +24,7 @@ import { authorizeRelationUse } from '../authorization.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
+import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
 import { type FailedOutcome, failed, messageResult } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
@@ -117,10 +118,10 @@ export class CopyLoad {
       yield* this.#perform(this.#commit(rows), lines)
       return null
     }
-    const deps = this.#run
     let excess: SqlFailure | null = null
     const insert: LoadStep = (call, table, done) => {
       const plan = this.#planOf(call, table, rows)
+      const deps = this.#workOf(call)
       const holder = holderOf(deps.host, call.session)
       const { lastCommand } = holder
       inTransaction(
@@ -184,6 +185,10 @@ export class CopyLoad {
   *#perform(step: LoadStep, lines: readonly number[] = []): Routine {
     const work: RunStatement = (call, done) => {
       const { transaction, session, options } = call
+      if (this.#run.host.hosts.hasShards) {
+        const relations = [{ relation: this.#tableOf(call), use: 'write to', at: -1 } as const]
+        if (enterHome(this.#run, call, { relations }, done) === null) return
+      }
       if (transaction?.isStarted === false)
         return transaction.start(session.isolation, options, (error) =>
           done(error === null ? { kind: 'again' } : { kind: 'error', error }),
@@ -230,7 +235,7 @@ export class CopyLoad {
   }
 
   #workOf(call: StatementCall): TransactionWork {
-    return workOf(this.#run.host, { ...call, transaction: must(call.transaction, 'transaction') })
+    return workOf({ ...call, transaction: must(call.transaction, 'transaction') })
   }
 
   #withCommittedRows(error: RoutineError): RoutineError {

@@ -9,6 +9,7 @@
 import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
 import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
 import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
@@ -75,7 +76,7 @@ export class Holder implements RegisteredHolder {
   /** All locks were taken for a write that met a conflict (P14), so nothing relies on them. */
   #isOnlyForWrite = false
   /** It grows across records, so that a savepoint can outlive one. */
-  #lastCommand = 0
+  #lastCommand: number
   /** The options of the last statement that took a lock. */
   #client: ExecuteOptions | null = null
   /** The highest role with which the locks of the record were taken. */
@@ -90,9 +91,25 @@ export class Holder implements RegisteredHolder {
   /** Lets the operation that waits for a grant or a reply check whether it still has to. */
   #wake: (() => void) | null = null
 
-  constructor(registry: HolderRegistry, owner: HolderOwner) {
+  constructor(registry: HolderRegistry, owner: HolderOwner, lastCommand = 0) {
     this.#registry = registry
     this.#owner = owner
+    this.#lastCommand = lastCommand
+  }
+
+  get group(): Group {
+    return this.#registry.group
+  }
+
+  get isEnded(): boolean {
+    return this.#ended !== null
+  }
+
+  /** M8: whether its shard has ended it. Its transaction must fail, but its session may continue. */
+  isAborted(): boolean {
+    if (!this.group.state.sharding.isShard) return false
+    if (!this.#isBusy && this.#isCreated && this.#record === null) this.#onRecordGone()
+    return this.#ended?.kind === 'sql' && this.#ended.failure.code === 'LOCKS_ENDED'
   }
 
   /** A savepoint records it, for release(). */
@@ -189,7 +206,7 @@ export class Holder implements RegisteredHolder {
     else if (this.#isDemoted)
       this.#terminate('because its account has lost privileges', sqlError('PRIVILEGES_CHANGED'))
     else if (this.#isBusy) this.#wake?.()
-    else if (this.#isCreated && this.#record === null) this.lose()
+    else if (this.#isCreated && this.#record === null) this.#onRecordGone()
   }
 
   lose(): void {
@@ -200,6 +217,13 @@ export class Holder implements RegisteredHolder {
         'because its node lost contact with the cluster, which releases its locks',
         sqlError('LOCKS_LOST'),
       )
+  }
+
+  /** A shard has no session locks, so nothing but the transaction has relied on the record. */
+  #onRecordGone(): void {
+    if (!this.group.state.sharding.isShard || this.#registry.isLeaving) return this.lose()
+    this.#forget()
+    this.#end(sqlError('LOCKS_ENDED'))
   }
 
   #terminate(reason: string, error: StatementError): void {
@@ -304,7 +328,7 @@ export class Holder implements RegisteredHolder {
       const record = this.#record
       const isRefused = result.reply.equals(NO_ROOM_FOR_HOLDER)
       const error = isRefused ? sqlError(tooManyHolders()) : errorOfResult(result)
-      if (record === null && (this.#isCreated || error === null)) this.lose()
+      if (record === null && (this.#isCreated || error === null)) this.#onRecordGone()
       if (this.#ended !== null) return done(this.#ended)
       if (record === null) this.#forget()
       if (record === null || error !== null) return done(error)
@@ -354,7 +378,7 @@ export class Holder implements RegisteredHolder {
       const record = this.#record
       if (record === null || this.#registry.isLeaving) {
         this.#wake = null
-        this.lose()
+        this.#onRecordGone()
         return end(this.#ended)
       }
       const interruption = this.#interruption(call)
@@ -370,7 +394,7 @@ export class Holder implements RegisteredHolder {
     const { group } = this.#registry
     const record = this.#record
     if (record === null) {
-      if (this.#isCreated) this.lose()
+      if (this.#isCreated) this.#onRecordGone()
       return done()
     }
     const isReleased = releasedBy(release)
@@ -382,14 +406,15 @@ export class Holder implements RegisteredHolder {
       (onResult) => group.submit(order, onResult, true),
       (result) => {
         // A lock that could not be released must not be mistaken for one that a later statement has taken.
-        if (errorOfResult(result) !== null || this.#record === null) this.lose()
+        if (this.#record === null) this.#onRecordGone()
+        else if (errorOfResult(result) !== null) this.lose()
         done()
       },
     )
   }
 
   #write(call: LockCaller, command: Command, done: HeldWriteDone, keepsLocks = false): void {
-    if (this.#isCreated && this.#record === null) this.lose()
+    if (this.#isCreated && this.#record === null) this.#onRecordGone()
     if (this.#ended !== null) return done(this.#ended)
     const { group } = this.#registry
     const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
@@ -409,7 +434,7 @@ export class Holder implements RegisteredHolder {
         if (conflicts !== null) return this.#resolve(call, command, conflicts, done, keepsLocks)
         if (result.reply.equals(HOLDER_ENDED)) {
           call.control.isWriting = false
-          this.lose()
+          this.#onRecordGone()
           return done(this.#ended as StatementError)
         }
         if (after === 'end' && this.#record === null) this.#forget()

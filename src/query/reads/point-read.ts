@@ -69,7 +69,7 @@ export function pointRead(
   host: QueryHost,
   { table }: TableQuery,
   target: PointReadTarget,
-  { options, tables, transaction }: StatementCall,
+  { options, tables, transaction, actor }: StatementCall,
   done: (outcome: PointReadOutcome) => void,
 ): void {
   const writeSet = transaction?.state.writeSet
@@ -79,7 +79,7 @@ export function pointRead(
   }
   const args = 'from' in target ? rangeToRead(target.from, target.to, ROWS_MAX) : keysToRead(target)
   const command = { spec: internalCommands.readRows, database: 0, args }
-  host.group.execute(command, options, (result) => {
+  host.hosts.ofTable(table, actor.owner).group.execute(command, options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     if (!isCurrent(table, tables.definitions)) return done({ kind: 'again' })

@@ -17,7 +17,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { PlanCache } from '../plan-cache.ts'
+import { type BoundPlan, PlanCache } from '../plan-cache.ts'
 import { bytesOfConstants, bytesOfParameters } from '../runtime/kept-values.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
@@ -35,7 +35,7 @@ export type SelectPlans = PlanCache<CompiledPlan>
 
 /** Creates the plan cache for SELECT, and for the writes that run as queries. */
 export function selectPlans(host: QueryHost): SelectPlans {
-  const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
+  const rowsOf = (table: number): number => host.hosts.tables.rowsOf(table)
   return new PlanCache(
     ({ parsed: { statement }, definitions, namespace }, inputs) => {
       const held = inputs.meter.heldBytes
@@ -68,7 +68,14 @@ export function prepare(
   call: StatementCall,
 ): PreparedQuery {
   const context = new GatewayContext(host, call, reads.ids)
-  const { plan: prepared, inputs } = plans.get(call, context.meter)
+  return withValues(plans.get(call, context.meter), context)
+}
+
+/** Throws SqlFailure. */
+export function withValues(
+  { plan: prepared, inputs }: BoundPlan<CompiledPlan>,
+  context: GatewayContext,
+): PreparedQuery {
   const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
   return { prepared, frame: { values, context } }
 }
@@ -129,7 +136,7 @@ function readSource(
   const { tableQuery, views, uses } = run.plan
   const { context } = run.frame
   if (uses.backends && context.backends === undefined) {
-    ClusterActivity.gather(host, run.call, (activity) => {
+    ClusterActivity.gather(host.hosts.meta, run.call, (activity) => {
       if (!(activity instanceof ClusterActivity)) return end(activity)
       context.backends = activity
       readSource(host, reads, run, done)
@@ -154,7 +161,7 @@ function readViews(
   })
 }
 
-/** P10: all tables are read in one snapshot. */
+/** P10: all tables of a group are read in one snapshot. */
 function readTables(
   host: QueryHost,
   reads: SqlReads,
@@ -163,18 +170,19 @@ function readTables(
 ): void {
   const { call } = run
   const tables = [...run.plan.tables.keys()]
-  const stored = tables.filter(({ kind }) => kind !== 'system')
+  const stored = tables.filter((table) => table.kind !== 'system' || storedSystemTable(table, call.actor))
+  const { meta } = host.hosts
   const over = (sourceOf: (table: TableDefinition) => RowSource, writer?: RowWriter): QueryExecution => {
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
     return run.over((table) => must(sources.get(table), 'source of a table'), writer)
   }
-  if (stored.length > 0 || tables.some((table) => storedSystemTable(table, call.actor))) {
+  if (stored.length > 0) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
       const writer = run.openWriter?.({ ready, releaseSnapshot, heldBytes: () => run.heldBytes })
       return over((table) => {
         const pinned = { state: stateOf(table), ready }
         if (table.kind === 'system')
-          return activitySource(table, host, run) ?? systemSource(table, host, call, pinned)
+          return activitySource(table, meta, run) ?? systemSource(table, meta, call, pinned)
         return storedSource(
           table,
           call.actor.owner,
@@ -189,7 +197,7 @@ function readTables(
   const begin = (): void =>
     reads.run(
       call,
-      () => over((table) => activitySource(table, host, run) ?? systemSource(table, host, call, null)),
+      () => over((table) => activitySource(table, meta, run) ?? systemSource(table, meta, call, null)),
       end,
     )
   // The functions that only the gateway has may read the schema.

@@ -147,7 +147,7 @@ export class InteractiveTransaction {
   ): void {
     this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
     this.#activeMs = this.#state.host.clock.monotonicMs()
-    this.#state.session.statementMs = this.#state.host.group.logTimeMs()
+    this.#state.session.statementMs = this.#state.host.hosts.transactionTimeMs(options.principal)
     const { scope } = this.#state
     this.#running = {
       scope: {

@@ -27,7 +27,14 @@ import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
 import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
-import { claimsMessages, effectOfRequest, hasChanged, isDdl, mayChange } from '../statements/changes.ts'
+import {
+  claimsMessages,
+  effectOfRequest,
+  hasChanged,
+  isDdl,
+  isSchemaChange,
+  mayChange,
+} from '../statements/changes.ts'
 import { StatementExecutor } from '../statements/executor.ts'
 import { needsTransaction, needsWriteSet } from '../statements/grouping.ts'
 import { Lookahead } from '../statements/lookahead.ts'
@@ -49,6 +56,8 @@ export class RequestRun {
   readonly #users: string[] = []
   #at = 0
   #isReplay = false
+  /** Whether any statement may change the schema; null until a step needs to know. */
+  #changesSchema: boolean | null = null
   /** Null without a key, and for a request that only reads. */
   #idempotency: SqlRequest['idempotency']
   #record: StepRecord | null = null
@@ -147,7 +156,10 @@ export class RequestRun {
     this.#record = record
     this.#executor.beginStep(step, record)
     if (record === null) return this.#execute(this.#finish)
-    record.begin((earlier) => {
+    this.#changesSchema ??= this.#statements.some(
+      (parsed) => isSchemaChange(parsed) || parsed.statement.kind === 'do',
+    )
+    record.begin(this.#changesSchema, (earlier) => {
       if (earlier !== null) this.#finish(earlier)
       else this.#execute((outcome) => record.end(outcome, this.#at === 0, this.#finish))
     })

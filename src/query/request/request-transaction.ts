@@ -92,7 +92,7 @@ export class RequestTransaction {
     control.isWriting = false
     session.endTransaction(false)
     session.transaction = this.#transaction
-    session.transactionMs = host.group.logTimeMs()
+    session.transactionMs = host.hosts.transactionTimeMs(options.principal)
     try {
       if (first.kind === 'begin') changeSettings(session, first.modes ?? [])
     } catch (error) {
@@ -100,6 +100,7 @@ export class RequestTransaction {
     }
     if (this.#failures < ATTEMPTS_BEFORE_TABLE_LOCKS) return this.#steps.next()
     const locks = this.#lockableOids(actor).map((oid) => objectLock(oid, 'exclusive'))
+    if (locks.length === 0) return this.#steps.next()
     holderOf(host, session).lock({ options, control, actor }, locks, 'wait', (error) =>
       error === null ? this.#steps.next() : this.#fail({ kind: 'error', error }),
     )
@@ -186,7 +187,7 @@ export class RequestTransaction {
     const again = (): void => {
       this.#transaction = new Transaction(host, reads, session)
       // After the barrier, this node knows of whatever the attempt conflicted with.
-      host.group.readBarrier(options, (code) =>
+      earlier.host.group.readBarrier(options, (code) =>
         code === null ? this.#attempt() : this.#end(refusedWith(code)),
       )
     }

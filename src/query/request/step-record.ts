@@ -10,8 +10,11 @@
  *   stored afterwards under a second key, and is the only thing that the death of its node can lose.
  * - No failure is reported before the key was looked up: an earlier copy may have succeeded, and then have changed the
  *   schema or the rows so that this one cannot even be planned.
+ * - M16: the answer is in the step's home group. While that is not known, the key is looked up in both groups, and a
+ *   failure is stored in both.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import {
   effectOfError,
@@ -31,6 +34,7 @@ import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { encodeResultsReply, wholeResultsReply } from '../../sql/write-format/results-reply.ts'
+import { impersonatedName } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
 import { memoOf, RecordingSink, unwrapped } from '../results/stored-answer.ts'
@@ -62,6 +66,9 @@ export class StepRecord {
   isStoredBySchemaChange = false
   /** An earlier request completed the step, but its answer was too large to be stored. */
   isLost = false
+  home: QueryHost | null = null
+  /** The shard that the step may run in; null if it can run only in the meta group. */
+  readonly #shard: QueryHost | null
   readonly #host: QueryHost
   readonly #options: ExecuteOptions
   readonly #step: readonly ParsedStatement[]
@@ -81,6 +88,9 @@ export class StepRecord {
     this.#step = step
     this.#rows = rows
     const isMarked = step.length === 1 && step.every(isDdl)
+    const owner = impersonatedName(step[0] as ParsedStatement) || (actorOf(options.principal)?.owner ?? '')
+    this.#shard =
+      host.hosts.hasShards && step.some(mayUseRows) && !isMarked ? host.hosts.ofOwner(owner) : null
     this.#marks = isMarked ? new StatementMarks(host, options, idempotency, this.#recall) : null
   }
 
@@ -91,6 +101,8 @@ export class StepRecord {
   lookUp(done: (stored: StoredReply) => void): void {
     this.#recall(this.idempotency, (stored) => {
       if (stored === null && this.#marks !== null) this.#recall(this.#marks.keyOf('begun'), done)
+      else if (stored === null && this.#otherHome !== null)
+        this.#execute(recallCommand(this.idempotency), done, this.#otherHome)
       else done(stored)
     })
   }
@@ -100,8 +112,12 @@ export class StepRecord {
     this.lookUp((stored) => this.#resolve(stored, done))
   }
 
-  /** `done` gets null when the step is to run now; then end() must follow. */
-  begin(done: (earlier: StepOutcome | null) => void): void {
+  /**
+   * `done` gets null when the step is to run now; then end() must follow. If the request changes the schema, an earlier
+   * copy may have run the step in another group.
+   */
+  begin(changesSchema: boolean, done: (earlier: StepOutcome | null) => void): void {
+    if (changesSchema && this.#shard !== null) return this.recallAnswer(done)
     const marks = this.#marks
     if (marks === null) return done(null)
     const needsNoMarks = (): boolean =>
@@ -177,7 +193,7 @@ export class StepRecord {
       this.lookUp((stored) => settle(Buffer.isBuffer(stored) ? stored : null))
     } else if (effectOfError(outcome.error) !== 'none') done(outcome)
     else if (canStore && !isFirst && isPermanent(outcome.error)) {
-      this.#store(storedReply([outcome]) ?? LOST_FAILURE, LOST_FAILURE, settle)
+      this.#storeFailure(storedReply([outcome]) ?? LOST_FAILURE, settle)
     } else if (this.#marks !== null) this.#marks.put('failed', () => done(outcome))
     else if (this.isChecked || isRefusal(outcome.error)) done(outcome)
     else this.lookUp(settle)
@@ -205,21 +221,37 @@ export class StepRecord {
     this.#execute(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply), done)
   }
 
-  #execute(command: Command, done: (stored: StoredReply) => void): void {
-    this.#host.group.execute(
-      command,
-      { ...this.#options, consistency: 'linearizable' },
-      ({ error, reply }) => {
-        if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
-        if (reply.equals(NOT_KEPT)) return done(reply)
-        const once = decodeOnceReply(reply)
-        if (!isErrorReply(reply)) return done(once.isReplay ? once.reply : null)
-        const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
-        // A lookup answers DISK_FULL for a key that has no reply.
-        done(code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' })
-      },
-    )
+  #storeFailure(reply: Buffer, done: (stored: StoredReply) => void): void {
+    const shard = this.#otherHome
+    const store: typeof done = (stored) =>
+      stored === null ? this.#store(reply, LOST_FAILURE, done) : done(stored)
+    if (shard === null) return store(null)
+    this.#recall(this.idempotency, (stored) => {
+      if (stored === null) this.#execute(rememberCommand(this.idempotency, reply, LOST_FAILURE), store, shard)
+      else done(stored)
+    })
   }
+
+  /** The shard, while it is not known whether that or the meta group is the home. */
+  get #otherHome(): QueryHost | null {
+    return this.home === null ? this.#shard : null
+  }
+
+  #execute(command: Command, done: (stored: StoredReply) => void, { group } = this.home ?? this.#host): void {
+    group.execute(command, { ...this.#options, consistency: 'linearizable' }, ({ error, reply }) => {
+      if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
+      if (reply.equals(NOT_KEPT)) return done(reply)
+      const once = decodeOnceReply(reply)
+      if (!isErrorReply(reply)) return done(once.isReplay ? once.reply : null)
+      const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
+      // A lookup answers DISK_FULL for a key that has no reply.
+      done(code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' })
+    })
+  }
+}
+
+function mayUseRows({ statement }: ParsedStatement): boolean {
+  return specOf(statement).fitsBatch || statement.kind === 'explain' || statement.kind === 'lock table'
 }
 
 /** Returns null if the memo is too large to be stored. */

@@ -27,8 +27,11 @@ export type SqlWriteRoute =
 /** 'transaction' means that the session must open one, and run the statement again. */
 export type ChosenRoute = SqlWriteRoute | 'read' | 'transaction'
 
+/** What a write needs from a group other than its home, and what replicas therefore cannot do (M15, M16). */
+export type ForeignUse = 'rows' | 'sequences' | null
+
 export type RoutedStatement =
-  | { readonly kind: 'write plan'; readonly plan: PreparedWrite }
+  | { readonly kind: 'write plan'; readonly plan: PreparedWrite; readonly foreignUse?: ForeignUse }
   /** A SELECT, or a write that has no write plan. */
   | { readonly kind: 'query'; readonly plan: QueryPlan }
   /** A whole transaction. `misfit` says why one of its statements cannot be part of a command. */
@@ -100,8 +103,12 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   const { uses } = statement.plan
   // P19: notifications travel in a commit.
   if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
-  if (statement.kind === 'write plan') return isOpen ? 'local run' : 'write plan'
-  if (statement.plan.locked.length > 0)
+  if (statement.kind === 'write plan' && statement.foreignUse !== 'rows') {
+    if (isOpen) return 'local run'
+    if (statement.foreignUse !== 'sequences') return 'write plan'
+    return state.isRequest ? 'transaction' : 'local run'
+  }
+  if (statement.kind === 'write plan' || statement.plan.locked.length > 0)
     return insertsInBatches(statement, state) ? 'batched insert' : queryWrite(state)
   const keepsLocks = uses.transactionLocks && state.transaction === 'unopened'
   return keepsLocks && mayOpenTransaction(state) ? 'transaction' : 'read'

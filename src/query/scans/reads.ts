@@ -5,9 +5,8 @@
 
 import type { Actor } from '../../api/actor.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
-import { settledCommand } from '../../engine/tables/changed-since.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -21,9 +20,9 @@ import { chooseAccessPath } from '../../sql/planner/access-path.ts'
 import { testOfValues } from '../../sql/planner/index-matching.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
-import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { QueryHost } from '../host.ts'
+import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { CatalogView, QueryHost } from '../host.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
@@ -31,6 +30,7 @@ import { failed, refusedWith } from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
+import { expiredSeqs, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
 import { scanByAccess } from './table-scan.ts'
@@ -46,7 +46,7 @@ export type SqlReadOutcome =
 export type BeginRead = (state: ReadableState, ready: () => void) => QueryExecution
 
 export interface RowSearch {
-  readonly call: ReadCaller & { readonly tables: TablesView }
+  readonly call: ReadCaller & { readonly tables: CatalogView }
   readonly table: TableDefinition
   /** Refers to columns by id; null matches every row. */
   readonly condition: Expression | null
@@ -78,18 +78,26 @@ export class SqlReads {
   readonly ids: NodeIds
   readonly schemaIds: SchemaIdPool
   readonly #host: QueryHost
+  /** By group. They differ only in their host and their ids. */
+  readonly #ofGroups: Map<QueryHost, SqlReads>
 
-  constructor(host: QueryHost) {
+  constructor(host: QueryHost, sibling?: SqlReads) {
     this.#host = host
-    this.paused = new PausedQueries(host.clock)
-    this.memory = queryMemoryPool(host.clientBytes, this.paused)
+    this.#ofGroups = (sibling === undefined ? new Map() : sibling.#ofGroups).set(host, this)
+    this.paused = sibling?.paused ?? new PausedQueries(host.clock)
+    this.memory = sibling?.memory ?? queryMemoryPool(host.clientBytes, this.paused)
     this.ids = new NodeIds(host.group)
-    this.schemaIds = new SchemaIdPool(host.group)
+    this.schemaIds = sibling?.schemaIds ?? new SchemaIdPool(host.group)
+  }
+
+  /** The reads of another group. */
+  of(host: QueryHost): SqlReads {
+    return this.#ofGroups.get(host) ?? new SqlReads(host, this)
   }
 
   /**
-   * Runs on a pinned state in which `table`, if given, is still the planned definition. If the pin is evicted, the read
-   * is retried once.
+   * Runs on a pinned state of this group in which `table`, if given, is still the planned definition. If the pin is
+   * evicted, the read is retried once.
    */
   pinned(
     caller: ReadCaller,
@@ -97,22 +105,29 @@ export class SqlReads {
     begin: BeginRead,
     done: (outcome: SqlReadOutcome) => void,
   ): void {
-    this.pinnedTables(
-      caller,
-      table === null ? [] : [table],
-      (stateOf, ready) => begin(stateOf(table), ready),
-      done,
+    const { hasShards, isShard } = this.#host.group.state.sharding
+    if (table !== null && hasShards && isOwned(table) !== isShard) return done(this.#wrongGroup())
+    const tables = table === null ? [] : [table]
+    this.#attempt(
+      { caller, tables, meta: null, begin: (stateOf, ready) => begin(stateOf(table), ready), done },
+      false,
     )
   }
 
-  /** Like pinned(), for any number of stored tables. `stateOf` must be called at once; null gives the plain state. */
+  /**
+   * Like pinned(), for any number of tables, each of which is read in the group that has the caller's rows. `stateOf`
+   * must be called at once.
+   */
   pinnedTables(
     caller: ReadCaller,
     tables: readonly TableDefinition[],
     begin: PinnedRead['begin'],
     done: (outcome: SqlReadOutcome) => void,
   ): void {
-    this.#attempt({ caller, tables, begin, done }, false)
+    const { hosts } = this.#host
+    const first = tables.some(isOwned) ? hosts.ofOwner(caller.actor.owner) : hosts.meta
+    const meta = first === hosts.meta || tables.every(isOwned) ? null : hosts.meta.group
+    this.of(first).#attempt({ caller, tables, meta, begin, done }, false)
   }
 
   /** Runs in time slices on data that is already in memory. */
@@ -174,7 +189,10 @@ export class SqlReads {
     { call, table, condition, from, frame, begin, visit }: RowSearch,
     done: (outcome: SqlReadOutcome, state: SearchedState) => void,
   ): void {
-    const { tables } = call
+    const host = this.#host
+    if (host.hosts.ofTable(table, call.actor.owner) !== host)
+      return done(this.#wrongGroup(), { seq: 0, changes: 0 })
+    const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
     const matches = condition === null ? null : compile(condition)
     const row = new StoredRow(frame.context.meter)
@@ -191,7 +209,7 @@ export class SqlReads {
         begin()
         memory.release()
         state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
-        const tableRows = tables.rowsOf(table.id)
+        const tableRows = call.tables.rowsOf(table.id)
         const hasBeginning = (pattern: Expression): boolean =>
           pattern.kind === 'value' && likePrefix(frame.values[pattern.index] ?? null) !== ''
         const request = {
@@ -224,65 +242,69 @@ export class SqlReads {
     return clusterError('INTERNAL')
   }
 
-  #attempt(read: PinnedRead, wasEvicted: boolean, settled = 0): void {
-    const { caller, tables, done } = read
-    const { group } = this.#host
-    const kept = caller.transaction?.snapshot
-    if (kept != null) {
-      const state = wasEvicted ? null : kept.open()
-      if (state === null) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
-      if (!tables.some(({ id }) => caller.transaction?.state.writeSet.isPrivate(id)))
-        return this.#start(read, state, () => kept.close(), false)
-      // P23: the rows that the transaction has staged are newer than its snapshot.
-      return group.snapshot(
-        { ...caller.options, isProtected: true, makeRoom: this.paused.freeSnapshot },
-        (newest) => {
-          const release = (): void => {
-            kept.close()
-            if (typeof newest !== 'string') newest.release()
-          }
-          if (typeof newest !== 'string') return this.#start(read, state, release, false, newest)
-          release()
-          done(refusedWith(newest))
-        },
-      )
-    }
-    // Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15).
-    const streams = tables.filter(({ kind }) => kind === 'stream')
-    const stream = streams[settled]
-    const barrier = stream && settledCommand(stream, caller.actor.owner)
-    if (barrier !== undefined && settled + 1 < streams.length) {
-      return group.execute(barrier, caller.options, ({ error }) =>
-        error === null ? this.#attempt(read, wasEvicted, settled + 1) : done(refusedWith(error)),
-      )
-    }
-    group.snapshot(
-      { ...caller.options, isProtected: true, barrier, makeRoom: this.paused.freeSnapshot },
-      (state) =>
-        typeof state === 'string'
-          ? done(refusedWith(state))
-          : this.#start(read, state, () => state.release(), wasEvicted),
-    )
+  /** The read would find no rows there, which must never pass for an answer. */
+  #wrongGroup(): SqlReadOutcome {
+    return { kind: 'error', error: this.#errorOf(new Error('A table was read outside its group')) }
   }
 
-  #start(
-    read: PinnedRead,
-    state: ReadableState,
-    release: () => void,
-    wasEvicted: boolean,
-    newest = state,
-  ): void {
+  #attempt(read: PinnedRead, wasEvicted: boolean): void {
+    const { caller, tables, meta, done } = read
+    const { transaction, actor } = caller
+    const { group } = this.#host
+    const options = { ...caller.options, isProtected: true, makeRoom: this.paused.freeSnapshot }
+    if (transaction?.snapshot == null) {
+      return pinGroups(group, meta, { tables, owner: actor.owner, options }, (snapshots) =>
+        typeof snapshots === 'string'
+          ? done(refusedWith(snapshots))
+          : this.#start(read, snapshots, wasEvicted),
+      )
+    }
+    if (transaction.host !== this.#host || meta !== null) return done(this.#wrongGroup())
+    const kept = transaction.snapshot
+    const state = wasEvicted ? null : kept.open()
+    if (state === null) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
+    const isPrivate = (table: TableDefinition | null): boolean =>
+      table !== null && table.kind !== 'system' && transaction.state.writeSet.isPrivate(table.id)
+    const start = (newest: PinnedState | null): void => {
+      const release = (): void => {
+        kept.close()
+        newest?.release()
+      }
+      const stateOf: QuerySnapshots['stateOf'] = (table) =>
+        newest !== null && isPrivate(table) ? newest : state
+      this.#start(read, { stateOf, expired: expiredSeqs(group, tables, options), release }, false)
+    }
+    if (!tables.some(isPrivate)) return start(null)
+    // P23: the rows that the transaction has staged are newer than its snapshot.
+    group.snapshot(options, (newest) => {
+      if (typeof newest !== 'string') return start(newest)
+      kept.close()
+      done(refusedWith(newest))
+    })
+  }
+
+  /** A statement has the meta group's definitions, whereas a reader of one shard may have that shard's copies. */
+  #isCurrent(table: TableDefinition, { transaction }: ReadCaller): boolean {
+    const { group, hosts } = this.#host
+    if (table.kind === 'system' || isCurrent(table, (transaction?.tables ?? hosts.tables).definitions))
+      return true
+    return group.state.sharding.isShard && isCurrent(table, group.state.tables.definitions)
+  }
+
+  #start(read: PinnedRead, snapshots: QuerySnapshots, wasEvicted: boolean): void {
     const { caller, tables, begin, done } = read
     const { transaction } = caller
-    const { definitions } = transaction?.tables ?? this.#host.group.state.tables
-    if (!tables.every((table) => isCurrent(table, definitions))) {
+    const { release, expired } = snapshots
+    if (!tables.every((table) => this.#isCurrent(table, caller))) {
       release()
       return done({ kind: 'again' })
     }
     const stateOf = (table: TableDefinition | null): ReadableState => {
-      const isOwn = transaction != null && table !== null && table.kind !== 'system'
-      const stored = isOwn && transaction.state.writeSet.isPrivate(table.id) ? newest : state
-      return this.#hideExpired(isOwn ? transaction.viewOf(table.id, stored) : state, table, caller.options)
+      const stored = snapshots.stateOf(table)
+      if (table === null || table.kind === 'system') return stored
+      const state = transaction?.viewOf(table.id, stored) ?? stored
+      const expiredSeq = expired.get(table)
+      return expiredSeq === undefined ? state : withoutExpiredRows(state, expiredSeq)
     }
     new QueryTask(this.#host, this.paused, caller, true, (failure) => {
       release()
@@ -290,19 +312,6 @@ export class SqlReads {
       else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
       else done({ kind: 'error', error: this.#errorOf(failure) })
     }).start((ready) => begin(stateOf, ready, release))
-  }
-
-  /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */
-  #hideExpired(
-    state: ReadableState,
-    table: TableDefinition | null,
-    { consistency }: ExecuteOptions,
-  ): ReadableState {
-    const { group } = this.#host
-    if (table?.kind !== 'stream') return state
-    const { stampMs, tables } = group.state
-    const shownMs = consistency === 'stale' ? Math.max(stampMs, Math.floor(group.logTimeMs())) : stampMs
-    return withoutExpiredRows(state, tables.expiredSeq(table, shownMs))
   }
 }
 
@@ -312,7 +321,8 @@ const UNLIMITED: Slice = { shouldContinue: () => true }
 
 /** What a read needs of the transaction that it runs in. */
 export interface ReadingTransaction {
-  readonly tables: TablesView
+  readonly host: QueryHost
+  readonly tables: CatalogView
   readonly state: { readonly writeSet: WriteSet }
   readonly snapshot: { open(): ReadableState | null; close(): void } | null
   viewOf(table: number, state: ReadableState): ReadableState
@@ -327,6 +337,8 @@ export interface ReadCaller extends QueryCaller {
 interface PinnedRead {
   readonly caller: ReadCaller
   readonly tables: readonly TableDefinition[]
+  /** Set if a read in a shard also has tables of the meta group. */
+  readonly meta: Group | null
   readonly begin: (
     stateOf: (table: TableDefinition | null) => ReadableState,
     ready: () => void,

@@ -52,7 +52,7 @@ export function draftChange(
   done: DraftDone,
 ): void {
   const { note } = given.options
-  const run = workOf(host, given)
+  const run = workOf(given)
   const { call } = run
   const { transaction } = call
   const { state } = transaction

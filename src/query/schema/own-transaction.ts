@@ -3,6 +3,7 @@
 import { errorOf } from '../../api/command-error.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { SCHEMA_CHANGE } from '../routing/home.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
@@ -24,6 +25,7 @@ export function inSchemaTransaction(
   const attempt = (own: TransactionCall, end: StatementCallback): void => {
     const current = withNewestSchema(own)
     let isOver = false
+    own.transaction.fixHome({ host, reads }, SCHEMA_CHANGE)
     own.transaction.schema.idempotency = record?.idempotency ?? null
     try {
       call.executor.authorizeNames(current, current)

@@ -1,5 +1,6 @@
 /** CREATE TABLE AS and SELECT INTO: a CREATE TABLE and an INSERT … SELECT in one transaction. */
 
+import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -11,6 +12,7 @@ import { tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
+import { type EnteredHome, enterHome } from '../routing/enter-home.ts'
 import { failed, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { runQueryWrite, withQueryPlan } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
@@ -126,7 +128,15 @@ function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, do
   ]
   const hidden = names.find((name) => lookUpRelation(call, name) === created)
   if (hidden === undefined)
-    return withQueryPlan(deps, call, done, (query) => runQueryWrite(deps, call, query, done))
+    return withQueryPlan(deps, call, done, (query) => {
+      let home: Pick<EnteredHome, 'call'> | null = { call }
+      try {
+        if (deps.host.hosts.hasShards) home = enterHome(deps, call, query.prepared.plan.uses, done)
+      } catch (error) {
+        return done({ kind: 'error', error: errorOf(deps.host, error) })
+      }
+      if (home !== null) runQueryWrite(deps, home.call, query, done)
+    })
   const what = 'a new table that hides a table of its query on the search path'
   done(failed(new SqlFailure('NOT_SUPPORTED', [what, 'qualify the name in the query'], hidden.at)))
 }

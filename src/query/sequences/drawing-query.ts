@@ -26,7 +26,7 @@ import type { QueryHost } from '../host.ts'
 import type { HeldWriteDone } from '../locks/holder.ts'
 import { type HeldQuery, HeldRows } from '../results/held-rows.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
-import { holderOf, sendWrite } from '../session/session-holder.ts'
+import { holderOf, newHolder, sendWrite } from '../session/session-holder.ts'
 import { type Reservation, TentativeSequences } from './tentative-sequences.ts'
 
 const ROUNDS = 20
@@ -82,7 +82,7 @@ function sendDraws(
   const isDrafted = draws.some(({ oid }) => call.transaction?.state.draft.replacesObject(oid))
   const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
   const command = { spec: writePlanCommands.draw, database: 0, args }
-  sendDraw(host, call, command, sequenceLocks(call, draws), (result) => {
+  sendDraw(host.hosts.meta, call, command, sequenceLocks(call, draws), (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result })
     if (result.reply.equals(PLAN_AGAIN)) {
       // With a snapshot, planning again would use the same outdated definition.
@@ -112,6 +112,14 @@ export function sequenceLocks({ transaction }: StatementCall, draws: readonly Se
     .map(({ oid }) => objectLock(oid, 'shared'))
 }
 
+/** M16: drawing fixes no home, so only a transaction that belongs to the meta group keeps the locks of sequences. */
+export function keepsSequenceLocks({ transaction, session }: StatementCall): boolean {
+  if (transaction === null) return false
+  const { hasShards, isShard } = transaction.host.group.state.sharding
+  const mayMove = transaction === session.transaction && transaction.anchor === null
+  return !hasShards || (!isShard && !mayMove)
+}
+
 function sendDraw(
   host: QueryHost,
   call: StatementCall,
@@ -121,7 +129,9 @@ function sendDraw(
 ): void {
   const { engineLevel } = host.group.state
   if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL) host.group.execute(command, call.options, done)
-  else if (call.transaction !== null) holderOf(host, call.session).writeKeepingLocks(call, command, done)
+  else if (keepsSequenceLocks(call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
+  // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
+  else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
   else if (engineLevel >= SEQUENCE_LOCKS_LEVEL) sendWrite(host, call, command, done)
   // The replicas would not report a conflict, so the locks come first.
   else holderOf(host, call.session).write(call, command, done, locks)
@@ -185,11 +195,12 @@ class DrawingRun {
 
   /** As in PostgreSQL, a query that fails keeps what it did to sequences. */
   #draw(outcome: StatementOutcome): void {
-    const { host, call } = this.#query
+    const { call } = this.#query
+    const host = this.#query.host.hosts.meta
     const { draws } = this.#sequences
     if (call.session.isReadOnly && draws.some(changesCounter))
       return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
-    const keepsLocks = call.transaction !== null && host.group.state.engineLevel >= TRANSACTIONS_LEVEL
+    const keepsLocks = keepsSequenceLocks(call) && host.group.state.engineLevel >= TRANSACTIONS_LEVEL
     const missing = keepsLocks
       ? sequenceLocks(call, draws).filter((lock) => !call.session.holder?.holds(lock))
       : []

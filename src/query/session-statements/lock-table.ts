@@ -9,6 +9,8 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorizeStatement } from '../authorization.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import { fixHome } from '../routing/enter-home.ts'
+import { homeOf } from '../routing/home.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 
@@ -38,13 +40,24 @@ export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) =
     if (mode === 'single') return [shared, { name: `${shared.name}+`, mode: 'exclusive' }]
     return [mode === 'exclusive' ? objectLock(oid, mode) : shared]
   })
-  holderOf(host, call.session).lock(call, requests, isNowait ? 'nowait' : 'wait', (error) => {
-    if (error !== null) return done({ kind: 'error', error })
-    // The names may have come to mean other tables during the wait.
-    const now = { ...call, definitions: call.tables.definitions }
-    const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
-    done(isCurrent ? messageResult('LOCK TABLE') : { kind: 'again' })
-  })
+  if (host.hosts.hasShards) {
+    const relations = oids
+      .flatMap((oid) => call.definitions.tableByOid(oid) ?? [])
+      .map((relation) => ({ relation, use: 'lock', at: -1 }) as const)
+    fixHome(call.transaction, call, homeOf({ relations }, call.actor).anchor ?? 'a lock on a view')
+  }
+  holderOf(call.transaction.host, call.session).lock(
+    call,
+    requests,
+    isNowait ? 'nowait' : 'wait',
+    (error) => {
+      if (error !== null) return done({ kind: 'error', error })
+      // The names may have come to mean other tables during the wait.
+      const now = { ...call, definitions: call.tables.definitions }
+      const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
+      done(isCurrent ? messageResult('LOCK TABLE') : { kind: 'again' })
+    },
+  )
 }
 
 function oidsOf(call: StatementCall, name: QualifiedName): readonly number[] {

@@ -15,7 +15,7 @@ import { inSequence, workOf } from '../write-sets/work.ts'
 
 const DONE = 'SET CONSTRAINTS'
 
-export const setConstraints: RunnerOf<'set constraints'> = (host, call, { names, isDeferred }, done) => {
+export const setConstraints: RunnerOf<'set constraints'> = (_host, call, { names, isDeferred }, done) => {
   const { transaction } = call
   const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
   if (transaction === null) {
@@ -29,7 +29,7 @@ export const setConstraints: RunnerOf<'set constraints'> = (host, call, { names,
       : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
   const isDue = (key: ForeignKeyDefinition): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
-  const run = workOf(host, { ...call, transaction })
+  const run = workOf({ ...call, transaction })
   inSequence(isDeferred ? [] : [checkDeferred(run, isDue)])((failure) => {
     if (failure === null) transaction.restore({ ...transaction.state, constraints })
     done(failure ?? messageResult(DONE))

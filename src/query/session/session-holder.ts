@@ -1,6 +1,7 @@
 /** The way from a session to its lock holder, which it gets only when it first needs a lock (P13, P14). */
 
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
+import { assert } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { QueryHost } from '../host.ts'
@@ -12,15 +13,27 @@ export interface HolderCaller extends LockCaller {
   readonly environment: SqlEnvironment
 }
 
+/** M14: a session locks in one group at a time, so a holder in another is left from an earlier transaction. */
 export function holderOf(host: QueryHost, session: SessionState): Holder {
-  session.holder ??= new Holder(host.holders, {
+  const { holder, transaction } = session
+  assert(transaction === null || transaction.host === host, 'A transaction must lock only in its home')
+  if (holder !== null && (holder.group === host.group || holder.isEnded)) return holder
+  assert(!holder?.sessionLocks.size, 'A session with advisory locks must not lock in a shard')
+  holder?.release(0, () => {})
+  session.holder = newHolder(host, session)
+  return session.holder
+}
+
+/** Its command numbers continue those of the session's holder, which savepoints have recorded. */
+export function newHolder(host: QueryHost, session: SessionState): Holder {
+  const owner = {
     processId: session.processId,
     memory: host.transactionMemory.open(session.principal, Number.POSITIVE_INFINITY),
     lockTimeoutMs: () => session.lockTimeoutMs,
     terminate: session.connection.terminate,
     onLockWait: session.connection.onLockWait,
-  })
-  return session.holder
+  }
+  return new Holder(host.holders, owner, session.holder?.lastCommand)
 }
 
 /** Like Holder.write(), but a session without a holder gets one only if the write meets a lock. */
@@ -31,7 +44,7 @@ export function sendWrite(
   done: HeldWriteDone,
 ): void {
   const { session } = caller
-  if (session.holder?.isIdle === false) return session.holder.write(caller, command, done)
+  if (session.holder?.isIdle === false) return holderOf(host, session).write(caller, command, done)
   host.group.execute(command, caller.options, (result) => {
     const conflicts = readConflicts(result.reply)
     if (conflicts === null) done(result)

@@ -117,6 +117,11 @@ export class SessionState implements GatewaySession {
     return this.connection.processId
   }
 
+  /** M8: an aborted holder fails the rest of its transaction, but not the next one. */
+  forgetAbortedHolder(): void {
+    if (this.holder?.isAborted()) this.holder = null
+  }
+
   /** Changes whenever a setting does. */
   get version(): object {
     return this.#values

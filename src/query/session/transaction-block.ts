@@ -79,7 +79,7 @@ export class TransactionBlock {
   begin(modes: readonly SettingChange[]): void {
     const { host, session } = this.#deps
     changeSettings(session, modes)
-    session.transactionMs ??= session.statementMs ?? host.group.logTimeMs()
+    session.transactionMs ??= session.statementMs ?? host.hosts.transactionTimeMs(session.principal)
     this.status = 'open'
   }
 
@@ -144,6 +144,7 @@ export class TransactionBlock {
   rollBackTo(name: string): void {
     const at = this.#indexOf(name)
     const savepoint = this.#savepoints[at] as NamedSavepoint
+    if (savepoint.work !== null && this.#deps.session.holder?.isAborted()) throw new SqlFailure('LOCKS_ENDED')
     if (savepoint.work !== null && this.#deps.session.transaction?.canRestore(savepoint.work.state) === false)
       throw new SqlFailure('SAVEPOINT_STAGED')
     this.#keepSavepoints(at + 1)

@@ -12,7 +12,6 @@ import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest, type StatementError } from '../../api/sql.ts'
 import { encodeNote } from '../../engine/accounts/audit.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -39,7 +38,8 @@ import {
   impersonatedName,
 } from '../execute-as.ts'
 import { checkFileTargets } from '../file-placeholders.ts'
-import type { QueryHost } from '../host.ts'
+import type { CatalogView, QueryHost } from '../host.ts'
+import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
 import {
   atStatement,
   failed,
@@ -52,6 +52,7 @@ import {
 import type { RunControl } from '../runtime/run-control.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import type { SessionState } from '../session/session-state.ts'
+import { isInShard } from '../transactions/transaction.ts'
 import { catchesUp } from '../write-sets/index-catch-up.ts'
 import { auditNoteOf } from './audit-notes.ts'
 import { isChange, isSchemaChange } from './changes.ts'
@@ -119,6 +120,10 @@ export class StatementExecutor implements SessionExecutor {
 
   get resolution(): NameResolution {
     return this.#resolutionIn(this.namespace)
+  }
+
+  get isWholeStep(): boolean {
+    return this.step.length === 1 && this.#outer === null
   }
 
   nested(rows: SqlRequest['rows'], runAs = this.#runAs): StatementExecutor {
@@ -226,7 +231,19 @@ export class StatementExecutor implements SessionExecutor {
     const { statement } = parsed
     const { session } = this
     const { transaction } = session
-    if (transaction?.isStarted === false && propertyOf(specOf(statement).takesSnapshot, statement)) {
+    const { hasShards } = this.#host.hosts
+    if (hasShards && transaction !== null && isSchemaChange(parsed)) {
+      const { anchor } = transaction
+      if (anchor === null) transaction.fixHome(this.services, SCHEMA_CHANGE)
+      else if (isInShard(anchor)) return end(failed(crossGroup(anchor, SCHEMA_CHANGE)))
+    }
+    // M14: a query or write must be bound to know the group of its snapshot.
+    const knowsHome = !hasShards || isSchemaChange(parsed)
+    if (
+      transaction?.isStarted === false &&
+      knowsHome &&
+      propertyOf(specOf(statement).takesSnapshot, statement)
+    ) {
       return transaction.start(this.isRequest ? 'serializable' : session.isolation, this.options, (error) =>
         error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
       )
@@ -234,7 +251,7 @@ export class StatementExecutor implements SessionExecutor {
     this.#attempt((actor, done) => {
       if (this.#outer !== null) checkNestable(parsed)
       const effective = this.#authorize(parsed, actor)
-      const isAlone = this.isRequest && this.step.length === 1 && this.#outer === null
+      const isAlone = this.isRequest && this.isWholeStep
       if (transaction !== null && !isAlone) checkSameOwner(effective, statement)
       this.#checkWritable(parsed)
       const call = this.#call(effective, parsed)
@@ -290,6 +307,7 @@ export class StatementExecutor implements SessionExecutor {
       const { error } = outcome
       const onJob = (failure: SqlFailure | null): void =>
         failure === null ? plan() : end({ ...outcome, ...failed(failure) })
+      if (this.#hasLostOwnLocks(error)) return plan()
       if (waitsForJob(host, this, error, onJob)) return
       if (error.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
         return end(outcome)
@@ -297,7 +315,12 @@ export class StatementExecutor implements SessionExecutor {
       this.#readBarrier(end, () => this.findImpersonated(this.step.slice(0, 1), end, plan))
     }
     const plan = (): void => {
-      if (this.#record !== null) this.#record.isChecked = false
+      if (this.#record !== null) {
+        this.#record.isChecked = false
+        this.#record.home = null
+      }
+      if (this.session.transaction === null) this.session.forgetAbortedHolder()
+      else if (this.session.holder?.isAborted()) return end(failed(new SqlFailure('LOCKS_ENDED')))
       if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
         return end(failed(new SqlFailure('SCHEMA_CHANGES')))
       const actor = this.#currentActor()
@@ -314,6 +337,13 @@ export class StatementExecutor implements SessionExecutor {
       }
     }
     plan()
+  }
+
+  /** M8: a step that is a transaction by itself can start again, as after any other schema change. */
+  #hasLostOwnLocks(error: StatementError): boolean {
+    const isLost =
+      error.kind === 'sql' && error.failure.code === 'LOCKS_ENDED' && effectOfError(error) === 'none'
+    return isLost && this.session.transaction === null && this.#outer === null
   }
 
   #readBarrier(fail: StepCallback, then: () => void): void {
@@ -400,8 +430,8 @@ export class StatementExecutor implements SessionExecutor {
     return audit && auditNoteOf(audit, statement, { ...this.resolution, actor: actor.user, address })
   }
 
-  get #tables(): TablesView {
-    return this.session.transaction?.tables ?? this.#host.group.state.tables
+  get #tables(): CatalogView {
+    return this.session.transaction?.tables ?? this.#host.hosts.tables
   }
 
   #resolutionIn(namespace: string): NameResolution {

@@ -4,7 +4,6 @@
  */
 
 import type { Principal } from '../../api/execute.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
 import type { SnapshotCheck } from '../../engine/write-plans/write-context.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
@@ -17,6 +16,7 @@ import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
+import type { CatalogView } from '../host.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
 import type { ReadLog } from './read-log.ts'
 
@@ -37,17 +37,18 @@ export class TransactionSnapshot implements PausedQuery {
   #idleSinceMs = 0
   #timer: Timer | null = null
 
-  /** `tables` must be at the same entry as `state`. */
+  /** `tables` and `lastSeq` must be those of `state`. */
   constructor(
     state: PinnedState,
-    tables: TablesView,
+    tables: CatalogView,
+    lastSeq: number,
     reads: ReadLog | null,
     paused: PausedQueries,
     clock: Clock,
     principal: Principal,
   ) {
     this.definitions = tables.definitions
-    this.lastSeq = tables.lastSeq
+    this.lastSeq = lastSeq
     this.rowCounts = new Map(tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]))
     this.reads = reads
     this.#state = state

@@ -5,7 +5,6 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { hasRoom, type IdBlock, type IdCounts, type SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -14,6 +13,7 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
+import type { CatalogView } from '../host.ts'
 import type { SchemaIdPool } from '../runtime/id-pool.ts'
 
 const COUNTING = ['increment', 'min', 'max', 'isCyclic'] as const
@@ -21,7 +21,7 @@ const COUNTING = ['increment', 'min', 'max', 'isCyclic'] as const
 export class TransactionSchema {
   /** Set if the transaction is a single statement of a request with an idempotency key. */
   idempotency: KvIdempotency | null = null
-  readonly #applied: TablesView
+  readonly #applied: CatalogView
   readonly #pool: SchemaIdPool
   readonly #draft: () => SchemaDraft
   /** The draft has used the first `draft.blocks` of them. A rollback to a savepoint frees the others for reuse. */
@@ -30,7 +30,7 @@ export class TransactionSchema {
   readonly #counters = new Map<string, SequenceCounter>()
   #isEnded = false
 
-  constructor(applied: TablesView, pool: SchemaIdPool, draft: () => SchemaDraft) {
+  constructor(applied: CatalogView, pool: SchemaIdPool, draft: () => SchemaDraft) {
     this.#applied = applied
     this.#pool = pool
     this.#draft = draft

@@ -5,10 +5,10 @@
  * finished transaction alive until the next full garbage collection.
  */
 
-import type { TablesView } from '../../engine/tables/tables.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
-import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import type { CatalogView } from '../host.ts'
 import type { TransactionSnapshot } from './snapshot.ts'
 import type { TransactionSchema } from './transaction-schema.ts'
 
@@ -18,14 +18,14 @@ interface ViewedTransaction {
   readonly state: { readonly writeSet: WriteSet; readonly draft: SchemaDraft }
 }
 
-export class TransactionTables implements TablesView {
-  readonly sequences: TablesView['sequences']
-  readonly parquet: TablesView['parquet']
-  readonly #applied: TablesView
+export class TransactionTables implements CatalogView {
+  readonly sequences: CatalogView['sequences']
+  readonly parquet: CatalogView['parquet']
+  readonly #applied: CatalogView
   readonly #transaction: ViewedTransaction
   readonly #usesSnapshot: boolean
 
-  constructor(applied: TablesView, transaction: ViewedTransaction, usesSnapshot: boolean) {
+  constructor(applied: CatalogView, transaction: ViewedTransaction, usesSnapshot: boolean) {
     this.sequences = transaction.schema
     this.parquet = applied.parquet
     this.#applied = applied
@@ -39,30 +39,10 @@ export class TransactionTables implements TablesView {
     return (snapshot && state.draft.overSnapshot(snapshot.definitions, snapshot.rowCounts)) ?? schema.newest
   }
 
-  get lastSeq(): number {
-    return this.#applied.lastSeq
-  }
-
   rowsOf(id: number): number {
     const snapshot = this.#snapshot
     const committed = snapshot === null ? this.#applied.rowsOf(id) : (snapshot.rowCounts.get(id) ?? 0)
     return committed + this.#transaction.state.writeSet.addedRows(id)
-  }
-
-  changesOf(id: number): number {
-    return this.#applied.changesOf(id)
-  }
-
-  seqAt(ms: number): number {
-    return this.#applied.seqAt(ms)
-  }
-
-  timeOf(seq: number): ReturnType<TablesView['timeOf']> {
-    return this.#applied.timeOf(seq)
-  }
-
-  expiredSeq(table: TableDefinition, ms: number): number {
-    return this.#applied.expiredSeq(table, ms)
   }
 
   get #snapshot(): TransactionSnapshot | null {

@@ -6,20 +6,19 @@
 
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/private-context.ts'
 import { WriteSet, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
+import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
-import type { QueryHost } from '../host.ts'
+import type { CatalogView, QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
-import type { ReadingTransaction, SqlReads } from '../scans/reads.ts'
+import type { ReadDeps, ReadingTransaction, SqlReads } from '../scans/reads.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
@@ -31,6 +30,13 @@ import { TransactionTables } from './transaction-tables.ts'
 import { type UnbuiltIndex, withUnbuilt } from './unbuilt-indexes.ts'
 
 export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
+
+/** M14: what ties a statement or transaction to a group: a table, or the name of something in the meta group. */
+export type HomeAnchor = TableDefinition | string
+
+export function isInShard(anchor: HomeAnchor | null): boolean {
+  return anchor !== null && typeof anchor !== 'string' && isOwned(anchor)
+}
 
 /** All that a savepoint restores. Every part is immutable. */
 export interface TransactionState {
@@ -51,6 +57,7 @@ export interface TransactionSavepoint {
 interface TransactionOwner {
   readonly principal: Principal
   readonly holder: Holder | null
+  forgetAbortedHolder(): void
 }
 
 /** The memory of notifications, for each byte that they count. */
@@ -65,13 +72,13 @@ const INITIAL: TransactionState = {
 
 export class Transaction implements ReadingTransaction {
   /** The schema and the row counts as the transaction's statements see them. */
-  readonly tables: TablesView
+  readonly tables: CatalogView
   /** The same without the snapshot, as schema changes see them. */
-  readonly newestTables: TablesView
+  readonly newestTables: CatalogView
   readonly schema: TransactionSchema
   readonly stagings = new Stagings()
-  readonly host: QueryHost
-  readonly reads: SqlReads
+  #home: ReadDeps
+  #anchor: HomeAnchor | null = null
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []
@@ -82,14 +89,33 @@ export class Transaction implements ReadingTransaction {
   #lastNumber = PROVISIONAL_SEQ
 
   constructor(host: QueryHost, reads: SqlReads, session: TransactionOwner) {
-    this.host = host
-    this.reads = reads
+    session.forgetAbortedHolder()
+    this.#home = { host, reads }
     this.#session = session
     this.#memory = host.transactionMemory.open(session.principal)
-    const applied = host.group.state.tables
+    const applied = host.hosts.tables
     this.schema = new TransactionSchema(applied, reads.schemaIds, () => this.#state.draft)
     this.tables = new TransactionTables(applied, this, true)
     this.newestTables = new TransactionTables(applied, this, false)
+  }
+
+  /** That of its home, which has its locks and its snapshot, and gets its commit. */
+  get host(): QueryHost {
+    return this.#home.host
+  }
+
+  get reads(): SqlReads {
+    return this.#home.reads
+  }
+
+  /** What has fixed its home; null while it can still move. A rollback to a savepoint does not change it. */
+  get anchor(): HomeAnchor | null {
+    return this.#anchor
+  }
+
+  fixHome(home: ReadDeps, anchor: HomeAnchor): void {
+    this.#home = home
+    this.#anchor = anchor
   }
 
   get state(): TransactionState {
@@ -118,17 +144,26 @@ export class Transaction implements ReadingTransaction {
 
   /** Must precede the planning of its first query or write. */
   start(isolation: Isolation, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    const { group, clock } = this.host
+    const { group, clock, hosts } = this.host
     const { paused } = this.reads
     this.#isStarted = isolation === 'read committed'
     if (this.#isStarted) return done(null)
-    group.snapshot({ ...options, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
+    const { definitions } = hosts.tables
+    const { isShard } = group.state.sharding
+    const consistency = isShard ? 'linearizable' : options.consistency
+    group.snapshot({ ...options, consistency, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
       if (typeof state === 'string') return done(clusterError(state))
+      // M10: a shard is certain to have only the schema from before its barrier.
+      if (isShard && hosts.tables.definitions !== definitions && !this.#isEnded) {
+        state.release()
+        return this.start(isolation, options, done)
+      }
       const log = isolation === 'serializable' ? new ReadLog() : null
       this.#isStarted = true
       this.#snapshot = new TransactionSnapshot(
         state,
-        group.state.tables,
+        hosts.tables,
+        group.state.tables.lastSeq,
         log,
         paused,
         clock,
@@ -167,7 +202,7 @@ export class Transaction implements ReadingTransaction {
   /** Whether a read of the table may skip the snapshot, and use the applied state and the write set directly. */
   allowsFastPath(table: number): boolean {
     const isPublic =
-      this.schema.newest.tableById(table) === this.host.group.state.tables.definitions.tableById(table)
+      this.schema.newest.tableById(table) === this.host.hosts.tables.definitions.tableById(table)
     return isPublic && this.#snapshot === null
   }
 
@@ -182,9 +217,11 @@ export class Transaction implements ReadingTransaction {
   /** What an attempt of a local run starts from. */
   privateState(): PrivateState {
     const { writeSet, draft } = this.#state
+    const { sharding, tables } = this.host.group.state
     return {
       writeSet,
-      definitions: this.schema.newest,
+      // M8: a shard's definitions count in its own `_seq`, and its transactions have no draft.
+      definitions: sharding.isShard ? tables.definitions : this.schema.newest,
       hasChangedSchema: !draft.isEmpty,
       snapshot: this.#snapshot?.checkFor(writeSet, this.tables.definitions) ?? null,
       isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
@@ -285,6 +322,6 @@ export function excessOf(writeSet: WriteSet): SqlFailure | null {
 export interface CommitContent {
   readonly state: TransactionState
   readonly reads: readonly TableReads[]
-  readonly tables: TablesView
+  readonly tables: CatalogView
   readonly schema: SchemaCommit | null
 }

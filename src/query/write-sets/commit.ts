@@ -28,5 +28,5 @@ export function commitTransaction(
   }
   const refusal = transaction.commitRefusal()
   if (refusal !== null || state.writeSet.privateIds.length === 0) return send(refusal && failed(refusal))
-  finishPrivateTables(workOf(host, { ...call, transaction }))(send)
+  finishPrivateTables(workOf({ ...call, transaction }))(send)
 }

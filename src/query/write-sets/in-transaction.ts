@@ -25,15 +25,14 @@ export function inTransaction(
   const runWithinLimits = (inner: TransactionCall, end: Done): void =>
     run(inner, (outcome) =>
       outcome.kind === 'result' && needsRoom(inner)
-        ? makeRoom(workOf(host, inner))((failure) => end(failure ?? outcome))
+        ? makeRoom(workOf(inner))((failure) => end(failure ?? outcome))
         : end(outcome),
     )
   if (open !== null) {
     const { state } = open
     const inner = { ...call, options, transaction: open }
     // P23: a savepoint outlives this staging, but not one after the statement.
-    if (isStagingDue(open))
-      return stageAll(workOf(host, inner))((failure) => done(failure ?? { kind: 'again' }))
+    if (isStagingDue(open)) return stageAll(workOf(inner))((failure) => done(failure ?? { kind: 'again' }))
     return runWithinLimits(inner, (outcome) => {
       if (outcome.kind !== 'result') open.restore(state)
       done(outcome)

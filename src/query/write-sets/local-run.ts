@@ -25,7 +25,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { drawValues, sequenceLocks } from '../sequences/drawing-query.ts'
+import { drawValues, keepsSequenceLocks, sequenceLocks } from '../sequences/drawing-query.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { NeededLocks } from './needed-locks.ts'
@@ -124,7 +124,7 @@ export class LocalRun<T> {
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(
-      state.definitions,
+      call.transaction.schema.newest,
       'system',
       (sequence) => this.#reserved.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
     )
@@ -160,7 +160,7 @@ export class LocalRun<T> {
     const { call } = this.options
     if (outcome.kind === 'again') return this.#done(outcome)
     const { draws } = sequences
-    const drawLocks = sequenceLocks(call, draws)
+    const drawLocks = keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
     for (const lock of drawLocks) locks.require(lock)
     const missing = [...locks.missing.values()]
     const objects = missing.filter(({ mode }) => mode === 'shared')

@@ -4,7 +4,6 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { TransactionCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type LocalWork, runLocally } from './local-run.ts'
@@ -17,10 +16,10 @@ export interface TransactionWork extends ReadDeps {
 }
 
 /** The audit note is recorded by the commit, and by no command before it. */
-export function workOf(host: QueryHost, call: TransactionCall): TransactionWork {
+export function workOf(call: TransactionCall): TransactionWork {
   const { note: _note, ...options } = call.options
   return {
-    host,
+    host: call.transaction.host,
     reads: call.transaction.reads,
     call: { ...call, options: { ...options, consistency: 'linearizable' } },
   }

@@ -4,11 +4,13 @@
  */
 
 import { effectOfError } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { mayDrawDefaults } from '../sequences/drawing-writes.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { sendWritePlans } from './send.ts'
 
@@ -29,12 +31,24 @@ export class CommittedBatches {
   /** Commits the rows of an INSERT plan, in halves if they are too much for one write. */
   insert(call: StatementCall, plan: WritePlan, nowMs: number, done: BatchDone): void {
     const { rows } = plan.inputs
+    const { template } = plan
+    const table = must(
+      template.kind === 'insert' ? call.definitions.tableById(template.table) : null,
+      'table of a batch',
+    )
+    const host = this.#host.hosts.ofTable(table, call.actor.owner)
+    if (host.group.state.sharding.isShard && mayDrawDefaults(table, template, call.definitions)) {
+      const what = 'a default from a sequence in a statement that writes a sharded table in batches'
+      return done(
+        failed(new SqlFailure('NOT_SUPPORTED', [what, 'give the values, or RESET wide_statements'])),
+      )
+    }
     const batchesBefore = this.batches
     const send = (from: number, size: number): void => {
       if (from >= rows.length) return done(null)
       const inputs = { ...plan.inputs, rows: rows.slice(from, from + size) }
       const sent = { plans: [{ ...plan, inputs }], wantsRows: false, results: undefined, nowMs, isKept: true }
-      sendWritePlans(this.#host, call, sent, (outcome) => {
+      sendWritePlans(host, call, sent, (outcome) => {
         if (outcome.kind === 'done') {
           this.batches++
           this.rows += outcome.counts[0] ?? 0

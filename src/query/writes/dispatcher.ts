@@ -5,6 +5,8 @@ import { assert, must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { checkRowSecurity } from '../authorization.ts'
 import type { RunStatement, RunTransaction, StatementCall, TransactionCall } from '../call.ts'
@@ -12,13 +14,23 @@ import { queryEffectsOf, writeOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import type { BoundPlan, PlannedCall } from '../plan-cache.ts'
-import { type PreparedQuery, prepare, runSelect, type SelectPlans } from '../reads/select.ts'
+import { type PreparedQuery, runSelect, type SelectPlans, withValues } from '../reads/select.ts'
 import { transactionMessages } from '../results/transaction-results.ts'
 import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
-import { type ChosenRoute, chooseRoute, declined, isDeclined, routingStateOf } from '../routing/route.ts'
+import { type EnteredHome, enterHome, type PostponeStatement } from '../routing/enter-home.ts'
+import { homeOf } from '../routing/home.ts'
+import {
+  type ChosenRoute,
+  chooseRoute,
+  declined,
+  type ForeignUse,
+  isDeclined,
+  routingStateOf,
+} from '../routing/route.ts'
 import { bytesOfParameters } from '../runtime/kept-values.ts'
 import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
+import { mayDraw } from '../sequences/drawing-writes.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { BatchedInsert } from './batched-insert.ts'
@@ -32,6 +44,9 @@ import type { StatementPart, WriteDeps } from './statement-part.ts'
 import { writePart } from './write-part.ts'
 import { WritePlans } from './write-plans.ts'
 
+/** Without shards, they are only those of the meta group. */
+type HomeDeps = WriteDeps & Partial<EnteredHome>
+
 export class SqlDispatcher {
   readonly #deps: WriteDeps
   readonly #plans: WritePlans
@@ -42,23 +57,52 @@ export class SqlDispatcher {
   }
 
   /** INSERT, UPDATE and DELETE. */
-  readonly write: RunStatement = (call, done) => {
-    const context = new GatewayContext(this.#deps.host, call)
-    const planned = this.#plans.get(call, context.meter)
-    if (planned === null) return this.query(call, done)
-    const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call))
-    if (route === 'write plan') this.#send(call, planned, context, done)
-    else if (route === 'local run') this.#runLocally(call, planned, context, done)
-    else this.#continueAsQuery(route, call, done)
+  readonly write: RunStatement = (given, done) => {
+    const context = new GatewayContext(this.#deps.host, given)
+    const planned = this.#plans.get(given, context.meter)
+    if (planned === null) return this.query(given, done)
+    const { plan } = planned
+    const deps = this.#enter(given, plan.uses, context, done)
+    if (deps === null) return
+    const { call = given } = deps
+    const route = chooseRoute(
+      { kind: 'write plan', plan, foreignUse: foreignUseOf(deps, plan) },
+      routingStateOf(call),
+    )
+    if (route === 'write plan') this.#send(deps, call, planned, context, done)
+    else if (route === 'local run') this.#runLocally(deps, call, planned, context, done)
+    else this.#continueAsQuery(deps, route, call, done)
   }
 
   /** SELECT, and a write that has no write plan. */
-  readonly query: RunStatement = (call, done) => {
+  readonly query: RunStatement = (given, done) => {
     const { host, reads, selects } = this.#deps
-    const query = prepare(host, reads, selects, call)
-    const route = chooseRoute({ kind: 'query', plan: query.prepared.plan }, routingStateOf(call))
+    const context = new GatewayContext(host, given, reads.ids)
+    const bound = selects.get(given, context.meter)
+    const { plan } = bound.plan
+    const deps = this.#enter(given, plan.uses, context, done)
+    if (deps === null) return
+    const { call = given } = deps
+    const query = withValues(bound, context)
+    const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
     if (isDeclined(route)) done(declined(route))
-    else this.#runQuery(route, call, query, done)
+    else this.#runQuery(deps, route, call, query, done)
+  }
+
+  /** See enterHome(). */
+  #enter(
+    call: StatementCall,
+    uses: StatementUses,
+    context: GatewayContext,
+    postpone: PostponeStatement,
+  ): HomeDeps | null {
+    const deps = this.#deps
+    if (!deps.host.hosts.hasShards) return deps
+    const home = enterHome(deps, call, uses, postpone)
+    if (home === null) return null
+    context.moveTo(home)
+    const { host, reads, readsBothGroups } = home
+    return { host, reads, selects: deps.selects, call: home.call, readsBothGroups }
   }
 
   /** EXPLAIN. SELECT is delegated to `explainQuery`. */
@@ -77,15 +121,17 @@ export class SqlDispatcher {
     const [first] = calls
     if (first === undefined) return done({ kind: 'results', results: messages })
     const context = new GatewayContext(this.#deps.host, first)
+    const deps = this.#deps.host.hosts.hasShards ? this.#enterCommand(calls, context, done) : this.#deps
+    if (deps === null) return
     const fit = new CommandFit(first.definitions, first.environment.clusterVersion)
     const parts: StatementPart[] = []
     for (const [index, call] of calls.entries()) {
-      const part = atStatement(index, () => this.#routePart(call, context, fit))
+      const part = atPart(index, call, () => this.#routePart(deps, inHome(deps, call), context, fit))
       if (part === 'transaction') return done(declined(part))
       parts.push(part)
     }
-    holdValues(this.#deps, first, context)
-    sendTransaction(this.#deps, parts, { call: first, context, isKept, messages }, (outcome) => {
+    holdValues(deps, first, context)
+    sendTransaction(deps, parts, { call: first, context, isKept, messages }, (outcome) => {
       if (outcome.kind !== 'error') return done(outcome)
       const attempt = { route: 'command', error: outcome.error } as const
       const route = chooseRoute({ kind: 'command', misfit: null }, routingStateOf(first), attempt)
@@ -93,22 +139,55 @@ export class SqlDispatcher {
     })
   }
 
-  /** A misfit that has no other route is thrown like a binding error, so that a lagging node catches up first. */
-  #routePart(call: StatementCall, context: GatewayContext, fit: CommandFit): StatementPart | 'transaction' {
+  /** A transaction that needs two groups cannot be one command. Its statements then run, or are refused, one by one. */
+  #enterCommand(
+    calls: readonly StatementCall[],
+    context: GatewayContext,
+    postpone: PostponeStatement,
+  ): HomeDeps | null {
+    const first = calls[0] as StatementCall
+    const relations = this.#relationsOf(calls)
+    if (relations !== null) {
+      const asReads = relations.map((use) => ({ ...use, use: 'read' as const }))
+      if (homeOf({ relations: asReads }, first.actor).foreign === null)
+        return this.#enter(first, { relations }, context, postpone)
+    }
+    postpone(declined('transaction'))
+    return null
+  }
+
+  /** Null if a statement cannot be bound ahead of its turn. */
+  #relationsOf(calls: readonly StatementCall[]): StatementUses['relations'] | null {
+    const meter = new QueryMeter()
+    const bound = calls.filter(({ parsed }) => parsed.statement.kind === 'select' || writeOf(parsed) !== null)
     try {
-      const part = this.#partOf(call, context, fit)
-      if (!(part instanceof SqlFailure)) return part
-      const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
-      if (route === 'transaction') return route
-      throw part
-    } catch (error) {
-      throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
+      return bound.flatMap((call) => this.usesOf(call, meter).relations)
+    } catch {
+      return null
     }
   }
 
+  /** A misfit that has no other route is thrown like a binding error, so that a lagging node catches up first. */
+  #routePart(
+    deps: HomeDeps,
+    call: StatementCall,
+    context: GatewayContext,
+    fit: CommandFit,
+  ): StatementPart | 'transaction' {
+    const part = this.#partOf(deps, call, context, fit)
+    if (!(part instanceof SqlFailure)) return part
+    const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
+    if (route === 'transaction') return route
+    throw part
+  }
+
   /** Returns the statement's part of a command, or why it has none. */
-  #partOf(call: StatementCall, context: GatewayContext, fit: CommandFit): StatementPart | SqlFailure {
-    const deps = this.#deps
+  #partOf(
+    deps: HomeDeps,
+    call: StatementCall,
+    context: GatewayContext,
+    fit: CommandFit,
+  ): StatementPart | SqlFailure {
     const { statement } = call.parsed
     if (statement.kind === 'select') {
       if (queryEffectsOf(call.parsed) !== null) return noWritePlan(statement.kind)
@@ -120,17 +199,17 @@ export class SqlDispatcher {
     if (writeOf(call.parsed) === null)
       return new SqlFailure('NOT_IN_TRANSACTION', [statement.kind.toUpperCase()])
     const planned = this.#plans.get(call, context.meter)
-    if (planned === null) return noWritePlan(statement.kind)
+    if (planned === null || foreignUseOf(deps, planned.plan) !== null) return noWritePlan(statement.kind)
     return fit.addWrite(planned.plan) ?? writePart(deps, planned, call, context)
   }
 
   #send(
+    deps: WriteDeps,
     call: StatementCall,
     planned: BoundPlan<PreparedWrite>,
     context: GatewayContext,
     done: StatementCallback,
   ): void {
-    const deps = this.#deps
     const { plan } = planned
     const part = writePart(deps, planned, call, context)
     holdValues(deps, call, context)
@@ -140,18 +219,18 @@ export class SqlDispatcher {
       if (outcome.kind === 'again') return done(outcome)
       const attempt = { route: 'write plan', error: outcome.error } as const
       const route = chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), attempt)
-      if (route !== 'batched write') return this.#continueAsQuery(route, call, done)
+      if (route !== 'batched write') return this.#continueAsQuery(deps, route, call, done)
       new BatchedWrite(deps, call, plan, must(part.step, 'plan step of a write'), context, done).next()
     })
   }
 
   #runLocally(
+    deps: WriteDeps,
     call: StatementCall,
     planned: BoundPlan<PreparedWrite>,
     context: GatewayContext,
     done: StatementCallback,
   ): void {
-    const deps = this.#deps
     const lastCommand = call.session.holder?.lastCommand ?? 0
     const run = (own: TransactionCall, end: StatementCallback): void => {
       const part = writePart(deps, planned, own, context)
@@ -163,7 +242,7 @@ export class SqlDispatcher {
       const { holder } = call.session
       const attempt = { route: 'local run', error: outcome.error } as const
       const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call), attempt)
-      const next = (): void => this.#continueAsQuery(route, call, done)
+      const next = (): void => this.#continueAsQuery(deps, route, call, done)
       // P23: the next attempt needs room for its table locks.
       if (holder !== null && isSizeError(outcome.error)) holder.release(lastCommand, next)
       else next()
@@ -171,13 +250,23 @@ export class SqlDispatcher {
   }
 
   /** For a write that has a write plan, but whose route does not use it. */
-  #continueAsQuery(route: ChosenRoute | StatementError, call: StatementCall, done: StatementCallback): void {
+  #continueAsQuery(
+    deps: WriteDeps,
+    route: ChosenRoute | StatementError,
+    call: StatementCall,
+    done: StatementCallback,
+  ): void {
     if (isDeclined(route)) done(declined(route))
-    else withQueryPlan(this.#deps, call, done, (query) => this.#runQuery(route, call, query, done))
+    else withQueryPlan(deps, call, done, (query) => this.#runQuery(deps, route, call, query, done))
   }
 
-  #runQuery(route: ChosenRoute, call: StatementCall, query: PreparedQuery, done: StatementCallback): void {
-    const deps = this.#deps
+  #runQuery(
+    deps: WriteDeps,
+    route: ChosenRoute,
+    call: StatementCall,
+    query: PreparedQuery,
+    done: StatementCallback,
+  ): void {
     if (route === 'query write') return runQueryWrite(deps, call, query, done)
     if (route === 'batched insert') return new BatchedInsert(deps, call, query, done).begin()
     assert(route === 'read', 'The other routes need a write plan')
@@ -186,6 +275,27 @@ export class SqlDispatcher {
     checkRowSecurity(call.session, prepared.plan.tables.keys())
     runSelect(deps.host, deps.reads, call, prepared, frame, done)
   }
+}
+
+function foreignUseOf({ call, readsBothGroups }: HomeDeps, plan: PreparedWrite): ForeignUse {
+  if (readsBothGroups) return 'rows'
+  return call !== undefined && isOwned(plan.table) && mayDraw(plan, call.definitions) ? 'sequences' : null
+}
+
+/** All statements of a command read with the options that its home has given to the first. */
+function inHome({ call: first }: HomeDeps, call: StatementCall): StatementCall {
+  return first !== undefined && call.options.minRevision ? { ...call, options: first.options } : call
+}
+
+/** Attributes a SqlFailure to a statement of a command. */
+function atPart<T>(index: number, { parsed }: StatementCall, work: () => T): T {
+  return atStatement(index, () => {
+    try {
+      return work()
+    } catch (error) {
+      throw error instanceof SqlFailure ? error.withPosition(parsed.statement.at) : error
+    }
+  })
 }
 
 /** Q11: a write keeps its values while it searches or waits. The meter holds those that have just been evaluated. */

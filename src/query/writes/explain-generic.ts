@@ -21,7 +21,7 @@ import { writePlanOrNull } from './write-plans.ts'
 export function explainGeneric(host: QueryHost, call: StatementCall): readonly string[] {
   const { parsed, definitions, namespace } = call
   const { statement } = parsed
-  const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
+  const rowsOf = (table: number): number => host.hosts.tables.rowsOf(table)
   const contextOf = (inputs: StatementInputs): PlanContext => ({ definitions, namespace, inputs, rowsOf })
   const context = new GatewayContext(host, call)
   /** Hoisted expressions are evaluated, unless they depend on a parameter. */

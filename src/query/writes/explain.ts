@@ -10,6 +10,7 @@ import { queryEffectsOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { explainResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
+import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, declined, isDeclined, routingStateOf } from '../routing/route.ts'
 import { explainGeneric } from './explain-generic.ts'
 import type { WriteDeps } from './statement-part.ts'
@@ -32,8 +33,10 @@ export function explainWriteRunner(
     if (statement.kind === 'select' && queryEffectsOf(explained.parsed) === null) {
       if (!isAnalyze) return explainQuery(call, done)
       const { plan } = deps.selects.get(explained).plan
+      const home = deps.host.hosts.hasShards ? enterHome(deps, call, plan.uses, done) : { call }
+      if (home === null) return
       const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
-      return isDeclined(route) ? done(declined(route)) : explainQuery(call, done)
+      return isDeclined(route) ? done(declined(route)) : explainQuery(home.call, done)
     }
     if (isAnalyze) {
       const what =
@@ -67,6 +70,6 @@ function linesOf(
     plan,
     values: evaluateAll(plan.values, { values: inputs.values, context }),
     query,
-    rowsOf: (table) => host.group.state.tables.rowsOf(table),
+    rowsOf: (table) => host.hosts.tables.rowsOf(table),
   })
 }

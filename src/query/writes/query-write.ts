@@ -66,7 +66,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
     const { plan } = query.prepared
     const { write } = plan
     if (outcome.kind !== 'error' || write === null) return done(outcome)
-    const run = workOf(deps.host, call)
+    const run = workOf(call)
     const cascades = cascadesOf(call.definitions, write)
     const attempt = {
       route: 'query write',
@@ -104,7 +104,7 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, first: WriteOperati
       return done({ kind: 'again' })
     lockTables(deps, call, { ...query, isLarge: true }, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
-      endLargeWrite(workOf(deps.host, call))((failure) => done(failure ?? outcome))
+      endLargeWrite(workOf(call))((failure) => done(failure ?? outcome))
     })
   })
 }

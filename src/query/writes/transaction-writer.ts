@@ -131,7 +131,7 @@ export class TransactionWriter implements RowWriter {
     // Cascades may have filled tables that are not private.
     const excess = excessOf(this.#call.transaction.state.writeSet)
     if (excess !== null) throw excess
-    const staging = stageIfDue(workOf(this.#deps.host, this.#call))
+    const staging = stageIfDue(workOf(this.#call))
     yield* this.#request<null>((done) => staging((failure) => done(failure ?? { kind: 'done', value: null })))
   }
 

@@ -13,8 +13,8 @@ import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 export class WritePlans {
   readonly #cache: PlanCache<PreparedWrite | null>
 
-  constructor({ group }: QueryHost) {
-    const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
+  constructor({ hosts }: QueryHost) {
+    const rowsOf = (table: number): number => hosts.tables.rowsOf(table)
     this.#cache = new PlanCache(
       ({ parsed, definitions, namespace }, inputs) =>
         writePlanOrNull(parsed.statement, { definitions, namespace, inputs, rowsOf }),

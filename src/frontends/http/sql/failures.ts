@@ -64,6 +64,7 @@ const SQL_CODES: Readonly<Partial<Record<SqlErrorName, string>>> = {
   MISSING_FILE: 'MISSING_FILE',
   EXTRA_FILE: 'EXTRA_FILE',
   FILE_MISUSE: 'INVALID_INPUT',
+  CROSS_GROUP: 'CROSS_GROUP',
 }
 
 /** SQLSTATEs: permission denied; syntax error, unsupported feature, or limit exceeded. */

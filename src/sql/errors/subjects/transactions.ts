@@ -111,4 +111,15 @@ export const transactionErrors = {
     text: 'rolling back to this savepoint is not supported, because a large transaction has stored rows since',
     hint: 'roll back the whole transaction, or to a savepoint from before it became large',
   },
+  CROSS_GROUP: {
+    number: 2050,
+    state: '0A000',
+    text: '{0} is in a shard, and cannot be combined here with {1}, which belongs to the meta group; {2}',
+  },
+  LOCKS_ENDED: {
+    number: 2051,
+    state: '40001',
+    text: 'could not serialize access because the transaction has lost its locks in a shard',
+    hint: 'a schema change ends the transactions that have locked its table; roll back and run the transaction again',
+  },
 } as const satisfies SqlErrorSpecs

@@ -1,0 +1,127 @@
+/**
+ * Entering a home (M14): checks a statement's home against its session, and moves its transaction there. Statements are
+ * planned against the meta group's catalog, so that all shards share the plans.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
+import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { StatementCall } from '../call.ts'
+import { type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { type HomeAnchor, type Isolation, isInShard } from '../transactions/transaction.ts'
+import {
+  ADVISORY_LOCK,
+  checkSameGroup,
+  crossGroup,
+  homeOf,
+  SCHEMA_CHANGE,
+  type StatementHome,
+} from './home.ts'
+
+/** The services of a statement's home group, and the call to run there. */
+export interface EnteredHome extends ReadDeps {
+  readonly call: StatementCall
+  readonly readsBothGroups: boolean
+}
+
+export type PostponeStatement = (outcome: FailedOutcome | { readonly kind: 'again' }) => void
+
+/**
+ * For a cluster with shards. Returns null if the statement has to wait for its shard or for its transaction's snapshot;
+ * `postpone` is then told to plan it again. Throws SqlFailure, before anything has happened.
+ */
+export function enterHome(
+  deps: ReadDeps,
+  given: StatementCall,
+  uses: StatementUses,
+  postpone: PostponeStatement,
+): EnteredHome | null {
+  const { transaction, actor, record } = given
+  const home = homeOf(uses, actor)
+  const { anchor, foreign } = home
+  const usesShard = isInShard(anchor) || isInShard(foreign)
+  const call = usesShard && given.options.minRevision ? { ...given, options: forShard(given.options) } : given
+  const isolation = isolationOf(call, home)
+  const keepsSnapshot = isolation !== 'read committed'
+  if (uses.advisoryLocks) checkSameGroup(transaction?.anchor ?? null, ADVISORY_LOCK)
+  if (keepsSnapshot) checkSameGroup(anchor, foreign, true)
+  if (usesShard && waitsForShard(deps, call, uses, postpone)) return null
+  // The catalogs must come from the snapshot too. A query without tables leaves the choice to a later statement.
+  const read = keepsSnapshot ? uses.relations.map(({ relation }) => relation).find(isTable) : undefined
+  if (anchor !== null && (home.isLocking || read)) fixHome(deps, call, anchor, !home.isLocking)
+  else if (read && transaction?.anchor === null) fixHome(deps, call, read, true)
+  if (transaction?.isStarted === false && (read || !keepsSnapshot)) {
+    transaction.start(isolation, call.options, (error) => {
+      if (keepsSnapshot) postpone(error === null ? { kind: 'again' } : { kind: 'error', error })
+    })
+    if (keepsSnapshot) return null
+  }
+  const { host, reads } = depsOf(deps, call, anchor)
+  if (record !== null && anchor !== null) record.home = host
+  return { host, reads, call, readsBothGroups: foreign !== null }
+}
+
+/** For whatever writes, locks or keeps a snapshot. Throws SqlFailure if the session is tied to the other group. */
+export function fixHome(deps: ReadDeps, call: StatementCall, anchor: HomeAnchor, isRead = false): void {
+  const { transaction, session } = call
+  // A shard could not refuse the writes of a session that has lost its advisory locks (P18).
+  if (session.holder?.sessionLocks.size) checkSameGroup(ADVISORY_LOCK, anchor)
+  if (transaction === null) return
+  checkSameGroup(transaction.anchor, anchor, isRead || transaction.snapshot !== null)
+  if (transaction.anchor === null) transaction.fixHome(depsOf(deps, call, anchor), anchor)
+}
+
+function depsOf(
+  { host: { hosts }, reads }: ReadDeps,
+  call: StatementCall,
+  anchor: HomeAnchor | null,
+): ReadDeps {
+  const host = isInShard(anchor) ? hosts.ofOwner(call.actor.owner) : hosts.meta
+  return { host, reads: reads.of(host) }
+}
+
+/** M16: a minimum revision is one of the meta group, so only a linearizable read of a shard is certain to meet it. */
+function forShard(options: ExecuteOptions): ExecuteOptions {
+  return { ...options, consistency: 'linearizable', minRevision: 0 }
+}
+
+/** M15: a single query can always read both groups, and so can a single write over HTTP. */
+function isolationOf(call: StatementCall, { isLocking, foreign }: StatementHome): Isolation {
+  const { transaction, session, isRequest, executor } = call
+  if (transaction === null) return isLocking && !isRequest ? session.isolation : 'read committed'
+  if (transaction.isStarted) return transaction.snapshot === null ? 'read committed' : 'repeatable read'
+  if (!isRequest) return session.isolation
+  return executor.isWholeStep && foreign !== null ? 'read committed' : 'serializable'
+}
+
+/** Stale reads and local runs skip M10's wait, so they could meet a replica that lacks the planned definitions. */
+function waitsForShard(
+  { host }: ReadDeps,
+  call: StatementCall,
+  uses: StatementUses,
+  postpone: PostponeStatement,
+): boolean {
+  const { transaction, actor, options } = call
+  if (transaction?.snapshot) return false
+  const { group } = host.hosts.ofOwner(actor.owner)
+  for (const { relation: table } of uses.relations) {
+    if (!isTable(table) || !isOwned(table)) continue
+    // The shard learns of a transaction's schema changes only after its commit.
+    if (host.hosts.tables.definitions.tableById(table.id) !== table) throw crossGroup(table, SCHEMA_CHANGE)
+    if (isCopyOf(table, group.state.tables.definitions.tableById(table.id))) continue
+    group.readBarrier(forShard(options), (code) =>
+      postpone(code === null ? { kind: 'again' } : refusedWith(code)),
+    )
+    return true
+  }
+  return false
+}
+
+function isCopyOf(table: TableDefinition, copy: TableDefinition | null): boolean {
+  if (copy?.version !== table.version) return false
+  return table.indexes.every(
+    ({ id, state }) =>
+      state !== 'ready' || copy.indexes.some((index) => index.id === id && index.state === state),
+  )
+}
