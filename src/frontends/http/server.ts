@@ -296,7 +296,9 @@ export class HttpFrontend {
       return refuse(reply, UNSUPPORTED_FRAMING)
     }
     const connection = this.#connections.get(raw.socket)
-    this.#guard.check(raw, routeOptions.config, connection, (refusal, who) => {
+    // No privilege is needed to learn that a route does not exist.
+    const config = request.is404 ? { privilege: 'own' } : routeOptions.config
+    this.#guard.check(raw, config, connection, (refusal, who) => {
       request.identity = who
       const { principal } = who
       if (connection !== undefined) connection.client.principal = principal

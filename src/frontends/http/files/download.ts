@@ -50,6 +50,8 @@ export function downloadRoutes(app: FastifyInstance, frontend: FrontendContext, 
     })
   }
   add('/v1/files/:namespace/:table/:subfolder/:name', openStoredFile)
+  // KalamDB's SDK builds its download links with this prefix.
+  add('/api/v1/files/:namespace/:table/:subfolder/:name', openStoredFile)
   add('/v1/exports/:user/:id', openExport)
 }
 

@@ -120,6 +120,7 @@ test("the requests of KalamDB's SDK work: queryWithFiles(), and both forms of ge
   assert.deepEqual([name, mime], ['Read Me.md', 'text/markdown'])
   for (const stored of [`${id}-read-me.md`, `${id}.md`])
     assert.equal(await (await fetch(`${origin}/v1/files/app/docs/${sub}/${stored}`)).text(), '# Read')
+  assert.equal(await (await fetch(`${origin}/api/v1/files/app/docs/${sub}/${id}`)).text(), '# Read')
 })
 
 test('a refused request says why, and leaves nothing', async (t) => {
@@ -162,7 +163,11 @@ test('R19: without credentials, neither route is reached', async (t) => {
   const client = await node.fixture.webClient()
   client.send(formHead(MiB))
   assert.equal(await client.take(12), 'HTTP/1.1 401')
-  assert.equal(codeOf(await node.fixture.http('/v1/files/app/docs/f0001/1')), '401 MISSING_AUTHORIZATION')
+  for (const prefix of ['/v1', '/api/v1'])
+    assert.equal(
+      codeOf(await node.fixture.http(`${prefix}/files/app/docs/f0001/1`)),
+      '401 MISSING_AUTHORIZATION',
+    )
 })
 
 test('a client that disconnects or stalls leaves nothing', async (t) => {
