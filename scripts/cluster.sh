@@ -46,6 +46,7 @@ uses deploy/kalamdb, or deploy/docker if containers or volumes of that project a
 
 Environment:
   KVORUM_PASSWORD      the cluster password
+  KVORUM_SHARDS        the number of shards of a new cluster (default: none)
   CLUSTER_DATA         with --local: the data directory
   CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT, CLUSTER_POSTGRES_PORT, CLUSTER_SENTINEL_PORT
                        with --local: the ports of node 1
@@ -206,14 +207,15 @@ start() {
 }
 
 start_local() {
-  local ports=()
-  # An existing cluster keeps its ports.
+  local options=()
+  # An existing cluster keeps its ports and shards.
   if [[ ! -f "$DATA/cluster.json" ]]; then
-    ports=(--nodes "$NODES" --redis-port "$REDIS_PORT" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT")
-    if [[ -n "${CLUSTER_POSTGRES_PORT:-}" ]]; then ports+=(--postgres-port "$CLUSTER_POSTGRES_PORT"); fi
-    if [[ -n "${CLUSTER_SENTINEL_PORT:-}" ]]; then ports+=(--sentinel-port "$CLUSTER_SENTINEL_PORT"); fi
+    options=(--nodes "$NODES" --redis-port "$REDIS_PORT" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT")
+    if [[ -n "${KVORUM_SHARDS:-}" ]]; then options+=(--shards "$KVORUM_SHARDS"); fi
+    if [[ -n "${CLUSTER_POSTGRES_PORT:-}" ]]; then options+=(--postgres-port "$CLUSTER_POSTGRES_PORT"); fi
+    if [[ -n "${CLUSTER_SENTINEL_PORT:-}" ]]; then options+=(--sentinel-port "$CLUSTER_SENTINEL_PORT"); fi
   fi
-  kvorum cluster start --data "$DATA" ${ports[@]+"${ports[@]}"}
+  kvorum cluster start --data "$DATA" ${options[@]+"${options[@]}"}
 }
 
 stop() {

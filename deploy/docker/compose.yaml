@@ -8,6 +8,7 @@
 # KVORUM_PUBLISH          address to publish ports on (default: 127.0.0.1)
 # KVORUM_POSTGRES         set it to any value to publish the PostgreSQL ports 5432 to 5434 (default: not published)
 # KVORUM_PASSWORD         client password (default: none; in that case, publish ports only on 127.0.0.1)
+# KVORUM_SHARDS           number of shards of a new cluster (default: none)
 # KVORUM_CLUSTER_SECRET   file with the cluster secret, readable by user 1000 (default: a development secret)
 
 x-node: &node
@@ -44,6 +45,7 @@ x-environment: &environment
   KVORUM_CLUSTER: node1=simple-kv-node1:9090,node2=simple-kv-node2:9090,node3=simple-kv-node3:9090
   KVORUM_CLUSTER_SECRET_FILE: /run/secrets/cluster-secret
   KVORUM_PASSWORD: ${KVORUM_PASSWORD:-}
+  KVORUM_SHARDS: ${KVORUM_SHARDS:-}
   # Without a password, anyone who can reach a published port can read and change all data.
   KVORUM_INSECURE: "true"
   # Answer inline (non-RESP) commands in the plain line protocol: OK, the value, or DELETED.

@@ -7,6 +7,7 @@
 #
 # KVORUM_PUBLISH    address to publish ports on (default: 127.0.0.1)
 # KVORUM_PASSWORD   client password (default: none; in that case, publish ports only on 127.0.0.1)
+# KVORUM_SHARDS     number of shards of a new cluster (default: none; see docs/operations/shards.md)
 # RUST_LOG          log level, e.g. info,kalamdb_raft=debug
 
 x-node: &node
@@ -28,6 +29,7 @@ x-node: &node
     KVORUM_CONFIG: /data/server.toml
     KVORUM_DATA: /data/rocksdb
     KVORUM_PASSWORD: ${KVORUM_PASSWORD:-}
+    KVORUM_SHARDS: ${KVORUM_SHARDS:-}
     # Without a password, anyone who can reach a published port can read and change all data.
     KVORUM_INSECURE: "true"
     RUST_LOG: ${RUST_LOG:-info}

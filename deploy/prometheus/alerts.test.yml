@@ -48,6 +48,34 @@ tests:
               summary: 'The cluster has no leader.'
               description: 'No reachable node has had a leader for a minute. Writes fail, and only stale reads are served.'
               runbook: docs/runbooks/KvorumNoLeader.md
+  - name: KvorumShardNoQuorum
+    interval: 1m
+    input_series:
+      - series: 'kvorum_group_has_quorum{job="kvorum",instance="n1:8080",group="meta"}'
+        values: '0x65'
+      - series: 'kvorum_group_has_quorum{job="kvorum",instance="n1:8080",group="shard1"}'
+        values: '0x65'
+      - series: 'kvorum_group_has_quorum{job="kvorum",instance="n2:8080",group="shard1"}'
+        values: '1x65'
+      - series: 'kvorum_group_has_quorum{job="kvorum",instance="n1:8080",group="shard2"}'
+        values: '1x5 0x60'
+      - series: 'kvorum_group_has_quorum{job="kvorum",instance="n2:8080",group="shard2"}'
+        values: '1x5 0x60'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: KvorumShardNoQuorum
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: KvorumShardNoQuorum
+        exp_alerts:
+          - exp_labels:
+              severity: critical
+              job: 'kvorum'
+              group: 'shard2'
+            exp_annotations:
+              summary: 'shard2 has no leader with a quorum.'
+              description: 'The USER and STREAM rows of its accounts are unavailable, and changes of the schema and of accounts report errors.'
+              runbook: docs/runbooks/KvorumShardNoQuorum.md
   - name: KvorumInsufficientMembers
     interval: 1m
     input_series:

@@ -21,6 +21,15 @@ groups:
           summary: 'The cluster has no leader.'
           description: 'No reachable node has had a leader for a minute. Writes fail, and only stale reads are served.'
           runbook: docs/runbooks/KvorumNoLeader.md
+      - alert: KvorumShardNoQuorum
+        expr: 'max by (job, group) (kvorum_group_has_quorum{job="kvorum",group=~"shard.+"}) == 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.group }} has no leader with a quorum.'
+          description: 'The USER and STREAM rows of its accounts are unavailable, and changes of the schema and of accounts report errors.'
+          runbook: docs/runbooks/KvorumShardNoQuorum.md
       - alert: KvorumInsufficientMembers
         expr: 'sum by (job) (up{job="kvorum"}) < (count by (job) (up{job="kvorum"}) + 1) / 2'
         for: 3m
@@ -119,7 +128,7 @@ groups:
           description: '{{ $labels.peer }} has not acknowledged these log entries to the leader.'
           runbook: docs/runbooks/KvorumFollowerLag.md
       - alert: KvorumApplyLag
-        expr: 'kvorum_raft_commit_index{job="kvorum"} - kvorum_raft_applied_index{job="kvorum"} > 10000'
+        expr: 'kvorum_raft_commit_index{job="kvorum"} - kvorum_raft_applied_index{job="kvorum"} > 10000 or kvorum_group_lag_entries{job="kvorum",group=~"shard.+"} > 10000'
         for: 5m
         labels:
           severity: warning

@@ -201,8 +201,6 @@ export interface NodeMetrics extends GroupMetrics {
   /** Seconds per write and sync of the log. */
   readonly logSync: Histogram
   readonly peers: readonly PeerMetrics[]
-  /** The meta group, whose metrics are also the inherited ones, and then the shards. */
-  readonly groups: readonly (GroupStatus & GroupMetrics)[]
   readonly watches: WatchMetrics
   /** Scheduled backups. */
   readonly backups: BackupMetrics

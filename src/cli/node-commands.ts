@@ -4,12 +4,14 @@
  */
 
 import type { Command } from 'commander'
+import { groupName, isGroupAvailable } from '../api/group-summary.ts'
 import type { Argument } from '../client/connection.ts'
 import { parseHostPort } from '../lib/host-port.ts'
 import { type StatusReport, statusOf } from './cluster/probe.ts'
 import { sendCommand } from './data-commands.ts'
 import { CliError, exitCodes, note, print, printResult, usageError } from './exit.ts'
 import { type NewMember, untilJoined } from './node-join.ts'
+import { bytesText } from './progress.ts'
 import { isTimeoutGiven, targetOf, withExamples, withJson } from './subcommand.ts'
 import { formatTable } from './table.ts'
 
@@ -70,7 +72,23 @@ function describe(report: StatusReport): string {
     ...rows.map(([name = '', value = '']) => `${name.padEnd(11)}${value}`),
     '',
     memberTable(report),
+    ...groupTable(report),
   ].join('\n')
+}
+
+/** The lines about the Raft groups of a sharded cluster. */
+function groupTable({ groups = [] }: StatusReport): string[] {
+  if (groups.length < 2) return []
+  const rows = groups.map((group) => [
+    groupName(group.id, groups.length),
+    isGroupAvailable(group) ? group.leader : 'none',
+    String(group.term),
+    String(group.lagEntries),
+    bytesText(group.storeBytes),
+    bytesText(group.logBytes),
+    group.voters.join(','),
+  ])
+  return ['', formatTable(['GROUP', 'LEADER', 'TERM', 'LAG', 'DATA', 'LOG', 'VOTERS'], rows)]
 }
 
 function memberTable(report: StatusReport): string {

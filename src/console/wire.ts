@@ -47,6 +47,18 @@ export interface ConsolePeerMetrics {
   readonly httpAddress: string
 }
 
+/** A member's replica of a Raft group. */
+export interface ConsoleGroupMetrics {
+  readonly name: string
+  /** '' while the member knows no leader with a quorum. */
+  readonly leader: string
+  readonly term: number
+  /** The number of committed entries that the replica has not applied. */
+  readonly lag: number
+  readonly storeBytes: number
+  readonly logBytes: number
+}
+
 export type Timed = 'read' | 'write' | 'sql' | 'sync'
 
 export interface ConsoleMetrics {
@@ -65,6 +77,8 @@ export interface ConsoleMetrics {
   readonly reasons: readonly string[]
   readonly keyspace: readonly { readonly database: number; readonly keys: number }[]
   readonly peers: readonly ConsolePeerMetrics[]
+  /** The meta group and then the shards. Absent from binaries that do not support shards. */
+  readonly groups?: readonly ConsoleGroupMetrics[]
   readonly freeBytes: number | null
   readonly tableBytes: number
   readonly logBytes: number

@@ -38,6 +38,13 @@ export class Histogram {
     this.sum += value
   }
 
+  /** Adds the values of a histogram with the same bounds. */
+  add({ counts, sum }: Histogram): void {
+    for (const [bucket, count] of counts.entries())
+      this.counts[bucket] = (this.counts[bucket] as number) + count
+    this.sum += sum
+  }
+
   get count(): number {
     let count = 0
     for (const bucket of this.counts) count += bucket

@@ -356,7 +356,19 @@ export class RaftGroup implements Group {
     if (this.#supervisor === null) return bootstrappingStatus(identity, waitingFor())
     const { replica, space, leaving } = this.#supervisor
     const nowMs = this.#options.clock.monotonicMs()
-    return nodeStatus({ ...this.#options, identity, replica, space, nowMs, leaving, groups: this.statuses() })
+    const shards = this.#shards.flatMap((shard) =>
+      shard.replica === null ? [] : { ...shard.#options, replica: shard.replica },
+    )
+    return nodeStatus({
+      ...this.#options,
+      shards,
+      identity,
+      replica,
+      space,
+      nowMs,
+      leaving,
+      groups: this.statuses(),
+    })
   }
 
   /** M6: the status of this group and of its shards, as far as they have started. */

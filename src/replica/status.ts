@@ -8,12 +8,10 @@ import type { Member, PeerId } from '../protocol/members.ts'
 import type { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
 import type { DamageRegistry } from '../storage/damage.ts'
-import type { Store } from '../storage/lsm/types.ts'
-import type { Log } from '../storage/wal/types.ts'
 import { hostOf } from '../transport/address.ts'
 import type { ConnectedPeer, Transport } from '../transport/types.ts'
+import { type CounterSources, nodeCounters } from './counters.ts'
 import { READY_LAG_MS, shardChecks } from './group-status.ts'
-import type { SpaceMonitor } from './guards/space-monitor.ts'
 import type { Configuration } from './members/configuration.ts'
 import type { Replica } from './replica.ts'
 import type { Timing } from './timing.ts'
@@ -29,15 +27,9 @@ export interface NodeIdentity {
   readonly httpAddress: string
 }
 
-export interface StatusSources {
+export interface StatusSources extends CounterSources {
   readonly group: number
   readonly identity: NodeIdentity
-  readonly replica: Replica
-  readonly engine: Engine
-  readonly log: Log
-  readonly store: Store
-  readonly damage: DamageRegistry
-  readonly space: SpaceMonitor
   readonly transport: Transport
   readonly timing: Timing
   readonly nowMs: number
@@ -121,7 +113,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
     ready: checks.every(({ failure, isWarning }) => failure === null || isWarning === true),
     reasons,
     checks,
-    counters: counters(sources),
+    counters: nodeCounters(sources),
     groups: sources.groups,
   }
 }
@@ -243,61 +235,4 @@ function identityFields(identity: NodeIdentity, { redisAddress, httpAddress }: P
   const { self, clusterId, bootId, version, machine } = identity
   const { name, peerId } = self
   return { name, peerId, clusterId, bootId, version, machine, redisAddress, httpAddress }
-}
-
-function counters(sources: StatusSources): Record<string, number> {
-  const { replica, engine, log, store } = sources
-  const logStatus = log.status()
-  const storeStatus = store.status()
-  return {
-    entries_proposed: replica.leaderSide.proposer.entriesCut,
-    commands_proposed: replica.leaderSide.proposer.commandsCut,
-    commands_applied: replica.applier.commandsApplied,
-    apply_misses: replica.applier.misses,
-    writes_resolved: replica.clients.forwarder.resolved,
-    writes_held: replica.clients.forwarder.heldCount,
-    writes_unresolved: replica.clients.forwarder.unresolvedCount,
-    stream_restarts: replica.clients.forwarder.restarts,
-    read_rounds: replica.clients.gate.rounds,
-    reads_waiting: replica.clients.gate.waiting,
-    apply_stalls: replica.applier.stalls,
-    elections: replica.elections.elections,
-    leader_changes: replica.elections.leaderChanges,
-    sessions: engine.sessionCount,
-    lock_holders: engine.locks.stats.holders,
-    lock_grants: engine.locks.stats.grants,
-    lock_waiters: engine.locks.stats.waiters,
-    lock_bytes: engine.locks.stats.bytes,
-    deadlocks: engine.locks.stats.deadlocks,
-    keyspace_hits: engine.keyspaceStats.hits,
-    keyspace_misses: engine.keyspaceStats.misses,
-    expired_keys: engine.keyspaceStats.expiredKeys,
-    snapshots_sent: replica.leaderSide.sender.sent,
-    snapshots_received: replica.installer.receiver.received,
-    snapshot_bytes_sent: replica.leaderSide.sender.bytesSent,
-    log_syncs: logStatus.syncs,
-    log_bytes: logStatus.logBytes,
-    log_bytes_written: logStatus.bytesWritten,
-    log_segments: logStatus.segments,
-    log_sync_age_ms: logStatus.syncAgeMs,
-    entry_cache_bytes: logStatus.cacheBytes,
-    memtable_bytes: storeStatus.memtableBytes,
-    tables: storeStatus.tables,
-    table_bytes: storeStatus.tableBytes,
-    table_entries: storeStatus.tableEntries,
-    index_bytes: storeStatus.indexBytes,
-    pinned_bytes: storeStatus.pinnedBytes,
-    cache_bytes: storeStatus.cacheBytes,
-    cache_hits: storeStatus.cacheHits,
-    cache_misses: storeStatus.cacheMisses,
-    warm_reads: storeStatus.warmReads,
-    cold_reads: storeStatus.coldReads,
-    flushes: storeStatus.flushes,
-    compactions: storeStatus.compactions,
-    bytes_flushed: storeStatus.bytesFlushed,
-    bytes_compacted: storeStatus.bytesCompacted,
-    job_failures: storeStatus.jobFailures,
-    damaged_places: sources.damage.count,
-    disk_free_bytes: Math.min(sources.space.report.freeBytes, Number.MAX_SAFE_INTEGER),
-  }
 }

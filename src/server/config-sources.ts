@@ -172,7 +172,7 @@ function readKalam(
   warnings: string[],
 ): void {
   const theirs = Object.entries(values).filter(([key]) => !isOwnTable(key))
-  const { settings, ignored, oidc } = readKalamFile(Object.fromEntries(theirs))
+  const { settings, ignored, oidc, hasUserShards } = readKalamFile(Object.fromEntries(theirs))
   for (const { key, text, path: name } of settings) {
     found.set(key, { text, name: `${name} (${path})`, from: `${path}: ${name}` })
   }
@@ -182,8 +182,9 @@ function readKalam(
     )
   }
   if (ignored.length > 0) {
+    const advice = hasUserShards ? '. To shard a new cluster, use --shards or KVORUM_SHARDS' : ''
     warnings.push(
-      `${path} is a KalamDB configuration file. These settings are ignored: ${ignored.join(', ')}`,
+      `${path} is a KalamDB configuration file. These settings are ignored: ${ignored.join(', ')}${advice}`,
     )
   }
 }

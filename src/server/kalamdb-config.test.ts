@@ -80,8 +80,10 @@ describe("KalamDB's server.toml", () => {
     assert.deepEqual(named, [
       'server1.toml is a KalamDB configuration file. ' +
         'These settings are ignored: transaction_timeout_secs, [server] workers, ' +
-        '[storage.rocksdb] block_cache_size, [cluster] user_shards',
+        '[storage.rocksdb] block_cache_size, [cluster] user_shards. ' +
+        'To shard a new cluster, use --shards or KVORUM_SHARDS',
     ])
+    assert.equal(resolve(FILE).config.shards, 0)
   })
 
   test('counts behind settings of ours that stand above it, and behind variables', () => {

@@ -23,6 +23,8 @@ export interface KalamFile {
   readonly ignored: readonly string[]
   /** The tables that enable an external identity provider. */
   readonly oidc: readonly string[]
+  /** M1: `user_shards` is among the ignored keys, because shards refuse statements that work without them. */
+  readonly hasUserShards: boolean
 }
 
 export function isKalamFile(values: Table): boolean {
@@ -81,6 +83,7 @@ export function readKalamFile(values: Table): KalamFile {
   return {
     settings,
     ignored: [...ignored].map(([table, keys]) => `${table === '' ? '' : `[${table}] `}${keys.join(' ')}`),
+    hasUserShards: ignored.get('cluster')?.includes('user_shards') === true,
     oidc: leaves.flatMap(([table, key, value]) =>
       OIDC_TABLE.test(table) && key === 'enabled' && value === true ? table : [],
     ),

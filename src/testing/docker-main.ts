@@ -25,7 +25,8 @@ const ORDER: Readonly<Record<string, () => Promise<scenarios.ScenarioMetrics>>> 
   documents: upkeep.documents,
   'cluster-script': scripts.clusterScript,
   volumes: scenarios.volumes,
-  kalamdb,
+  kalamdb: () => kalamdb(0),
+  'kalamdb-shards': () => kalamdb(4),
 }
 
 process.exitCode = await main()

@@ -12,10 +12,12 @@ import { HOST, type LocalNode } from './layout.ts'
 const PROBE_TIMEOUT_MS = 3_000
 
 /** A node's status as KVORUM STATUS reports it in JSON. */
-export interface StatusReport extends Omit<NodeStatus, 'machine' | 'engineLevel' | 'peers'> {
+export interface StatusReport extends Omit<NodeStatus, 'machine' | 'engineLevel' | 'peers' | 'groups'> {
   /** Absent from binaries that only support cluster versions below 9. */
   readonly engineLevel?: number
   readonly peers: readonly PeerReport[]
+  /** Absent from binaries that do not support shards. */
+  readonly groups?: NodeStatus['groups']
 }
 
 export interface PeerReport extends Omit<PeerStatus, 'member' | 'lastHeardMs'> {

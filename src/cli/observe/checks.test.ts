@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import type { GroupStatus } from '../../api/execute.ts'
 import { ReplyError } from '../../client/reply.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { StatusReport } from '../cluster/probe.ts'
@@ -31,6 +32,8 @@ interface Trouble {
   readonly metrics?: Readonly<Record<string, number>>
   readonly status?: Partial<StatusReport>
   readonly engineLevel?: number
+  /** Applies to the only shard on all nodes. */
+  readonly shard?: Partial<GroupStatus>
   readonly node?: Partial<NodeDiagnostics>
   readonly cluster?: Partial<ClusterDiagnostics>
 }
@@ -46,6 +49,14 @@ const histogram = (name: string, counts: object): Record<string, number> =>
 const peerOf = (name: string) => {
   const facts = { voter: true, learner: false, reachable: true, matchIndex: 0, lastHeardMs: 0 }
   return { ...facts, member: { name, peerAddress: `${name}:1` }, redisAddress: '', httpAddress: '' }
+}
+
+const groupsWith = (shard: Partial<GroupStatus> = {}): GroupStatus[] => {
+  const well = { leader: 'n1', quorum: true, voters: ['n1', 'n2', 'n3'], lagEntries: 0, storeBytes: 0 }
+  return [
+    { ...well, id: 0 },
+    { ...well, id: 1, ...shard },
+  ] as GroupStatus[]
 }
 
 /** The metrics apply to all three nodes. The rest of the fault applies to n3. */
@@ -65,6 +76,7 @@ function findingsOf(trouble: Trouble) {
       space: 'ok',
       checks: [],
       peers,
+      groups: groupsWith(trouble.shard),
       ...own.status,
     }
     return {
@@ -88,6 +100,13 @@ test('each trouble is found by its check and no other, with a remedy', () => {
     ['fail leader', { status: { checks: [{ name: 'quorum', failure: 'no majority is reachable' }] } }],
     ['warn voters', { node: { peer: { ...peerOf('n3'), voter: false, learner: true } } }],
     ['warn lag', { metrics: { 'kvorum_peer_lag_entries{peer="n3"}': 20_000 } }],
+    [
+      'fail shards',
+      { shard: { leader: '' }, status: { checks: [{ name: 'shards', failure: 'no leader' }] } },
+    ],
+    ['fail shards', { status: { groups: groupsWith({ quorum: false }) } }],
+    ['warn shards', { status: { groups: groupsWith({ lagEntries: 20_000 }) } }],
+    ['warn shards', { shard: { voters: ['n1', 'n2'] } }],
     ['warn versions', { status: { version: '2' } }],
     ['warn engine level', { engineLevel: ENGINE_LEVEL - 1 }],
     ['warn backups', { metrics: { kvorum_backup_last_success_timestamp_seconds: NOW - 8_000 } }],

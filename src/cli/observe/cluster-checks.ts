@@ -9,6 +9,7 @@ import {
   type DoctorCheck,
   fail,
   isMeasured,
+  LAG_ENTRIES,
   LEADER_CHECKS,
   type NodeDiagnostics,
   namesOf,
@@ -17,8 +18,8 @@ import {
   warn,
 } from './findings.ts'
 import { isMaxClientsError, lagOf, leaderOf, UNKNOWN_ADDRESS } from './observer.ts'
+import { shardCheck } from './shard-check.ts'
 
-const LAG_ENTRIES = 10_000
 const DAY_SECONDS = 86_400
 /** Maximum backup age for a cluster without scheduled backups. */
 const BACKUP_AGE_SECONDS = 2 * DAY_SECONDS
@@ -279,6 +280,7 @@ export const clusterChecks: Readonly<Record<string, DoctorCheck>> = {
   commit,
   voters,
   lag,
+  shards: shardCheck,
   versions,
   'engine level': level,
   backups,

@@ -47,6 +47,9 @@ export type MeasuredNode = NodeDiagnostics & {
   readonly metrics: MetricsScrape
 }
 
+/** The lag above which deploy/prometheus/alerts.yml alerts too. */
+export const LAG_ENTRIES = 10_000
+
 /** The readiness checks that concern a node's connection to the leader. */
 export const LEADER_CHECKS: ReadonlySet<string> = new Set(['leader', 'quorum', 'term', 'session'])
 

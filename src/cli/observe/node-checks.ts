@@ -26,7 +26,7 @@ const USAGE_WARNING_SHARE = 0.9
 const CERTIFICATE_DAYS = 30
 const DAY_MS = 86_400_000
 /** Readiness checks that other `doctor` checks report. */
-const REPORTED_ELSEWHERE = new Set([...LEADER_CHECKS, 'data', 'applied'])
+const REPORTED_ELSEWHERE = new Set([...LEADER_CHECKS, 'data', 'applied', 'shards'])
 
 const readiness = perNodeCheck(
   ({ name, peer, status, metrics }) => {

@@ -1,6 +1,6 @@
 /** The cluster's state as last polled by this browser, and a health summary of it. */
 import { counted } from '../text/format.ts'
-import type { ConsoleMetrics, PollResponse } from '../wire.ts'
+import type { ConsoleGroupMetrics, ConsoleMetrics, PollResponse } from '../wire.ts'
 import type { Rates } from './rates.ts'
 
 /** As in /readyz: a member that lags by more entries is not ready. */
@@ -37,6 +37,17 @@ export function bestMetrics({ members }: PolledCluster): ConsoleMetrics | null {
   return all.toSorted((a, b) => rank(b) - rank(a) || b.term - a.term)[0] ?? null
 }
 
+/** Each Raft group as its best-informed replica knows it, with the largest lag of the members that respond. */
+export function groupRows(view: PolledCluster): ConsoleGroupMetrics[] {
+  return (bestMetrics(view)?.groups ?? []).map((group, id) => {
+    const replicas = view.members.flatMap(({ figures }) => figures?.groups?.[id] ?? [])
+    const [best = group] = replicas
+      .filter(({ leader }) => leader !== '')
+      .sort((a, b) => b.term - a.term || a.lag - b.lag)
+    return { ...best, lag: Math.max(...replicas.map(({ lag }) => lag)) }
+  })
+}
+
 export function healthOf(view: PolledCluster): HealthSummary {
   const best = bestMetrics(view)
   if (best === null) return healthWithoutMetrics(view)
@@ -52,6 +63,15 @@ export function healthOf(view: PolledCluster): HealthSummary {
     return say('bad', 'No quorum', `${standing}. Writes are rejected until ${majority} are up.`)
   if (best.leader === '')
     return say('warn', 'Electing a leader', `${standing}. Writes wait until a leader is elected.`)
+  const leaderless = groupRows(view).filter(({ leader }) => leader === '')
+  if (leaderless.length > 0) {
+    const names = leaderless.map(({ name }) => name).join(', ')
+    return say(
+      'bad',
+      `${counted(leaderless.length, 'shard')} without a leader`,
+      `${standing}. The rows in ${names} are unavailable.`,
+    )
+  }
   const margin = faultTolerance(up - majority, voters.length)
   const text = `${best.leader} is the leader and ${standing}. ${margin}`
   const down = best.peers.filter(({ isUp }) => !isUp).map(({ name }) => name)

@@ -12,6 +12,7 @@ import { count, counted, latency, NONE, size, span } from '../text/format.ts'
 import { ConfirmDialog, FormDialog } from '../ui/dialog.tsx'
 import { Button, Card, Empty, PageHead, Text } from '../ui/parts.tsx'
 import { useObservable } from '../ui/store.ts'
+import { RaftGroups } from './groups.tsx'
 import { Disk, type MemberRow, memberRows, Role } from './member-rows.tsx'
 
 export function Members() {
@@ -27,6 +28,7 @@ export function Members() {
           <Member key={row.name} row={row} />
         ))}
       </div>
+      <RaftGroups cluster={now} />
       <small>
         To add a member, start it with an empty data directory and run{' '}
         <code>kvorum node add NAME HOST:PORT</code>

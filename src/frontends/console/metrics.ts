@@ -1,6 +1,7 @@
 /** Node metrics for the web console: a subset of /metrics and INFO, small enough to poll every second. */
 import type { NodeStatus } from '../../api/execute.ts'
-import type { ConsoleMetrics, ConsolePeerMetrics } from '../../console/wire.ts'
+import { groupName, isGroupAvailable } from '../../api/group-summary.ts'
+import type { ConsoleGroupMetrics, ConsoleMetrics, ConsolePeerMetrics } from '../../console/wire.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import type { FrontendContext } from '../context.ts'
 
@@ -19,6 +20,7 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
     ...{ bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, backups },
     uptimeMs: frontend.clock.monotonicMs() - frontend.startedAtMs,
     peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
+    groups: groupsOf(status),
     freeBytes: free === Number.MAX_SAFE_INTEGER ? null : free,
     tableBytes: counters.table_bytes ?? 0,
     logBytes: counters.log_bytes ?? 0,
@@ -31,6 +33,14 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
       sync: [...logSync.counts],
     },
   }
+}
+
+function groupsOf({ groups }: NodeStatus): ConsoleGroupMetrics[] {
+  return groups.map((group) => {
+    const { id, term, lagEntries, storeBytes, logBytes } = group
+    const leader = isGroupAvailable(group) ? group.leader : ''
+    return { name: groupName(id, groups.length), leader, term, lag: lagEntries, storeBytes, logBytes }
+  })
 }
 
 function peersOf(status: NodeStatus, rtts: ReadonlyMap<string, number>): ConsolePeerMetrics[] {

@@ -16,7 +16,7 @@ export interface RefusedCommands {
 
 const RAFT = "is not supported: Kvorum replicates with Raft; see 'kvorum node --help'"
 const DURABLE = 'is not needed: every acknowledged write is already on disk on a majority of the nodes'
-const ONE_GROUP = 'Kvorum does not shard data, and every node accepts every command'
+const ONE_GROUP = 'Kvorum does not shard keys, and every node accepts every command'
 const NO_MODULES = 'is not supported: Kvorum has no modules'
 const IN_THE_LOG = 'is not needed: users are replicated and saved to disk automatically'
 

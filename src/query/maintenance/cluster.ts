@@ -3,13 +3,16 @@
  * effect. Snapshots and the log belong to the node that receives the statement.
  */
 
+import type { ExecuteOptions, GroupStatus } from '../../api/execute.ts'
+import { groupName } from '../../api/group-summary.ts'
 import type { ResultColumn } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
+import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith } from '../runtime/outcome.ts'
-import { GROUP_NAME } from '../system/node-tables.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
@@ -44,19 +47,44 @@ export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[]
 }
 
 export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
-  const { group } = host
-  if (group.cluster.members.length === 0) return done(refusedWith('NOT_READY', host.status().reasons[0]))
+  const { name: self, groups, reasons } = host.status()
+  if (groups.length === 0) return done(refusedWith('NOT_READY', reasons[0]))
   const target = 'node' in action && typeof action.node === 'number' ? action.node : null
   const upto = 'upto' in action ? action.upto : null
-  const answer: ActionDone = (error, snapshotIndex) => {
-    const row = [action.name, GROUP_NAME, error === null, error, snapshotIndex ?? null, target, upto, null]
-    done(
-      answerRows(call, clusterColumns(action), [
-        action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row,
-      ]),
-    )
+  const rows: Value[][] = []
+  let left = groups.length
+  for (const { id, leader } of groups) {
+    const request = { action, self, leader, options: call.options }
+    runInGroup(must(host.hosts.all[id], 'host'), request, (error, snapshotIndex) => {
+      const row = [
+        action.name,
+        groupName(id, groups.length),
+        error === null,
+        error,
+        snapshotIndex ?? null,
+        target,
+        upto,
+        null,
+      ]
+      rows[id] = action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
+      if (--left === 0) done(answerRows(call, clusterColumns(action), rows))
+    })
   }
-  const { name: self, leader } = host.status()
+}
+
+interface GroupAction extends Pick<GroupStatus, 'leader'> {
+  readonly action: ClusterAction
+  /** The name of this node. */
+  readonly self: string
+  readonly options: ExecuteOptions
+}
+
+function runInGroup(
+  host: QueryHost,
+  { action, self, leader, options }: GroupAction,
+  answer: ActionDone,
+): void {
+  const { group } = host
   switch (action.name) {
     case 'snapshot':
       return snapshot(host, answer)
@@ -74,13 +102,22 @@ export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
       if (group.cluster.voters.length === 1) return answer(`${self} is the only voter`)
       return group.admin({ kind: 'transferLeader', to: null }, answer)
     case 'rebalance':
-      // A single group is balanced whenever it has a leader.
-      return group.readBarrier({ ...call.options, consistency: 'linearizable' }, (code) =>
-        answer(code && errorMeaning(code)),
-      )
+      return rebalance(host, options, answer)
     case 'clear':
       return answer(null)
   }
+}
+
+/** M5: moves a shard's leadership to its preferred leader. Any leader will do for a group that has no preferred one. */
+function rebalance({ group, hosts }: QueryHost, options: ExecuteOptions, done: ActionDone): void {
+  group.readBarrier({ ...options, consistency: 'linearizable' }, (code) => {
+    if (code !== null) return done(errorMeaning(code))
+    const meta = hosts.meta.group
+    const placed = meta.state.sharding.placement.shards[group.id - 1]
+    const preferred = meta.cluster.members.find(({ peerId }) => peerId === placed?.preferredLeader)
+    if (preferred === undefined) return done(null)
+    group.admin({ kind: 'transferLeader', to: preferred.name }, done)
+  })
 }
 
 function snapshot({ group }: QueryHost, done: ActionDone): void {

@@ -1,6 +1,7 @@
 /** System tables about the cluster, this node, its settings and the data types, as this node sees them. */
 
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
+import { groupCountFields, groupName, isGroupAvailable } from '../../api/group-summary.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
 import { peerSummary } from '../../api/peer-status.ts'
 import {
@@ -10,6 +11,7 @@ import {
   SPARSE_LIMIT,
 } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
 import type { SystemRow } from './system-row.ts'
@@ -22,10 +24,6 @@ export const nodeTables = {
   settings,
   datatypes,
 } as const
-
-/** There is one Raft group. */
-const GROUPS = 1
-export const GROUP_NAME = 'data'
 
 function cluster(host: QueryHost): readonly SystemRow[] {
   const status = host.status()
@@ -44,8 +42,7 @@ function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
     api_addr: httpAddress === '' ? '' : `http://${httpAddress}`,
     is_self: isSelf,
     is_leader: isLeader,
-    groups_leading: isLeader ? GROUPS : 0,
-    total_groups: GROUPS,
+    ...groupCountFields(status, member.name),
     current_term: status.term,
     last_applied_log: isSelf ? status.appliedIndex : null,
     replication_lag: lag,
@@ -55,25 +52,27 @@ function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
   }
 }
 
-/** This node's view of the Raft group. */
+/** This node's replica of each Raft group. The meta group has the SHARED tables, hence its type. */
 function groups(host: QueryHost): readonly SystemRow[] {
-  const { clusterId, name, term, lastIndex, firstIndex, appliedIndex, commitIndex, role, leader } =
-    host.status()
-  return [
-    {
-      group_id: GROUP_NAME,
-      cluster_id: clusterId,
-      node_id: name,
-      group_type: 'shared_data',
-      current_term: term,
-      last_log_index: lastIndex,
-      last_applied: appliedIndex,
-      purged: firstIndex - 1,
-      committed: commitIndex,
-      state: role,
-      current_leader: leader === '' ? null : leader,
-    },
-  ]
+  const { clusterId, name, groups: all } = host.status()
+  return all.map((group) => ({
+    group_id: groupName(group.id, all.length),
+    cluster_id: clusterId,
+    node_id: name,
+    group_type: group.id === META_GROUP ? 'shared_data' : 'user_data',
+    current_term: group.term,
+    last_log_index: group.lastIndex,
+    last_applied: group.appliedIndex,
+    purged: group.firstIndex - 1,
+    committed: group.commitIndex,
+    state: group.role,
+    current_leader: group.leader === '' ? null : group.leader,
+    has_quorum: isGroupAvailable(group),
+    lag_entries: group.lagEntries,
+    store_bytes: group.storeBytes,
+    log_bytes: group.logBytes,
+    catalog_version: group.catalogVersion,
+  }))
 }
 
 function checkProgress({ checks }: QueryHost): readonly SystemRow[] {

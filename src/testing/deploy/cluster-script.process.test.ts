@@ -5,6 +5,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { freePorts } from '../free-ports.ts'
+import { SHARD_FLAGS } from '../kalamdb/case-runner.ts'
 import { type ProcessResult, runWithInput } from '../processes/executables.ts'
 import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
@@ -26,6 +27,7 @@ describe('scripts/cluster.sh --local', () => {
       // On a busy machine any node may stall, and that must not cause commands to be refused.
       'KVORUM_SILENCE_MS=15000',
       'KVORUM_HOLD_MS=30000',
+      `KVORUM_SHARDS=${SHARD_FLAGS.shards ?? ''}`,
       `CLUSTER_DATA=${join(folder, 'data')}`,
       `CLUSTER_REDIS_PORT=${port}`,
       'CLUSTER_POSTGRES_PORT=off',

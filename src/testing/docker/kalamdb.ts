@@ -12,6 +12,8 @@ import type { ScenarioMetrics } from './scenarios.ts'
 
 const FOLDER = join(ROOT, 'deploy', 'kalamdb')
 const CONTAINERS = ['kalamdb-node1', 'kalamdb-node2', 'kalamdb-node3']
+/** One account in each of four shards. */
+const OWNERS = ['ann', 'max', 'bob', 'dan']
 
 /** Runs a line exactly as the guide has it, in the repository root or in the directory of the Compose file. */
 const typed = (line: string, cwd = FOLDER): Promise<string> => run('bash', ['-c', line], { cwd })
@@ -24,18 +26,26 @@ const curl = (node: number, sql: string): Promise<string> =>
 
 const healthy = (status: string): number => status.match(/● Healthy/g)?.length ?? 0
 
-export async function kalamdb(): Promise<ScenarioMetrics> {
+/** Only the first start is told the number of shards, which the cluster must remember. */
+export async function kalamdb(shards: number): Promise<ScenarioMetrics> {
   // Both clusters use the same ports, and cluster.sh picks the other one as long as that one has data.
   await compose('down', '-v')
   const start = performance.now()
-  assert.match(await fromRoot('./scripts/cluster.sh --docker start'), /✓ Cluster Ready!/)
+  const started =
+    shards === 0
+      ? fromRoot('./scripts/cluster.sh --docker start')
+      : typed(`KVORUM_SHARDS=${shards} ./cluster.sh start`)
+  assert.match(await started, /✓ Cluster Ready!/)
   const readyMs = Math.round(performance.now() - start)
   try {
     await managed()
     await asked()
     await inspected()
+    await createOwners()
     await failing()
     await partitioned()
+    for (const node of [1, 2, 3])
+      assert.deepEqual(await rowsAt(node, 'SELECT DISTINCT total_groups FROM system.cluster'), [[shards + 1]])
     await removed()
   } finally {
     await typed('./cluster.sh --yes clean')
@@ -82,6 +92,31 @@ async function inspected(): Promise<void> {
   assert.match(await typed('docker exec kalamdb-node1 kvorum config check'), /^log_level +RUST_LOG +debug$/m)
 }
 
+async function rowsAt(node: number, sql: string): Promise<unknown> {
+  const answer = await curl(node, sql.replaceAll("'", "'\\''"))
+  assert.match(answer, /^\{"status":"success"/)
+  return JSON.parse(answer).results[0].rows
+}
+
+/** The guide uses only SHARED tables, so these accounts keep rows in a USER table through its faults. */
+async function createOwners(): Promise<void> {
+  await rowsAt(1, 'CREATE USER TABLE test_cluster.notes (id INT PRIMARY KEY)')
+  for (const owner of OWNERS) await rowsAt(1, `CREATE USER '${owner}' WITH PASSWORD 'kalamdb123'`)
+}
+
+async function insertAsOwners(id: number): Promise<void> {
+  for (const owner of OWNERS)
+    await rowsAt(1, `EXECUTE AS USER '${owner}' (INSERT INTO test_cluster.notes VALUES (${id}))`)
+}
+
+async function assertOwnersRows(node: number, rows: readonly number[][]): Promise<void> {
+  for (const owner of OWNERS)
+    assert.deepEqual(
+      await rowsAt(node, `EXECUTE AS USER '${owner}' (SELECT id FROM test_cluster.notes ORDER BY id)`),
+      rows,
+    )
+}
+
 async function failing(): Promise<void> {
   const insert = `INSERT INTO test.data (value) VALUES ('\\''during_failure'\\'')`
   await typed('docker stop kalamdb-node2')
@@ -90,19 +125,23 @@ async function failing(): Promise<void> {
   await curl(1, 'CREATE NAMESPACE test')
   await curl(1, 'CREATE TABLE test.data (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), value TEXT)')
   assert.match(await curl(1, insert), /Inserted 1 row/)
+  await insertAsOwners(1)
   await typed('docker start kalamdb-node2')
   await typed('sleep 5')
   assert.equal(healthy(await typed('./cluster.sh status')), 3)
   assert.match(await curl(2, 'SELECT value FROM test.data'), /"during_failure"/)
+  await assertOwnersRows(2, [[1]])
 }
 
 async function partitioned(): Promise<void> {
   await typed('docker network disconnect cluster_kalamdb-cluster kalamdb-node3')
   assert.match(await curl(1, `INSERT INTO test.data (value) VALUES ('\\''cut off'\\'')`), /Inserted 1 row/)
+  await insertAsOwners(2)
   await typed('docker network connect cluster_kalamdb-cluster kalamdb-node3')
   await until('node 3 to have what it missed', async () =>
     (await curl(3, 'SELECT value FROM test.data')).includes('cut off'),
   )
+  await assertOwnersRows(3, [[1], [2]])
 }
 
 /** "Reset everything". */

@@ -27,6 +27,7 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
   },
   'docs/operations/disaster-recovery.md': disasters('/var/backups/kvorum', serviceMachines()),
   'README.md': {},
+  'docs/operations/shards.md': {},
   'docs/guides/embedded.md': {},
   'docs/guides/sentinel.md': {},
   'docs/operations/deployment.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },

@@ -307,7 +307,6 @@ export class FakeExecutor implements Executor {
     const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
     return {
       stages,
-      groups: [],
       logSync: new Histogram(),
       peers: [],
       clockSkewMs: this.clockSkewMs,
@@ -378,7 +377,13 @@ function baseStatus(): NodeStatus {
     quorum: true,
     quorumLost: false,
     keyspace: [],
-    groups: [],
+    groups: [
+      {
+        ...{ id: 0, role: 'leader', term: 3, leader: 'node1', voters: ['node1'], learners: [], quorum: true },
+        ...{ firstIndex: 1, lastIndex: 42, commitIndex: 42, appliedIndex: 42, lagEntries: 0, lagMs: 0 },
+        ...{ catalogVersion: 0, storeBytes: 0, logBytes: 0, isCaughtUp: true },
+      },
+    ],
     libraryTotals: { libraries: 0, functions: 0 },
     space: 'ok',
     ready: true,

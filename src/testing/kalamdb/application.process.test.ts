@@ -10,6 +10,7 @@ import { KalamSdk } from '../clients/kalam-sdk.ts'
 import { runSql } from '../clients/sql-request.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { SHARD_FLAGS } from './case-runner.ts'
 
 const LOGIN = '/v1/api/auth/login'
 const LIST = 'SELECT id, title, done FROM app.todos WHERE done = false'
@@ -20,7 +21,7 @@ function todo(id: number, title: string): Record<string, unknown> {
 }
 
 test("case 134: a program for KalamDB's client continues at another node when its own dies", async () => {
-  await withCluster({}, async (cluster) => {
+  await withCluster({ flags: SHARD_FLAGS }, async (cluster) => {
     const leader = await cluster.leader()
     const [own, other] = cluster.others(leader) as [NodeProcess, NodeProcess]
     await runSql(leader, "CREATE USER 'ann' WITH PASSWORD 'kalamdb123'; CREATE NAMESPACE app")

@@ -11,6 +11,8 @@ import { type ClusterOptions, NO_REFUSALS, openCluster, type TestCluster } from 
 import { until } from '../processes/wait.ts'
 
 export const PASSWORD = 'kalamdb123'
+/** With TEST_SHARDS=4, the cases run on clusters with four shards. */
+export const SHARD_FLAGS = process.env.TEST_SHARDS ? { shards: process.env.TEST_SHARDS } : {}
 export const OK = /^200 .*"status":"success"/
 export const ERROR = /^400 .*"status":"error"/
 export const DENIED = /^403 .*"PERMISSION_DENIED"/
@@ -152,8 +154,9 @@ type CaseBody = readonly CaseStep[] | ((client: CaseClient) => Promise<void>)
 export function casesOn(options: ClusterOptions): (number: number, title: string, body: CaseBody) => void {
   let client: CaseClient
   before(async () => {
-    const flags = { ...NO_REFUSALS, password: PASSWORD, ...options.flags }
+    const flags = { ...NO_REFUSALS, ...SHARD_FLAGS, password: PASSWORD, ...options.flags }
     client = new CaseClient(await openCluster({ ...options, flags }))
+    await client.run(['SELECT DISTINCT total_groups FROM system.cluster', [[1 + Number(flags.shards ?? 0)]]])
     for (const [name, role] of Object.entries(USERS))
       await client.run([`CREATE USER '${name}' WITH PASSWORD '${PASSWORD}' ROLE '${role}'`])
   })

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { hasNamespaces, withClusterOnHosts } from '../processes/network-namespaces.ts'
 import { until } from '../processes/wait.ts'
-import { type CaseStep, casesOn, nextRows, OK, PASSWORD, range } from './case-runner.ts'
+import { type CaseStep, casesOn, nextRows, OK, PASSWORD, range, SHARD_FLAGS } from './case-runner.ts'
 
 const kalamCase = casesOn({ size: 3 })
 
@@ -158,7 +158,7 @@ kalamCase(132, 'each group consumes every message of a topic once', async (clien
 
 test('case 126: two nodes keep writing while the third is cut off, and it catches up', async (t) => {
   if (!(await hasNamespaces())) return t.skip('network namespaces need Linux, iproute2 and root')
-  return withClusterOnHosts({}, async (cluster, hosts) => {
+  return withClusterOnHosts(SHARD_FLAGS, async (cluster, hosts) => {
     await runSql(cluster.node(0), `CREATE NAMESPACE n; ${CREATE[0]}`)
     await cluster.settled()
     await hosts.cutOff(2)

@@ -1,6 +1,7 @@
-/** GET /v1/api/cluster/health in KalamDB's format. It reports one Raft group, and machine metrics of this node only. */
+/** GET /v1/api/cluster/health in KalamDB's format. It reports the machine metrics of this node only. */
 import type { FastifyInstance } from 'fastify'
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
+import { groupCountFields, isGroupAvailable } from '../../../api/group-summary.ts'
 import { machineFields } from '../../../api/machine-metrics.ts'
 import { peerSummary } from '../../../api/peer-status.ts'
 import type { FrontendContext } from '../../context.ts'
@@ -16,7 +17,8 @@ function clusterHealth(frontend: FrontendContext, protocol: string): Record<stri
   const status = frontend.executor.status()
   const isLeader = status.role === 'leader'
   const voters = status.peers.filter(({ voter }) => voter)
-  const isWhole = voters.every((peer) => peerSummary(status, peer).isActive)
+  const isWhole =
+    voters.every((peer) => peerSummary(status, peer).isActive) && status.groups.every(isGroupAvailable)
   return {
     status: !status.ready ? 'unhealthy' : isWhole ? 'healthy' : 'degraded',
     version: status.version,
@@ -25,8 +27,7 @@ function clusterHealth(frontend: FrontendContext, protocol: string): Record<stri
     cluster_id: status.clusterId,
     node_id: status.name,
     is_leader: isLeader,
-    total_groups: 1,
-    groups_leading: isLeader ? 1 : 0,
+    ...groupCountFields(status, status.name),
     current_term: status.term,
     last_applied: status.appliedIndex,
     millis_since_quorum_ack: quorumSilence(status, voters),

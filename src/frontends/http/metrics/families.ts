@@ -3,6 +3,7 @@
 import { backupFamilies } from './backup-families.ts'
 import type { MetricFamily } from './family.ts'
 import { frontendFamilies } from './frontend-families.ts'
+import { groupFamilies } from './group-families.ts'
 import { jobFamilies } from './job-families.ts'
 import { raftFamilies } from './raft-families.ts'
 import { redisFamilies } from './redis-families.ts'
@@ -16,6 +17,7 @@ export interface FamilyGroup {
 
 export const familyGroups: readonly FamilyGroup[] = [
   { title: 'Raft and replication', families: raftFamilies },
+  { title: 'Raft groups', families: groupFamilies },
   { title: 'Write-ahead log, storage and keyspace', families: storageFamilies },
   { title: 'Leader jobs', families: jobFamilies },
   { title: 'Backups', families: backupFamilies },
