@@ -79,7 +79,9 @@ test('limits that documents repeat are those of the table', () => {
 })
 
 test('checks of readiness are explained in the metrics, and those in the runbook exist', () => {
-  const source = readFileSync(join(root, 'src/replica/status.ts'), 'utf8')
+  const source = ['status', 'group-status']
+    .map((name) => readFileSync(join(root, `src/replica/${name}.ts`), 'utf8'))
+    .join('')
   const checks = [...source.matchAll(/(?:\bcheck\(\s*|\{ name: )'(\w+)'/g)].map((match) => match[1] ?? '')
   const [, table = ''] =
     /^\| Check \|.*\n.*\n((?:\|.*\n)+)/m.exec(textOf('docs/operations/monitoring.md')) ?? []

@@ -159,7 +159,7 @@ describe('accounts', () => {
     assert.equal(await status('/v1/kv/ann:1', 'ann', put), 201)
     assert.equal(await status('/v1/kv/bob:1', 'ann', put), 403)
     assert.equal(await status('/v1/nowhere', 'ann'), 404)
-    assert.equal(await status('/v1/cluster', 'ann', put), 405)
+    assert.equal(await status('/v1/cluster', 'ann', { method: 'DELETE' }), 405)
     assert.equal(await status('/v1/nowhere', 'unknown'), 401)
     assert.equal(await status('/v1/kv?prefix=ann:', 'ann'), 200)
     for (const query of ['', '?prefix=an', '?start=ann:', '?start=ann:&end=anz']) {

@@ -2,8 +2,9 @@
 
 /**
  * The outcome of a failed call. `none`: it was not applied, and never will be. `unknown`: it may have been applied, or
- * may still be, at most once. `applied`: it was applied, but the response was lost. `partial`: some of its changes are
- * committed, such as those of the SQL statements before the failed one, or what a script wrote before its error.
+ * may still be, at most once. `applied`: it was applied, but the response was lost or a shard has not confirmed it.
+ * `partial`: some of its changes are committed, such as those of the SQL statements before the failed one, or what a
+ * script wrote before its error.
  */
 export type Outcome = 'none' | 'unknown' | 'applied' | 'partial'
 

@@ -63,6 +63,13 @@ describe('a write', () => {
     )
   })
 
+  test('M9: is repeated with its key while a shard is behind, and never reported as not applied', async () => {
+    const behind = json(504, { error: { code: 'SHARD_BEHIND', message: '', effect: 'applied' } })
+    const { client, sent } = clientOf([behind, NO_QUORUM, FORBIDDEN])
+    assert.deepEqual(await failureOf(client.query('DROP TABLE t')), ['FORBIDDEN', 'applied', false])
+    assert.deepEqual([sent.length, new Set(sent.map(({ key }) => key)).size], [3, 1])
+  })
+
   for (const [name, answers, expected] of [
     ['refused', [FORBIDDEN], ['FORBIDDEN', 'none', false]],
     ['refused where it came at all', [DOWN, NO_QUORUM, FORBIDDEN], ['FORBIDDEN', 'none', false]],
