@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import { codedError } from '../lib/coded-error.ts'
 import type { InspectedDisk } from '../node/inspect/findings.ts'
 import { inspectNode, type NodeReport } from '../node/inspect/node-inspection.ts'
+import { ALL_GROUPS } from '../node/missing-files.ts'
 import { directoryUser } from '../server/seams/directory-lock.ts'
 import { RealJobDisk } from '../server/seams/real-job-disk.ts'
+import { groupFolder } from '../storage/data-directory.ts'
 import type { JobFile } from '../storage/disk.ts'
 import { usageError } from './exit.ts'
 import { ProgressBar } from './progress.ts'
@@ -16,7 +18,9 @@ export async function inspectOffline(directory: string): Promise<NodeReport> {
   await refuseRunning(directory)
   const work = inspectNode(new ReadOnlyDisk(), directory)
   const bar = new ProgressBar('Reading')
-  const total = bytesIn(join(directory, 'log')) + bytesIn(join(directory, 'store'))
+  const total =
+    bytesIn(join(directory, 'log')) +
+    ALL_GROUPS.reduce((sum, group) => sum + bytesIn(join(groupFolder(directory, group), 'store')), 0)
   for (let done = 0; ; ) {
     const step = work.next()
     if (step.done !== true) {

@@ -3,7 +3,7 @@
  * from files is escaped before it is printed.
  */
 import type { DataDirectoryPart, InspectionFinding } from '../node/inspect/findings.ts'
-import type { NodeReport } from '../node/inspect/node-inspection.ts'
+import type { InspectedShard, NodeReport } from '../node/inspect/node-inspection.ts'
 import type { Member } from '../protocol/members.ts'
 import { type LogPosition, positionText } from '../replica/apply-trace.ts'
 import { bytesText } from './progress.ts'
@@ -70,7 +70,24 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
     rows.push(['', 'the log ends with an incomplete write that was never acknowledged; this is harmless'])
   if (install !== null)
     rows.push(['', 'a snapshot is partly installed; the next start completes the installation'])
+  for (const shard of facts.shards) rows.push([`shard ${shard.group}`, shardText(shard)])
   return rows
+}
+
+function shardText({ log, store }: InspectedShard): string {
+  const { firstIndex, lastIndex, hardState, install } = log
+  const entries = lastIndex < firstIndex ? 'no log entries' : `log entries ${firstIndex} to ${lastIndex}`
+  const parts = [
+    `${entries}, term ${hardState.term}, committed at least up to entry ${hardState.commitIndex}`,
+  ]
+  if (store === null) parts.push('no manifest')
+  else {
+    const rows = store.tables.reduce((sum, table) => sum + table.rows, 0)
+    parts.push(`store at entry ${store.index}, catalog version ${store.catalogVersion}`)
+    parts.push(`${rows} rows, ${store.files} SSTables, ${bytesText(store.bytes)}`)
+  }
+  if (install !== null) parts.push('a snapshot is partly installed')
+  return parts.join('; ')
 }
 
 function clusterText(formation: NodeReport['formation']): string {
@@ -85,19 +102,23 @@ function listed<T>(items: readonly T[], text: (item: T) => string): string {
 /** The report for --json. */
 export function jsonOf(facts: NodeReport): object {
   const { folder, identity, formation, log, store, findings } = facts
-  const { hardState, install, ...rest } = log
   return {
     folder,
     whole: findings.count === 0,
     identity,
     formation,
-    log: { ...rest, ...hardState, unfinishedInstall: install?.index ?? null },
+    log: logJson(log),
     store,
     applyFailure: facts.applyFailure,
+    shards: facts.shards.map((shard) => ({ ...shard, log: logJson(shard.log) })),
     findings: findings.list.map((finding) => ({ ...finding, means: meaningOf(finding, facts) })),
     findingCount: findings.count,
     advice: adviceFor(facts),
   }
+}
+
+function logJson({ hardState, install, replica, ...rest }: InspectedShard['log']): object {
+  return { ...rest, ...hardState, unfinishedInstall: install?.index ?? null, generation: replica?.generation }
 }
 
 /** Returns one clause, without a full stop. */
@@ -134,12 +155,27 @@ interface Advice {
   readonly command: string
 }
 
+const MORE_MEMORY: Advice = {
+  text: 'If other members have applied the entry, give this node as much memory as they have, or replace it.',
+  command: '',
+}
+
+/** The advice in place of `kvorum recover`, which does not support shards. */
+function restoring(condition: string): Advice {
+  return {
+    text: `${condition}, restore the cluster from a backup:`,
+    command: 'kvorum restore BACKUP --data NEW-DIR',
+  }
+}
+
 /** What to do about all findings together. */
 function adviceFor(facts: NodeReport): readonly Advice[] {
   const { findings } = facts
   const kinds = new Set(findings.list.map(({ kind }) => kind))
   if (findings.count === 0) return [{ text: 'No problems found.', command: '' }]
   const isIntact = !kinds.has('damaged') && !kinds.has('missing')
+  if (isIntact && kinds.has('crashing') && facts.shards.length > 0)
+    return [MORE_MEMORY, restoring('If no node can apply it')]
   if (isIntact && kinds.has('crashing') && facts.applyFailure !== null)
     return skipping(facts, facts.applyFailure)
   if (kinds.has('unfinished')) return [{ text: 'Run the interrupted command again.', command: '' }]
@@ -161,10 +197,7 @@ function skipping({ folder: directory, identity }: NodeReport, position: LogPosi
   if (identity !== null && identity.unfinished !== null)
     return [{ text: `Run the interrupted command again with ${flag} added.`, command: '' }]
   return [
-    {
-      text: 'If other members have applied the entry, give this node as much memory as they have, or replace it.',
-      command: '',
-    },
+    MORE_MEMORY,
     {
       text:
         'If no node can apply it, stop all nodes and create a new cluster without it ' +
@@ -191,12 +224,14 @@ function replacement(facts: NodeReport): readonly Advice[] {
         'run this against another member:',
       command: `kvorum node replace ${name} ${name} ${shellQuote(self?.peerAddress ?? 'HOST:PORT')}`,
     },
-    {
-      text:
-        'If a majority of the members is lost, recover from the most up-to-date data directory. That is the one ' +
-        'whose last entry has the highest term or, if the terms are equal, the highest number:',
-      command: 'kvorum recover --data DIR',
-    },
+    facts.shards.length > 0
+      ? restoring('If a majority of the members is lost')
+      : {
+          text:
+            'If a majority of the members is lost, recover from the most up-to-date data directory. That is the one ' +
+            'whose last entry has the highest term or, if the terms are equal, the highest number:',
+          command: 'kvorum recover --data DIR',
+        },
     ...(others.length === 0
       ? [{ ...backup, text: 'If there are no other members, restore from a backup:' }]
       : []),

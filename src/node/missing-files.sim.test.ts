@@ -120,6 +120,7 @@ test('what the parts say of each other', () => {
   const hardState = { term: 3, votedFor: 0, commitIndex: 0 }
   const whole: FoundGroup = {
     hasBegun: true,
+    replica: null,
     hardState,
     install: null,
     firstIndex: 5,

@@ -17,26 +17,17 @@ import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { type Member, peerIdOf } from '../protocol/members.ts'
-import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
 import { DamageRegistry } from '../storage/damage.ts'
-import {
-  type DataDirectory,
-  type DirectoryIdentity,
-  groupFolder,
-  openDataDirectory,
-} from '../storage/data-directory.ts'
+import { type DataDirectory, openDataDirectory } from '../storage/data-directory.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
-import { openStore } from '../storage/lsm/lsm-tree.ts'
-import { readManifestFile } from '../storage/lsm/manifest-file.ts'
-import type { Store } from '../storage/lsm/types.ts'
-import { eachInSeries } from '../storage/steps.ts'
 import type { FoundGroup, Log } from '../storage/wal/types.ts'
 import { openLog } from '../storage/wal/write-ahead-log.ts'
 import { loadBootstrapRecord } from './bootstrap/bootstrap-driver.ts'
 import type { BootstrapRecord } from './bootstrap/bootstrap-record.ts'
 import { DEFAULT_GROUP } from './default-group.ts'
-import { checkDirectory, type PartsBeforeLog } from './missing-files.ts'
+import { type GroupStorage, GroupStores } from './group-stores.ts'
+import { checkDirectory, type PartsBeforeLog, readManifests } from './missing-files.ts'
 
 export interface NodeStorageOptions {
   readonly clock: Clock
@@ -60,11 +51,7 @@ export interface NodeStorageOptions {
   readonly engineLevel?: number
 }
 
-/** What each Raft group has for itself. The log is shared (M3). */
-export interface GroupStorage {
-  readonly store: Store
-  readonly trace: ApplyTrace
-}
+export type { GroupStorage }
 
 /** Its own store and trace are those of the meta group. */
 export interface NodeStorage extends GroupStorage {
@@ -81,6 +68,8 @@ export interface NodeStorage extends GroupStorage {
    * (M25). The shard's log must not be used before `done`.
    */
   openShard(group: number, generation: number, done: Callback<GroupStorage>): void
+  /** Deletes a stopped replica with its log and files. Only a higher generation can follow it. */
+  deleteShard(group: number, done: Callback): void
   close(done: () => void): void
 }
 
@@ -108,9 +97,9 @@ function openParts(
   const fail = (error: Error): void => done(error, undefined as never)
   loadBootstrapRecord(disk, folder, selfMember(dataFolder, peerAddress), (error, bootstrap) => {
     if (error !== null) return fail(error)
-    readManifestFile(disk, `${folder}/store`, (failure, bytes) => {
+    readManifests(disk, folder, (failure, manifests) => {
       if (failure !== null) return fail(failure)
-      openBoth(options, dataFolder, { bootstrap, manifest: bytes }, done)
+      openBoth(options, dataFolder, { bootstrap, manifests }, done)
     })
   })
 }
@@ -118,7 +107,7 @@ function openParts(
 function openBoth(
   options: NodeStorageOptions,
   dataFolder: DataDirectory,
-  { bootstrap, manifest }: PartsBeforeLog,
+  parts: PartsBeforeLog,
   done: Callback<NodeStorage>,
 ): void {
   const { folder, disk, jobs, clock, random, onFatal, segmentBytes, entryCacheBytes, logger } = options
@@ -138,89 +127,35 @@ function openBoth(
     segmentBytes,
     entryCacheBytes,
     engineLevelMax: options.engineLevel ?? ENGINE_LEVEL,
-    validate: (found: FoundGroup) => checkParts(options, dataFolder, { bootstrap, manifest }, found),
+    validate: (found: (group: number) => FoundGroup) => checkParts(options, dataFolder, parts, found),
   }
   openLog(logOptions, (error, log) => {
     if (error !== null) return refuse(error)
-    openGroup(options, { dataFolder, log, damage }, DEFAULT_GROUP, (failure, meta) => {
-      if (failure !== null) return log.close(() => refuse(failure))
-      const groups = [meta]
+    const stores = new GroupStores({
+      ...options,
+      log,
+      identity: dataFolder.identity,
+      onDamage: damage.onDamage,
+      pinnedBytes: options.snapshotMemoryBytes,
+    })
+    stores.start((failure, meta) => {
+      if (failure !== null) return stores.close(() => log.close(() => refuse(failure)))
       const beginLog = (begun: () => void): void => {
         log.group(DEFAULT_GROUP).append([], log.recovered(DEFAULT_GROUP).hardState, begun)
         log.flush()
       }
-      const openShard = (group: number, _generation: number, opened: Callback<GroupStorage>): void =>
-        openGroup(options, { dataFolder, log, damage }, group, (refusal, shard) => {
-          if (refusal === null) groups.push(shard)
-          opened(refusal, shard)
-        })
-      const close = (closed: () => void): void =>
-        eachInSeries(
-          groups,
-          ({ trace, store }, next) => trace.close(() => store.close(() => next(null))),
-          () => log.close(() => dataFolder.lock.release(closed)),
-        )
-      done(null, { ...meta, dataFolder, log, damage, bootstrap, beginLog, openShard, close })
-    })
-  })
-}
-
-function openGroup(
-  options: NodeStorageOptions,
-  { dataFolder, log, damage }: Pick<NodeStorage, 'dataFolder' | 'log' | 'damage'>,
-  group: number,
-  done: Callback<GroupStorage>,
-): void {
-  const { disk, jobs, clock, onFatal, logger } = options
-  const folder = groupFolder(options.folder, group)
-  const { install } = log.recovered(group)
-  openStore(
-    {
-      folder: `${folder}/store`,
-      disk,
-      jobs,
-      clock,
-      scheduler: options.scheduler,
-      filePrefix: filePrefix(dataFolder.identity),
-      pendingInstall: install?.manifest ?? null,
-      onFatal,
-      onDamage: damage.onDamage,
-      log: (level, message, fields) => logger[level](message, fields),
-      memtableBytes: options.memtableBytes,
-      memtableLogBytes: options.memtableLogBytes,
-      blockCacheBytes: options.blockCacheBytes,
-      pinnedBytes: options.snapshotMemoryBytes,
-    },
-    (error, store) => {
-      if (error !== null) return done(error, undefined as never)
-      if (install !== null) log.group(group).installed(install.index)
-      const replayed = { applied: store.manifestIndex, last: log.group(group).lastIndex() }
-      openApplyTrace({ disk, clock, folder, ...replayed }, (trace) => {
-        reportFailure(trace, logger)
-        done(null, { store, trace })
+      done(null, {
+        ...meta,
+        dataFolder,
+        log,
+        damage,
+        bootstrap: parts.bootstrap,
+        beginLog,
+        openShard: (group, generation, opened) => stores.openShard(group, generation, opened),
+        deleteShard: (group, deleted) => stores.deleteShard(group, deleted),
+        close: (closed) => stores.close(() => log.close(() => dataFolder.lock.release(closed))),
       })
-    },
-  )
-}
-
-/** R21. The node tries the entry again all the same: it may have more memory now, or be a version with a fix. */
-function reportFailure(trace: ApplyTrace, logger: Logger): void {
-  const failure = worstFailure(trace.failures)
-  if (failure === null) return
-  const { index: entry, command, count } = failure
-  if (!isCrashLoop(failure))
-    return logger.info('The previous process exited while applying a log entry', {
-      event: 'apply_interrupted',
-      entry,
     })
-  const advice =
-    "stop the node and run 'kvorum inspect' on its data directory; see docs/runbooks/crash-loop.md"
-  logger.error('This node repeatedly crashes or hangs on the same log entry', {
-    event: 'crash_loop',
-    entry,
-    command,
-    count,
-    advice,
   })
 }
 
@@ -229,7 +164,7 @@ function checkParts(
   { folder, peerAddress }: NodeStorageOptions,
   dataFolder: DataDirectory,
   parts: PartsBeforeLog,
-  log: FoundGroup,
+  log: (group: number) => FoundGroup,
 ): Error | null {
   const missing = checkDirectory(folder, parts, log)
   if (missing === null || missing instanceof Error) return missing
@@ -251,11 +186,6 @@ function replacement({ identity: { node } }: DataDirectory, peerAddress: string)
     `replace this node: stop it, move its data directory aside, start it again and run ` +
     `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
   )
-}
-
-/** SSTable file names are unique across nodes, because they start with the node's name and incarnation. */
-export function filePrefix({ node, incarnation }: Pick<DirectoryIdentity, 'node' | 'incarnation'>): string {
-  return `${node}-${incarnation.slice(0, 12)}`
 }
 
 /** This node as a member, by its identity on disk. */

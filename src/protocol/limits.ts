@@ -74,6 +74,8 @@ export const limits = {
   memtableApplyMs: 5_000, // R9
   /** Log retained for lagging followers after a flush. */
   trailingLogBytes: 64 * MiB,
+  /** Retained log of one Raft group that a node with shards writes again in order to free old segments. */
+  logRelocationBytes: 128 * MiB, // M3
   /** Size of a node's block cache. */
   blockCacheBytes: 128 * MiB,
   /** Pending writes of one node session, which is the window for deduplicating retries. */

@@ -142,6 +142,7 @@ export class Replica {
     this.leaderSide.sender.tick(nowMs)
     this.leaderSide.upgrader.tick(nowMs)
     this.installer.receiver.tick(nowMs, this.applier.index)
+    this.#retention.freeSegments(this.applier.index, this.#maySeal)
     others()
     this.#drain()
   }
@@ -443,6 +444,11 @@ export class Replica {
     groupLog.onFetched(() => {
       this.core.entriesFetched()
       this.schedule()
+    })
+    store.onBudget(() => {
+      if (this.#stopped) return
+      if (this.#maySeal) this.#retention.afterEntry(this.applier.index)
+      this.applier.resume()
     })
     store.onManifest((index) => {
       this.#retention.compact(index)

@@ -1,12 +1,14 @@
 /** Data directory: a lock restricts it to one process at a time, and the IDENTITY file to one node forever. */
+
 import { must } from '../lib/assert.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { crc32 } from '../lib/crc32.ts'
 import type { Random } from '../lib/random.ts'
 import { NODE_NAME } from '../protocol/members.ts'
+import { META_GROUP } from '../protocol/shards.ts'
 import { directoryOf, readFileIfPresent, writeFileAtomically } from './atomic-file.ts'
 import type { Callback, DirectoryLock, Disk } from './disk.ts'
-import { steps } from './steps.ts'
+import { eachInSeries, steps } from './steps.ts'
 
 /** The newest format version that this binary supports. */
 export const FORMAT_VERSION = 2
@@ -17,11 +19,30 @@ export const IDENTITY = 'IDENTITY'
 const INCARNATION_BYTES = 16
 const GENERATED_NAME_DIGITS = 8
 /** The node's data. If any of these exists without IDENTITY, that file has been lost. */
-const CONTENTS = ['formation', 'log', 'store']
+const CONTENTS = ['formation', 'log', 'store', 'shards']
 
 /** The directory with a group's store and apply trace. That of the meta group is the data directory itself. */
 export function groupFolder(folder: string, group: number): string {
-  return group === 0 ? folder : `${folder}/shards/${group}`
+  return group === META_GROUP ? folder : `${folder}/shards/${group}`
+}
+
+/** Durably creates the directory of a shard's store. */
+export function makeShardFolder(disk: Disk, folder: string, group: number, done: Callback): void {
+  const shard = groupFolder(folder, group)
+  disk.makeFolder(`${shard}/store`, (error) => {
+    if (error !== null) return done(error)
+    eachInSeries([folder, directoryOf(shard), shard], (path, next) => disk.syncFolder(path, next), done)
+  })
+}
+
+/** SSTable names are unique across nodes and groups, because they start with the replica that wrote them. */
+export function filePrefix(
+  { node, incarnation }: DirectoryIdentity,
+  group: number,
+  generation: number,
+): string {
+  const prefix = `${node}-${incarnation.slice(0, 12)}`
+  return group === META_GROUP ? prefix : `${prefix}-s${group}g${generation}`
 }
 
 /** The node that owns this directory (R8). It is written once, before anything else. */

@@ -23,6 +23,8 @@ import type { InspectedDisk, Inspection, InspectionFindings } from './findings.t
 const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024
 
 export interface LogReport extends FoundGroup {
+  /** The same for any group. */
+  readonly found: (group: number) => FoundGroup
   readonly segments: number
   readonly engineLevel: number
   /** A write was in progress when the node stopped. Startup drops it; it was never acknowledged. */
@@ -136,15 +138,11 @@ class LogWalk {
       this.#damaged(path, 0, `${what}: the next segment is missing or damaged`)
     }
     if (this.#isWhole) this.#guarded(path, 0, () => this.#replay.finish())
-    const { hardState, install, compactIndex, lastIndex, lastTerm } =
-      this.#replay.groups.get(group) ?? new LogGroupState(group)
+    const found = (id: number): FoundGroup =>
+      (this.#replay.groups.get(id) ?? new LogGroupState(id)).found(this.#hasBegun)
     return {
-      hasBegun: this.#hasBegun,
-      hardState,
-      install,
-      firstIndex: compactIndex + 1,
-      lastIndex,
-      lastTerm,
+      ...found(group),
+      found,
       segments: this.#segments,
       engineLevel: this.#replay.engineLevel,
       isTorn: this.#isTorn,

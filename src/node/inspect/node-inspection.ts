@@ -2,10 +2,13 @@
  * Node inspection: reports what a data directory holds and everything that is wrong with it. It validates the parts as
  * startup does (node-storage.ts), and changes nothing.
  */
+
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { EngineStore } from '../../engine/state/store.ts'
+import { errorCode } from '../../lib/coded-error.ts'
 import type { Member } from '../../protocol/members.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import {
   type ApplyFailure,
   decodeFailures,
@@ -14,16 +17,22 @@ import {
   worstFailure,
 } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
-import { type DirectoryIdentity, decodeIdentity, FORMAT_VERSION } from '../../storage/data-directory.ts'
+import {
+  type DirectoryIdentity,
+  decodeIdentity,
+  FORMAT_VERSION,
+  groupFolder,
+} from '../../storage/data-directory.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { MANIFEST_NAME } from '../../storage/lsm/file-names.ts'
 import { EMPTY_MANIFEST, type Manifest, manifestSSTables, totalSize } from '../../storage/lsm/manifest.ts'
+import type { FoundGroup } from '../../storage/wal/types.ts'
 import {
   type BootstrapRecord,
   decodeBootstrapFile,
   NEWER_BOOTSTRAP_FILE,
 } from '../bootstrap/bootstrap-record.ts'
-import { missingPart } from '../missing-files.ts'
+import { ALL_GROUPS, missingPart } from '../missing-files.ts'
 import {
   type DataDirectoryPart,
   type InspectedDisk,
@@ -41,6 +50,8 @@ export interface StoreReport {
   readonly files: number
   readonly bytes: number
   readonly revision: number
+  /** The number of the last catalog record; 0 without shards. */
+  readonly catalogVersion: number
   readonly members: readonly Member[]
   readonly databases: readonly { readonly database: number; readonly keys: number }[]
   readonly tables: readonly { readonly name: string; readonly rows: number }[]
@@ -48,6 +59,14 @@ export interface StoreReport {
   readonly objects: readonly { readonly kind: string; readonly name: string }[]
   /** The SQL lock table. */
   readonly locks: { readonly holders: number; readonly grants: number; readonly waiters: number }
+}
+
+/** A live replica of a shard. */
+export interface InspectedShard {
+  readonly group: number
+  readonly log: FoundGroup
+  readonly store: StoreReport | null
+  readonly applyFailure: ApplyFailure | null
 }
 
 export interface NodeReport {
@@ -59,6 +78,7 @@ export interface NodeReport {
   readonly store: StoreReport | null
   /** R21: an entry at which earlier processes ended. It is a finding only when that happened repeatedly. */
   readonly applyFailure: ApplyFailure | null
+  readonly shards: readonly InspectedShard[]
   readonly findings: InspectionFindings
 }
 
@@ -81,12 +101,16 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
     folder,
     unfinished === null ? findings : new InspectionFindings(folder),
   )
-  // A restore replays an archive, not the directory's log.
-  const last = unfinished?.command === 'restore' ? Number.POSITIVE_INFINITY : parts.log.lastIndex
-  const applyFailure = worstFailure(decodeFailures(readTrace(disk, folder), parts.store?.index ?? 0, last))
-  if (applyFailure !== null && isCrashLoop(applyFailure)) {
-    const { index, command, count } = applyFailure
-    const where = `entry ${index}${command === 0 ? '' : `, most recently at command ${command}`}`
+  const failureOf = ({ group, log, store }: Omit<InspectedShard, 'applyFailure'>): ApplyFailure | null => {
+    // A restore replays an archive, not the directory's log.
+    const last = unfinished?.command === 'restore' ? Number.POSITIVE_INFINITY : log.lastIndex
+    const failure = worstFailure(
+      decodeFailures(readTrace(disk, groupFolder(folder, group)), store?.index ?? 0, last),
+    )
+    if (failure === null || !isCrashLoop(failure)) return failure
+    const { index, command, count } = failure
+    const entry = `entry ${index}${group === META_GROUP ? '' : ` of shard ${group}`}`
+    const where = `${entry}${command === 0 ? '' : `, most recently at command ${command}`}`
     findings.add(
       'log',
       'crashing',
@@ -94,8 +118,11 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
       0,
       `crashed or hung ${count} times while applying ${where}`,
     )
+    return failure
   }
-  return { folder, identity, findings, applyFailure, ...parts }
+  const applyFailure = failureOf({ ...parts, group: META_GROUP })
+  const shards = parts.shards.map((shard) => ({ ...shard, applyFailure: failureOf(shard) }))
+  return { folder, identity, findings, applyFailure, ...parts, shards }
 }
 
 /** A node starts without its trace, so one that cannot be read is no finding. */
@@ -111,7 +138,9 @@ function* inspectParts(
   disk: InspectedDisk,
   folder: string,
   findings: InspectionFindings,
-): Inspection<Pick<NodeReport, 'formation' | 'log' | 'store'>> {
+): Inspection<
+  Pick<NodeReport, 'formation' | 'log' | 'store'> & { shards: Omit<InspectedShard, 'applyFailure'>[] }
+> {
   const formation = inFile(disk, `${folder}/formation`, 'formation', findings, (bytes) =>
     bytes === null ? null : decodeBootstrapFile(bytes),
   )
@@ -124,17 +153,52 @@ function* inspectParts(
       0,
       `cluster version ${log.engineLevel} requires a newer version of Kvorum`,
     )
+  const store = yield* inspectStore(disk, { folder, formation, log, findings }, META_GROUP)
+  const shards = []
+  const isSharded =
+    (formation?.shards ?? 0) > 0 || ALL_GROUPS.some((group) => log.found(group).replica !== null)
+  for (const group of isSharded ? ALL_GROUPS.slice(1) : []) {
+    const found = log.found(group)
+    const exists = found.replica === null ? hasStore(disk, folder, group) : !found.replica.isDeleted
+    if (exists)
+      shards.push({
+        group,
+        log: found,
+        store: yield* inspectStore(disk, { folder, formation, log, findings }, group),
+      })
+  }
+  return { formation, log, store, shards }
+}
+
+function* inspectStore(
+  disk: InspectedDisk,
+  { folder, formation, log, findings }: Pick<NodeReport, 'folder' | 'formation' | 'log' | 'findings'>,
+  group: number,
+): Inspection<StoreReport | null> {
+  const path = `${groupFolder(folder, group)}/store`
+  const found = log.found(group)
   const before = findings.count
-  const manifest = readManifest(disk, `${folder}/store`, log.install?.manifest ?? null, findings)
+  const manifest = readManifest(disk, path, found.install?.manifest ?? null, findings)
   const isManifestRead = findings.count === before
-  const store = manifest === null ? null : storeReport(manifest, `${folder}/store/${MANIFEST_NAME}`, findings)
-  if (manifest !== null) yield* inspectSSTables(disk, `${folder}/store`, manifest, findings)
+  const store = manifest === null ? null : storeReport(manifest, `${path}/${MANIFEST_NAME}`, findings)
+  if (manifest !== null) yield* inspectSSTables(disk, path, manifest, findings)
   // A damaged part is no evidence about the other parts.
   if (log.isWhole && isManifestRead) {
-    const missing = missingPart({ bootstrap: formation, stored: manifest ?? EMPTY_MANIFEST, log })
+    const stored = hasStore(disk, folder, group) ? (manifest ?? EMPTY_MANIFEST) : null
+    const missing = missingPart({ group, bootstrap: formation, stored, log: found })
     if (missing !== null) addMissing(folder, missing, findings)
   }
-  return { formation, log, store }
+  return store
+}
+
+/** Any error other than a missing directory is reported when the manifest is read. */
+function hasStore(disk: InspectedDisk, folder: string, group: number): boolean {
+  try {
+    disk.list(`${groupFolder(folder, group)}/store`)
+    return true
+  } catch (error) {
+    return errorCode(error) !== 'ENOENT'
+  }
 }
 
 /** `decode` returns a string to say what is wrong with the bytes. */
@@ -163,7 +227,7 @@ function addMissing(folder: string, missing: string, findings: InspectionFinding
   const path = missing.slice(0, end)
   const part = path === 'log' || path === 'formation' ? path : 'manifest'
   // A file that was found damaged is not reported twice.
-  if (findings.list.some((finding) => finding.part === part)) return
+  if (findings.list.some((finding) => finding.part === part && finding.file.startsWith(path))) return
   findings.add(part, 'missing', `${folder}/${path}`, 0, missing.slice(end + 2))
 }
 
@@ -183,6 +247,7 @@ function storeReport(manifest: Manifest, path: string, findings: InspectionFindi
       files: files.length,
       bytes: totalSize(files),
       revision: engine.revision,
+      catalogVersion: engine.sharding.version,
       members,
       databases: engine.keyspace().map(({ database, keys }) => ({ database, keys })),
       tables: tables.definitions.tables.map(({ id, namespace, name }) => ({

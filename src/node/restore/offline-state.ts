@@ -13,11 +13,10 @@ import type { Member } from '../../protocol/members.ts'
 import { confOfVoters } from '../../raft/membership.ts'
 import { type ReplicaState, tryLoadAppliedState } from '../../replica/applied-state.ts'
 import { Configuration } from '../../replica/members/configuration.ts'
-import type { DirectoryIdentity } from '../../storage/data-directory.ts'
+import { type DirectoryIdentity, filePrefix } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import type { Jobs } from '../../storage/jobs.ts'
 import { openStore } from '../../storage/lsm/lsm-tree.ts'
-import { filePrefix } from '../node-storage.ts'
 
 /** System error codes for a full disk. */
 const NO_ROOM = new Set<unknown>(['ENOSPC', 'EDQUOT'])
@@ -61,7 +60,7 @@ export function openOfflineState(options: OfflineStateOptions, done: Callback<Of
   const storeOptions = {
     ...seams,
     folder: `${folder}/store`,
-    filePrefix: filePrefix(identity),
+    filePrefix: filePrefix(identity, 0, 0),
     pendingInstall,
     // The caller decides when to give up, because a backup destination that hangs may recover.
     transferIdleMs: Number.POSITIVE_INFINITY,

@@ -21,13 +21,12 @@ import {
   writeIdentity,
 } from '../../storage/data-directory.ts'
 import type { Callback, DirectoryLock } from '../../storage/disk.ts'
-import { readManifestFile } from '../../storage/lsm/manifest-file.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
 import type { FoundGroup, Log } from '../../storage/wal/types.ts'
 import { openLog } from '../../storage/wal/write-ahead-log.ts'
 import { bootstrappedClusterId, clusterIdOf, decodeBootstrapFile } from '../bootstrap/bootstrap-record.ts'
 import { DEFAULT_GROUP } from '../default-group.ts'
-import { checkDirectory, type PartsBeforeLog } from '../missing-files.ts'
+import { checkDirectory, type PartsBeforeLog, readManifests } from '../missing-files.ts'
 import { selfMember } from '../node-storage.ts'
 import { AbortableSteps } from './abortable-steps.ts'
 import {
@@ -48,6 +47,10 @@ import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts
 import { type SkippedCommand, skippedIn, unmatchedError } from './skipped-commands.ts'
 import { type LogEnd, type RecoverySurvey, readLogEnd, type SurveyedRole } from './survey.ts'
 import { traceRemoved } from './target-directory.ts'
+
+const SHARDED =
+  "belongs to a cluster with shards, which 'kvorum recover' does not support. " +
+  'Start a majority of its nodes again, or restore a backup'
 
 export interface UnsafeRecoveryOptions extends CollectionShapeOptions, SkipOptions {
   readonly folder: string
@@ -99,7 +102,7 @@ class UnsafeRecovery {
   /** The identity that was found, and the one that the directory has during the recovery. */
   #former: DirectoryIdentity | null = null
   #identity: DirectoryIdentity | null = null
-  #parts: PartsBeforeLog = { bootstrap: null, manifest: null }
+  #parts: PartsBeforeLog = { bootstrap: null, manifests: new Map() }
   #log: Log | null = null
   #state: OfflineState | null = null
   #opened: Opened | null = null
@@ -166,8 +169,9 @@ class UnsafeRecovery {
       const formation = bytes === null ? null : decodeBootstrapFile(bytes)
       if (typeof formation === 'string')
         return done(codedError('CORRUPT', `Cannot use ${path}: ${formation}`))
-      readManifestFile(seams.disk, `${folder}/store`, (failure, manifest) => {
-        this.#parts = { bootstrap: formation, manifest }
+      if (formation?.shards !== undefined) return done(codedError('UNSUPPORTED', `${folder} ${SHARDED}`))
+      readManifests(seams.disk, folder, (failure, manifests) => {
+        this.#parts = { bootstrap: formation, manifests }
         done(failure)
       })
     })
@@ -182,7 +186,7 @@ class UnsafeRecovery {
       // The replay reports damage too, because applying stops there.
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
-      validate: (found: FoundGroup) => (this.#isResuming ? null : this.#checkParts(found)),
+      validate: (found: (group: number) => FoundGroup) => (this.#isResuming ? null : this.#checkParts(found)),
     }
     openLog(logOptions, (error, log) => {
       if (error === null) this.#log = log
@@ -190,7 +194,7 @@ class UnsafeRecovery {
     })
   }
 
-  #checkParts(found: FoundGroup): Error | null {
+  #checkParts(found: (group: number) => FoundGroup): Error | null {
     const { folder } = this.#options
     const missing = checkDirectory(folder, this.#parts, found)
     if (missing instanceof Error) return missing
@@ -200,7 +204,7 @@ class UnsafeRecovery {
         `part of the data directory is missing: ${folder}/${missing}. Restore the missing files`,
       )
     const isFormed = bootstrappedClusterId(this.#parts.bootstrap) !== ''
-    if (isFormed && found.lastIndex > 0) return null
+    if (isFormed && found(DEFAULT_GROUP).lastIndex > 0) return null
     const what = isFormed
       ? 'has not received any data from its cluster'
       : 'has never been a member of a cluster'

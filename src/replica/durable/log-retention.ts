@@ -1,7 +1,8 @@
 /**
  * Log retention and Raft log compaction (R9). Seals the memtable when it or its log is large enough, or took long to
  * apply. Discards log only when a durable manifest covers it, and keeps a trailing window for followers, the entries
- * after a Raft snapshot in transfer and, up to a limit, those not yet archived.
+ * after a Raft snapshot in transfer and, up to a limit, those not yet archived. A group whose entries keep old segments
+ * of the shared log in use flushes, truncates and relocates them (M3).
  */
 import { assert } from '../../lib/assert.ts'
 import type { Store } from '../../storage/lsm/types.ts'
@@ -11,7 +12,7 @@ export interface LogRetentionOptions {
   readonly group: number
   readonly log: Log
   readonly store: Store
-  /** The bytes of log to keep although the manifest covers them. */
+  /** The bytes of log to keep although the manifest covers them. The node's groups divide them equally. */
   readonly trailingBytes: number
   /** Raft snapshot transfers or the log archive still need the entries after this index. */
   readonly neededIndex: () => number
@@ -27,6 +28,8 @@ export class LogRetention {
   #sealed = 0
   /** The value of `appliedMs` at that seal. */
   #sealedMs = 0
+  /** M3: the entry that the manifest must cover before the log is relocated; null while no relocation is due. */
+  #relocateAfter: number | null = null
 
   constructor(options: LogRetentionOptions) {
     this.#options = options
@@ -57,8 +60,30 @@ export class LogRetention {
     if (this.#sealed < index) this.#seal(applied)
   }
 
+  /**
+   * M3: called periodically, because the group may be idle. A group that is inside an entry may be stuck there, so it
+   * relocates without a flush.
+   */
+  freeSegments(applied: number, maySeal: boolean): void {
+    const { log, group, store } = this.#options
+    if (!log.blocksRetirement(group)) {
+      this.#relocateAfter = null
+      return
+    }
+    this.#relocateAfter ??= applied
+    if (store.manifestIndex < this.#relocateAfter) {
+      if (maySeal) return this.sealUpTo(this.#relocateAfter, applied)
+      if (this.#sealed >= this.#relocateAfter) return
+    }
+    this.compact(store.manifestIndex)
+    if (log.blocksRetirement(group)) log.relocate(group)
+  }
+
   /** Discards log that nobody needs, after a manifest has become durable or a transfer has ended. */
-  compact(manifestIndex: number, trailingBytes = this.#options.trailingBytes): void {
+  compact(
+    manifestIndex: number,
+    trailingBytes = this.#options.trailingBytes / this.#options.log.groupCount,
+  ): void {
     const { log, group, store, neededIndex } = this.#options
     assert(
       manifestIndex <= store.manifestIndex,

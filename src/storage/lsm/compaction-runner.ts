@@ -49,12 +49,39 @@ export interface CompactionRunnerOptions {
   readonly state: LsmState
   readonly pins: KeyPins
   readonly tables: SSTableSet
+  readonly slot: CompactionSlot
   readonly onManifest: (index: number) => void
   readonly onFatal: (error: Error) => void
   readonly warn: (message: string, fields: LogFields) => void
 }
 
 type JobKind = 'flush' | 'compact'
+
+/**
+ * The permission to run a compaction step, which the stores of a node get in rotation (M4). Jobs run in order of
+ * submission, so without it a flush could wait for a step of every store.
+ */
+export class CompactionSlot {
+  #holder: CompactionRunner | null = null
+  readonly #waiting = new Set<CompactionRunner>()
+
+  /** If it returns false, the runner is kicked when the slot is free. */
+  take(runner: CompactionRunner): boolean {
+    if (this.#holder === null) this.#holder = runner
+    else this.#waiting.add(runner)
+    return this.#holder === runner
+  }
+
+  release(runner: CompactionRunner): void {
+    if (this.#holder !== runner) return
+    this.#holder = null
+    for (const next of this.#waiting) {
+      this.#waiting.delete(next)
+      next.kick()
+      if (this.#holder !== null) return
+    }
+  }
+}
 
 export class CompactionRunner {
   readonly #options: CompactionRunnerOptions
@@ -91,7 +118,7 @@ export class CompactionRunner {
     if (plan === null) this.#isFullCompactionDue = false
     const mustCompact = plan !== null && version.runs.length >= RUNS_MAX
     if (oldest !== undefined && !mustCompact && this.#retry.flush === null) this.#flush(oldest)
-    else if (plan !== null) this.#compact(plan)
+    else if (plan !== null && this.#options.slot.take(this)) this.#compact(plan)
   }
 
   /** While on, deleted data is compacted away immediately instead of when it is worthwhile. */
@@ -277,6 +304,7 @@ export class CompactionRunner {
   }
 
   #ended(): void {
+    this.#options.slot.release(this)
     this.#busy = false
     // One at a time: the first callback may install a snapshot while the next waits to close the SSTables.
     while (!this.#busy && this.#pausing.length > 0) this.#pausing.shift()?.()

@@ -35,6 +35,36 @@ const SMALL_BYTES = 64 * 1024
 export class Fetches {
   readonly state: LsmState
   readonly pins: KeyPins
+  readonly budget: FetchBudget
+  readonly #clock: Clock
+  isClosed = false
+
+  constructor(state: LsmState, pins: KeyPins, budget: FetchBudget, clock: Clock) {
+    this.state = state
+    this.pins = pins
+    this.budget = budget
+    this.#clock = clock
+  }
+
+  /** `done` runs in a later event-loop iteration. */
+  fetch(keys: readonly ByteString[], plan: FetchPlan, done: Callback<Pin>): void {
+    if (plan.reader !== undefined) this.budget.began(plan.reader)
+    const fetch = new Fetch(this, keys, plan, done)
+    this.#clock.defer(() => fetch.advance())
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.budget.wake()
+  }
+
+  mustWait(reader: object | undefined): boolean {
+    return reader !== undefined && !this.isClosed && this.budget.mustWait(reader)
+  }
+}
+
+/** The memory that the fetches of all stores of a node share (M4). */
+export class FetchBudget {
   readonly #clock: Clock
   /** The bytes of values that fetches hold and of blocks that they are reading. */
   #bytes = 0
@@ -42,30 +72,17 @@ export class Fetches {
   readonly #readers = new Map<object, number>()
   #waiting: (() => void)[] = []
   #isWaking = false
-  isClosed = false
 
-  constructor(state: LsmState, pins: KeyPins, clock: Clock) {
-    this.state = state
-    this.pins = pins
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** `done` runs in a later event-loop iteration. */
-  fetch(keys: readonly ByteString[], plan: FetchPlan, done: Callback<Pin>): void {
-    const { reader } = plan
-    if (reader !== undefined) this.#readers.set(reader, (this.#readers.get(reader) ?? 0) + 1)
-    const fetch = new Fetch(this, keys, plan, done)
-    this.#clock.defer(() => fetch.advance())
+  began(reader: object): void {
+    this.#readers.set(reader, (this.#readers.get(reader) ?? 0) + 1)
   }
 
-  close(): void {
-    this.isClosed = true
-    this.#wake()
-  }
-
-  mustWait(reader: object | undefined): boolean {
-    if (reader === undefined || this.#bytes < SHARED_BYTES || this.isClosed) return false
-    return this.#readers.keys().next().value !== reader
+  mustWait(reader: object): boolean {
+    return this.#bytes >= SHARED_BYTES && this.#readers.keys().next().value !== reader
   }
 
   /** Calls `resume` when mustWait() may have changed. */
@@ -75,17 +92,17 @@ export class Fetches {
 
   count(bytes: number): void {
     this.#bytes += bytes
-    if (bytes < 0 && this.#bytes < SHARED_BYTES) this.#wake()
+    if (bytes < 0 && this.#bytes < SHARED_BYTES) this.wake()
   }
 
   released(reader: object): void {
     const left = (this.#readers.get(reader) as number) - 1
     if (left > 0) this.#readers.set(reader, left)
     else this.#readers.delete(reader)
-    this.#wake()
+    this.wake()
   }
 
-  #wake(): void {
+  wake(): void {
     if (this.#isWaking || this.#waiting.length === 0) return
     this.#isWaking = true
     this.#clock.defer(() => {
@@ -152,8 +169,8 @@ class Fetch implements Pin {
     assert(!this.#isReleased, 'Pin is released twice')
     this.#isReleased = true
     for (const [at, pinned] of this.#keys.entries()) this.#all.pins.unpin(pinned, this.#isWhole(at))
-    this.#all.count(-this.#heldBytes)
-    if (this.#plan.reader !== undefined) this.#all.released(this.#plan.reader)
+    this.#all.budget.count(-this.#heldBytes)
+    if (this.#plan.reader !== undefined) this.#all.budget.released(this.#plan.reader)
   }
 
   #isWhole(at: number): boolean {
@@ -196,7 +213,7 @@ class Fetch implements Pin {
   #load(at: number, hash: number, run: number, missing: MissingBlock): void {
     if (this.#mustWait(missing)) {
       this.#waiting++
-      return this.#all.wait(() => {
+      return this.#all.budget.wait(() => {
         this.#waiting--
         if (!this.#all.isClosed) this.#load(at, hash, run, missing)
         this.advance()
@@ -206,11 +223,11 @@ class Fetch implements Pin {
     this.#reading++
     this.#readingBytes += size
     this.#readBytes += size
-    this.#all.count(size)
+    this.#all.budget.count(size)
     missing.table.loadBlock(missing.block, (error, block) => {
       this.#reading--
       this.#readingBytes -= size
-      this.#all.count(-size)
+      this.#all.budget.count(-size)
       this.#error ??= error
       if (error === null) this.#look(at, hash, run, block)
       this.advance()
@@ -229,6 +246,6 @@ class Fetch implements Pin {
     const bytes = this.#isWhole(at) ? length : Math.min(length, PREFIX_BYTES)
     this.#heldBytes += bytes
     if (at >= this.#plan.needed) this.#aheadBytes += bytes
-    this.#all.count(bytes)
+    this.#all.budget.count(bytes)
   }
 }

@@ -12,7 +12,6 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { LogFields } from '../../lib/logger.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
-import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../disk.ts'
 import { CompactionRunner } from './compaction-runner.ts'
 import { CorruptError } from './errors.ts'
@@ -23,14 +22,17 @@ import { LiveScan } from './live-scan.ts'
 import { LiveScans } from './live-scans.ts'
 import { decodeManifest, encodeManifest, type Manifest } from './manifest.ts'
 import { Memtable } from './memtable.ts'
+import { type MemtableShare, SEALED_MAX } from './memtable-budget.ts'
 import { type OpenedFiles, type OpenFilesOptions, openFiles } from './open.ts'
 import { StatePins } from './pinned-state.ts'
 import { RangeTombstoneSet } from './range-tombstones.ts'
 import { samplePoint } from './sample.ts'
 import { StoreScrubber } from './scrub.ts'
 import { SnapshotFileReceiver } from './snapshot-receiver.ts'
+import type { SSTableSet } from './sstable-set.ts'
 import { LsmState } from './state.ts'
 import { storeStatus } from './status.ts'
+import { StoreResources } from './store-resources.ts'
 import { GarbageEstimator } from './tombstone-garbage.ts'
 import {
   MISS,
@@ -54,8 +56,6 @@ import { WriteBuffer } from './write-buffer.ts'
  */
 const SSTABLES_PER_MEMTABLE = 2
 const SSTABLE_BYTES_MIN = 1024 * 1024
-/** How many sealed memtables may wait for their flush. */
-const SEALED_MAX = 2
 const OVERSHOOT_BYTES = 32 * 1024 * 1024
 /** A range tombstone is charged as this many memtable bytes. That causes earlier seals, which keeps them few. */
 const DROP_CHARGE = 256 * 1024
@@ -64,16 +64,20 @@ const GAP_ROWS = 256
 /** Keys that a synchronous range examines before it gives up with MISS. */
 const RANGE_MAX = 20_000
 
-/** Opens or creates the store in `folder`. */
-export function openStore(options: StoreOptions, done: Callback<Store>): void {
-  const memtableBytes = options.memtableBytes ?? limits.memtableBytes
+/** Opens or creates the store in `folder`. The stores of a node share `resources`, whose sizes then apply. */
+export function openStore(
+  options: StoreOptions & { readonly resources?: StoreResources },
+  done: Callback<Store>,
+): void {
+  const { resources = new StoreResources(options.clock, options) } = options
+  const memtableBytes = resources.memtables.limit.bytes
   const full = {
     ...options,
+    resources,
     memtableBytes,
-    memtableLogBytes: options.memtableLogBytes ?? limits.memtableLogBytes,
-    blockCacheBytes: options.blockCacheBytes ?? limits.blockCacheBytes,
+    cache: resources.cache,
+    warmBlocks: resources.warmBlocks,
     tableBytes: options.tableBytes ?? Math.max(SSTABLE_BYTES_MIN, memtableBytes / SSTABLES_PER_MEMTABLE),
-    pinnedBytes: options.pinnedBytes ?? limits.snapshotMemoryBytes,
     warn: (message: string, fields: LogFields): void => options.log?.('warn', message, fields),
   }
   openFiles(full, (error, files) => {
@@ -84,15 +88,16 @@ export function openStore(options: StoreOptions, done: Callback<Store>): void {
 
 interface FullOptions extends OpenFilesOptions {
   readonly memtableBytes: number
-  readonly memtableLogBytes: number
   readonly tableBytes: number
-  readonly pinnedBytes: number
+  readonly resources: StoreResources
 }
 
 class LsmTree implements Store {
   readonly blockingReads: BlockingReads
   readonly #options: FullOptions
-  readonly #files: Pick<OpenedFiles, 'tables' | 'cache' | 'warmBlocks'>
+  readonly #resources: StoreResources
+  readonly #share: MemtableShare
+  readonly #tables: SSTableSet
   readonly #state: LsmState
   readonly #pins: KeyPins
   readonly #fetches: Fetches
@@ -105,6 +110,7 @@ class LsmTree implements Store {
   /** C4: only reads of single keys look here. It is drained before anything else reads the memtable. */
   readonly #buffer = new WriteBuffer((key, hash, value) => this.#write(key, hash, value))
   #onManifest: (index: number) => void = () => {}
+  #onBudget: () => void = () => {}
   /** The index of the last completed entry. */
   #index: number
   #term: number
@@ -114,14 +120,21 @@ class LsmTree implements Store {
 
   constructor(options: FullOptions, files: OpenedFiles) {
     this.#options = options
-    this.blockingReads = files.warmBlocks.blocking
-    this.#files = { tables: files.tables, cache: files.cache, warmBlocks: files.warmBlocks }
+    const { resources } = options
+    this.#resources = resources
+    this.blockingReads = resources.warmBlocks.blocking
+    this.#tables = files.tables
     this.#state = new LsmState(files.version)
+    this.#share = resources.memtables.join(this.#state, () =>
+      options.clock.defer(() => {
+        if (!this.#closed) this.#onBudget()
+      }),
+    )
     this.#pins = new KeyPins(this.#state)
-    this.#fetches = new Fetches(this.#state, this.#pins, options.clock)
+    this.#fetches = new Fetches(this.#state, this.#pins, resources.fetches, options.clock)
     this.#scans = new LiveScans(this.#state, options.clock)
     const scheduler = options.scheduler ?? new Scheduler(options.clock)
-    this.#statePins = new StatePins(this.#state, scheduler, options.pinnedBytes, (from, to) =>
+    this.#statePins = new StatePins(this.#state, scheduler, resources.pins, (from, to) =>
       this.fetchRange(from, to, GAP_ROWS, () => {}),
     )
     this.#index = this.manifestIndex
@@ -130,11 +143,17 @@ class LsmTree implements Store {
       ...options,
       state: this.#state,
       pins: this.#pins,
-      tables: this.#files.tables,
-      onManifest: (index) => this.#onManifest(index),
+      tables: this.#tables,
+      slot: resources.compactionSlot,
+      onManifest: (index) => {
+        resources.memtables.recount()
+        // A chosen store may have been stalled by its own flushes.
+        if (this.#share.isChosen) this.#share.notify()
+        this.#onManifest(index)
+      },
     })
-    this.#transfer = new SnapshotFileReceiver({ ...options, tables: this.#files.tables })
-    this.#scrubber = new StoreScrubber(this.#state, options.clock)
+    this.#transfer = new SnapshotFileReceiver({ ...options, tables: this.#tables })
+    this.#scrubber = new StoreScrubber(this.#state, options.clock, () => resources.memtables.shares.size)
     this.#garbage = new GarbageEstimator(this.#state, options.tableBytes / 2)
     this.#compactionRunner.kick()
   }
@@ -289,7 +308,7 @@ class LsmTree implements Store {
   }
 
   get hasPinRoom(): boolean {
-    return this.#statePins.hasRoom(this.#options.memtableBytes)
+    return this.#resources.pins.hasRoom
   }
 
   pin(isProtected = false): PinnedState {
@@ -298,18 +317,21 @@ class LsmTree implements Store {
   }
 
   shouldSeal(logBytes: number, appliedMs = 0): boolean {
-    const { active, sealed } = this.#state
-    if (active.bytes >= this.#options.memtableBytes || this.#isOverfull) return true
-    const isLong = logBytes >= this.#options.memtableLogBytes || appliedMs >= limits.memtableApplyMs
-    return isLong && sealed.length === 0 && this.#index > this.manifestIndex
+    // Another seal shortens the replay only if entries were applied and no flush is under way.
+    const helps = this.#state.sealed.length === 0 && this.#index > this.manifestIndex
+    return (
+      this.#resources.memtables.isDue(this.#share, helps ? logBytes : 0, helps ? appliedMs : 0) ||
+      this.#isOverfull
+    )
   }
 
   get stalled(): boolean {
     return this.#state.sealed.length >= SEALED_MAX || this.#isOverfull
   }
 
-  /** One entry made a memtable far larger than planned, so nothing more is applied until it is flushed. */
+  /** The node's memtables are full, or one entry made a memtable far larger than planned. Applying awaits a flush. */
   get #isOverfull(): boolean {
+    if (this.#resources.memtables.mustStall()) return true
     const most = this.#options.memtableBytes + OVERSHOOT_BYTES
     return this.#state.sealed.some(({ memtable }) => memtable.bytes > most)
   }
@@ -330,7 +352,8 @@ class LsmTree implements Store {
       },
     ]
     this.#state.active = new Memtable()
-    this.#statePins.trim()
+    this.#resources.memtables.reset(this.#share)
+    this.#resources.pins.trim()
     this.#compactionRunner.kick()
   }
 
@@ -347,6 +370,10 @@ class LsmTree implements Store {
 
   onManifest(handler: (index: number) => void): void {
     this.#onManifest = handler
+  }
+
+  onBudget(handler: () => void): void {
+    this.#onBudget = handler
   }
 
   snapshot(): StoreSnapshot {
@@ -366,7 +393,7 @@ class LsmTree implements Store {
   }
 
   readFile(name: string, offset: number, length: number, done: Callback<Buffer>): void {
-    const table = this.#files.tables.byName.get(name)
+    const table = this.#tables.byName.get(name)
     if (table !== undefined) return table.read(offset, length, done)
     const error = new Error(`Cannot read ${name}: it is not part of an open snapshot`)
     this.#options.clock.defer(() => done(error, Buffer.alloc(0)))
@@ -411,18 +438,19 @@ class LsmTree implements Store {
   }
 
   status(): StoreStatus {
-    return storeStatus(this.#state, this.#files, this.#compactionRunner, this.#statePins, this.#transfer)
+    return storeStatus(this.#state, this.#resources, this.#compactionRunner, this.#statePins, this.#transfer)
   }
 
   close(done: () => void): void {
     this.#closed = true
     this.#statePins.clear()
+    this.#resources.memtables.leave(this.#share)
     this.#fetches.close()
     this.#scans.close()
     this.#scrubber.close()
     this.#compactionRunner.pause(() => {
       this.#compactionRunner.close()
-      this.#transfer.close(() => this.#files.tables.close(done))
+      this.#transfer.close(() => this.#tables.close(done))
     })
   }
 
@@ -436,6 +464,7 @@ class LsmTree implements Store {
     state.version = version.retain()
     state.active = new Memtable()
     state.sealed = []
+    this.#resources.memtables.reset(this.#share)
     state.drops = new RangeTombstoneSet(version.manifest.drops)
     state.gaps.clear()
     this.#index = version.manifest.index

@@ -8,7 +8,7 @@ import type { LogFields } from '../../lib/logger.ts'
 import { directoryOf } from '../atomic-file.ts'
 import type { Callback, Disk } from '../disk.ts'
 import { type CallbackStep, steps } from '../steps.ts'
-import { BlockCache } from './block-cache.ts'
+import type { BlockCache } from './block-cache.ts'
 import { orCorrupt } from './errors.ts'
 import { isStoreFile, MANIFEST_NAME, numberOf } from './file-names.ts'
 import {
@@ -19,7 +19,7 @@ import {
   manifestSSTables,
 } from './manifest.ts'
 import { readManifestFile, replaceManifestFile } from './manifest-file.ts'
-import { PageCacheReader } from './page-cache-reader.ts'
+import type { PageCacheReader } from './page-cache-reader.ts'
 import { SSTableSet } from './sstable-set.ts'
 import type { StoreOptions } from './types.ts'
 import { LsmVersion } from './version.ts'
@@ -27,12 +27,11 @@ import { LsmVersion } from './version.ts'
 export interface OpenedFiles {
   readonly version: LsmVersion
   readonly tables: SSTableSet
-  readonly cache: BlockCache
-  readonly warmBlocks: PageCacheReader
 }
 
 export interface OpenFilesOptions extends StoreOptions {
-  readonly blockCacheBytes: number
+  readonly cache: BlockCache
+  readonly warmBlocks: PageCacheReader
   readonly warn: (message: string, fields: LogFields) => void
 }
 
@@ -48,8 +47,6 @@ export function openFiles(options: OpenFilesOptions, done: Callback<OpenedFiles>
 class StoreOpener {
   readonly tables: SSTableSet
   readonly #options: OpenFilesOptions
-  readonly #cache: BlockCache
-  readonly #warmBlocks: PageCacheReader
   #names: readonly string[] = []
   #stored: Manifest = EMPTY_MANIFEST
   /** The manifest to open: the stored one or the pending one. */
@@ -57,9 +54,7 @@ class StoreOpener {
 
   constructor(options: OpenFilesOptions) {
     this.#options = options
-    this.#cache = new BlockCache(options.blockCacheBytes)
-    this.#warmBlocks = new PageCacheReader(options.clock)
-    this.tables = new SSTableSet({ ...options, cache: this.#cache, warmBlocks: this.#warmBlocks })
+    this.tables = new SSTableSet(options)
   }
 
   steps(): CallbackStep[] {
@@ -80,7 +75,7 @@ class StoreOpener {
 
   result(): OpenedFiles {
     const version = new LsmVersion(this.#manifest, this.tables.byName)
-    return { version, tables: this.tables, cache: this.#cache, warmBlocks: this.#warmBlocks }
+    return { version, tables: this.tables }
   }
 
   #list(disk: Disk, folder: string, next: Callback): void {

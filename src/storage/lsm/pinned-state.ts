@@ -4,6 +4,7 @@
  * range tombstones. No data is copied. Retained memory is counted, and the oldest pins are evicted when it exceeds the
  * limit.
  */
+
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
@@ -11,6 +12,7 @@ import type { Slice } from '../../lib/slice.ts'
 import type { Callback } from '../disk.ts'
 import { SnapshotGoneError } from './errors.ts'
 import type { Memtable } from './memtable.ts'
+import type { MemtableBudget } from './memtable-budget.ts'
 import { PinnedLookup } from './pinned-lookup.ts'
 import { type FindGaps, PinnedScan } from './pinned-scan.ts'
 import type { RangeTombstoneSet } from './range-tombstones.ts'
@@ -125,20 +127,65 @@ export class StatePin implements PinnedState {
   }
 }
 
+/** The memory that the pins of all stores of a node may retain (M4). */
+export class PinBudget {
+  readonly #memtables: MemtableBudget
+  readonly #limit: number
+  /** Oldest first, with whether each is protected. */
+  readonly open = new Map<StatePin, boolean>()
+
+  constructor(memtables: MemtableBudget, limit: number) {
+    this.#memtables = memtables
+    this.#limit = limit
+  }
+
+  /** Memory of memtables that only `pins` still hold, in bytes. */
+  bytesOf(pins: Iterable<StatePin>): number {
+    const held = new Set<Memtable>()
+    for (const { memtables } of pins) for (const memtable of memtables) held.add(memtable)
+    for (const { state } of this.#memtables.shares) {
+      held.delete(state.active)
+      for (const { memtable } of state.sealed) held.delete(memtable)
+    }
+    let bytes = 0
+    for (const memtable of held) bytes += memtable.bytes
+    return bytes
+  }
+
+  /**
+   * Whether another pin of every store fits without evicting one. All pins must stay within the limit even when the
+   * active memtables have reached theirs and every memtable has been flushed.
+   */
+  get hasRoom(): boolean {
+    if (this.open.size === 0) return true
+    const { activeBytes, sealedBytes, limit } = this.#memtables
+    return this.bytesOf(this.open.keys()) + Math.max(activeBytes, limit.bytes) + sealedBytes <= this.#limit
+  }
+
+  /** Evicts pins until what they hold is within the limit: the oldest first, but protected ones last. */
+  trim(): void {
+    for (const evictsProtected of [false, true]) {
+      for (const [pin, isProtected] of this.open) {
+        if (this.bytesOf(this.open.keys()) <= this.#limit) return
+        // Evicting the pin of a quiet store would free nothing.
+        if (isProtected === evictsProtected && this.bytesOf([pin]) > 0) pin.release()
+      }
+    }
+  }
+}
+
 /** The pins of one store. */
 export class StatePins {
   readonly #state: LsmState
   readonly #scheduler: Scheduler
-  readonly #memoryLimit: number
+  readonly #budget: PinBudget
   readonly #findGaps: FindGaps
-  /** Oldest first. */
   readonly #open = new Set<StatePin>()
-  readonly #protected = new WeakSet<StatePin>()
 
-  constructor(state: LsmState, scheduler: Scheduler, memoryLimit: number, findGaps: FindGaps) {
+  constructor(state: LsmState, scheduler: Scheduler, budget: PinBudget, findGaps: FindGaps) {
     this.#state = state
     this.#scheduler = scheduler
-    this.#memoryLimit = memoryLimit
+    this.#budget = budget
     this.#findGaps = findGaps
   }
 
@@ -148,43 +195,17 @@ export class StatePins {
 
   /** Memory of memtables that only pins still hold, in bytes. */
   get bytes(): number {
-    const held = new Set<Memtable>()
-    for (const { memtables } of this.#open) for (const memtable of memtables) held.add(memtable)
-    held.delete(this.#state.active)
-    for (const { memtable } of this.#state.sealed) held.delete(memtable)
-    let bytes = 0
-    for (const memtable of held) bytes += memtable.bytes
-    return bytes
-  }
-
-  /**
-   * Whether another pin fits without evicting one. All pins must stay within the limit even when the active memtable
-   * has grown to `memtableBytes` and every memtable has been flushed.
-   */
-  hasRoom(memtableBytes: number): boolean {
-    const { active, sealed } = this.#state
-    let bytes = this.bytes + Math.max(active.bytes, memtableBytes)
-    for (const { memtable } of sealed) bytes += memtable.bytes
-    return this.#open.size === 0 || bytes <= this.#memoryLimit
+    return this.#budget.bytesOf(this.#open)
   }
 
   pin(index: number, isProtected: boolean): StatePin {
-    const pin = new StatePin(this.#state, index, this.#scheduler, this.#findGaps, (ended) =>
-      this.#open.delete(ended),
-    )
+    const pin = new StatePin(this.#state, index, this.#scheduler, this.#findGaps, (ended) => {
+      this.#open.delete(ended)
+      this.#budget.open.delete(ended)
+    })
     this.#open.add(pin)
-    if (isProtected) this.#protected.add(pin)
+    this.#budget.open.set(pin, isProtected)
     return pin
-  }
-
-  /** Evicts pins until what they hold is within the limit: the oldest first, but protected ones last. */
-  trim(): void {
-    for (const isProtected of [false, true]) {
-      for (const pin of this.#open) {
-        if (this.bytes <= this.#memoryLimit) return
-        if (this.#protected.has(pin) === isProtected) pin.release()
-      }
-    }
   }
 
   /** Ends all pins. */

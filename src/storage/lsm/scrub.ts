@@ -14,6 +14,7 @@ const READ_BYTES = 1024 * 1024
 export class StoreScrubber {
   readonly #state: LsmState
   readonly #clock: Clock
+  readonly #storeCount: () => number
   #timer: Timer | null = null
   /** The last file whose existence was checked. */
   #lastChecked = ''
@@ -21,7 +22,9 @@ export class StoreScrubber {
   #reading = ''
   #offset = 0
 
-  constructor(state: LsmState, clock: Clock) {
+  /** The stores of a node divide the rate among themselves (M4). */
+  constructor(state: LsmState, clock: Clock, storeCount: () => number) {
+    this.#storeCount = storeCount
     this.#state = state
     this.#clock = clock
     this.#scheduleStep()
@@ -32,7 +35,7 @@ export class StoreScrubber {
   }
 
   #scheduleStep(): void {
-    this.#timer = this.#clock.setTimer(STEP_MS, () => this.#step())
+    this.#timer = this.#clock.setTimer(STEP_MS * this.#storeCount(), () => this.#step())
   }
 
   #step(): void {

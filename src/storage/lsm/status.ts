@@ -1,14 +1,14 @@
 /** Store statistics, collected from the parts of the LSM tree. */
 import type { CompactionRunner } from './compaction-runner.ts'
-import type { OpenedFiles } from './open.ts'
 import type { StatePins } from './pinned-state.ts'
 import type { SnapshotFileReceiver } from './snapshot-receiver.ts'
 import type { LsmState } from './state.ts'
+import type { StoreResources } from './store-resources.ts'
 import type { StoreStatus } from './types.ts'
 
 export function storeStatus(
   state: LsmState,
-  { cache, warmBlocks }: Pick<OpenedFiles, 'cache' | 'warmBlocks'>,
+  { cache, warmBlocks }: StoreResources,
   maintenance: CompactionRunner,
   statePins: StatePins,
   transfer: SnapshotFileReceiver,

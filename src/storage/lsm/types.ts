@@ -140,6 +140,7 @@ export interface StoreStatus {
   readonly tableBytes: number
   readonly tableEntries: number
   readonly sortedRuns: number
+  /** This and the next four fields are those of the node, whose stores share one cache. */
   readonly cacheBytes: number
   /** Block cache lookups. */
   readonly cacheHits: number
@@ -228,7 +229,7 @@ export interface Store extends StateView {
   pin(isProtected?: boolean): PinnedState
   /** False inside an entry. */
   readonly canPin: boolean
-  /** If false, another pin may cause an older one to be evicted. */
+  /** If false, another pin may evict an older one. If true, there is room for one in each store of the node (M15). */
   readonly hasPinRoom: boolean
 
   /**
@@ -252,6 +253,9 @@ export interface Store extends StateView {
    * be compacted (R9). It is not called for install(), which has its own callback.
    */
   onManifest(handler: (index: number) => void): void
+
+  /** Called when other stores of the node have changed what shouldSeal() or `stalled` say (M4). */
+  onBudget(handler: () => void): void
 
   /** Retains the newest durable manifest and its files. */
   snapshot(): StoreSnapshot
@@ -280,7 +284,16 @@ export interface Store extends StateView {
   close(done: () => void): void
 }
 
-export interface StoreOptions {
+/** The limits for all stores of a node together. Defaults: protocol/limits.ts. */
+export interface StoreSizes {
+  readonly memtableBytes?: number | undefined
+  readonly memtableLogBytes?: number | undefined
+  readonly blockCacheBytes?: number | undefined
+  /** The memory that pinned states may retain. */
+  readonly pinnedBytes?: number | undefined
+}
+
+export interface StoreOptions extends StoreSizes {
   readonly folder: string
   readonly disk: Disk
   /** Must be able to run storeJobs (compaction.ts). */
@@ -301,12 +314,6 @@ export interface StoreOptions {
   /** Called for each damaged location in the store's files. Intact data is still served. */
   readonly onDamage: OnDamage
   readonly log?: (level: 'info' | 'warn', message: string, fields: LogFields) => void
-  /** Defaults: protocol/limits.ts. */
-  readonly memtableBytes?: number | undefined
-  readonly memtableLogBytes?: number | undefined
-  readonly blockCacheBytes?: number | undefined
-  /** The memory that pinned states may retain. */
-  readonly pinnedBytes?: number | undefined
   /** The target size of an SSTable. The default is half a memtable, and at least 1 MiB. */
   readonly tableBytes?: number | undefined
   /** How long a transfer may be idle before the received files are removed; Infinity for no limit. */

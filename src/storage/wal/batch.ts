@@ -36,8 +36,9 @@ export class LogBatch {
   readonly kept = new Map<LogGroupState, GroupCheckpoint>()
   /** Segments below this number are not needed any more once this batch is durable. */
   retireBelow = 0
-  /** The segment it was written to. */
+  /** The segment it was written to, and the offset of its first frame there. */
   segment = 0
+  offset = 0
   /** The new cluster version, or 0 if this batch does not raise it. */
   engineLevel = 0
 
@@ -66,6 +67,7 @@ export class LogBatch {
 
   /** Records the entries' locations in the index, given that the first frame is at `offset` in `segment`. */
   locateEntries(segment: number, offset: number): void {
+    this.offset = offset
     let next = 0
     for (const run of this.runs) {
       let at = offset + run.position

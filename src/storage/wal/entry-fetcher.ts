@@ -15,12 +15,14 @@ import type { LogGroupState } from './group-state.ts'
 import type { Segment } from './segment.ts'
 
 const WINDOWS_MAX = 8
+/** The groups of a node divide this equally (M4). */
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024
 /** A read may span this multiple of maxBytes, because other frames lie between the group's entries. */
 const SPAN_FACTOR = 2
 
 /** The segments, as the fetcher needs them. */
 export interface SegmentReader {
+  readonly groupCount: number
   segment(number: number): Segment
   /** Called when a read of the segment ends, since its recycling may be waiting for that. */
   readDone(segment: Segment): void
@@ -86,6 +88,10 @@ export class EntryFetcher {
     return this.#fetches.some((fetch) => fetch.low === low)
   }
 
+  get hasDamage(): boolean {
+    return this.#damaged.length > 0
+  }
+
   isDamaged(index: Index): boolean {
     return this.#damaged.includes(index)
   }
@@ -101,7 +107,7 @@ export class EntryFetcher {
     const fetch: Fetch = { low, waiting: [waiting] }
     this.#fetches.push(fetch)
     const segment = this.#reader.segment(this.#state.entries.segment(low))
-    const end = this.#endOfRead(low, high, maxBytes)
+    const end = this.#endOfRead(low, high, Math.min(maxBytes, this.#bytesMax))
     const start = this.#state.entries.offset(low)
     const last = end - 1
     const size = this.#state.entries.offset(last) + this.#state.entries.size(last) - start
@@ -110,7 +116,7 @@ export class EntryFetcher {
       segment.readers--
       this.#reader.readDone(segment)
       const failure = error !== null && isDiskFault(error) ? damaged(segment, start, error.message) : error
-      this.#complete(fetch, failure, () => this.#decode({ segment, low, end, start, size }, bytes))
+      this.#complete(fetch, failure, size, () => this.#decode({ segment, low, end, start, size }, bytes))
     })
   }
 
@@ -126,9 +132,18 @@ export class EntryFetcher {
     this.#damaged = this.#damaged.filter((damagedIndex) => damagedIndex >= index)
   }
 
+  /** The entries have moved (M3). A read in flight will not find them, so nobody may join it. */
+  relocated(): void {
+    this.#fetches = []
+  }
+
   clear(): void {
     this.#windows = []
     this.#damaged = []
+  }
+
+  get #bytesMax(): number {
+    return WINDOW_BYTES_MAX / this.#reader.groupCount
   }
 
   #endOfRead(low: Index, high: Index, maxBytes: number): Index {
@@ -145,7 +160,7 @@ export class EntryFetcher {
     return end
   }
 
-  #complete(fetch: Fetch, error: Error | null, decode: () => readonly Entry[]): void {
+  #complete(fetch: Fetch, error: Error | null, size: number, decode: () => readonly Entry[]): void {
     this.#fetches = this.#fetches.filter((other) => other !== fetch)
     let failure = error
     let entries: readonly Entry[] = []
@@ -155,7 +170,7 @@ export class EntryFetcher {
       if (!(thrown instanceof LogError)) throw thrown
       failure = thrown
     }
-    if (failure === null) this.#remember(entries)
+    if (failure === null) this.#remember(entries, size)
     if (errorCode(failure) === 'CORRUPT' && !this.isDamaged(fetch.low))
       this.#damaged = [...this.#damaged, fetch.low]
     // A caller that joined the read may have requested less than the first one.
@@ -193,13 +208,12 @@ export class EntryFetcher {
     return entryGroup(entry.frame) === this.#state.id ? entry : null
   }
 
-  #remember(entries: readonly Entry[]): void {
-    let bytes = 0
-    for (const entry of entries) bytes += entry.frame.length
+  /** The entries keep all `bytes` of their read in memory, including the frames of other groups between them. */
+  #remember(entries: readonly Entry[], bytes: number): void {
     const first = must(entries[0], 'entry').index
     this.#windows.push({ first, last: first + entries.length - 1, entries, bytes })
     while (this.#windows.length > 1) {
-      if (this.#windows.length <= WINDOWS_MAX && this.bytes <= WINDOW_BYTES_MAX) return
+      if (this.#windows.length <= WINDOWS_MAX && this.bytes <= this.#bytesMax) return
       this.#windows.shift()
     }
   }

@@ -71,6 +71,21 @@ export class EntryIndex {
     this.#segments.set(index, segment)
   }
 
+  /**
+   * M3: the entries from `first` on, with these sizes, now lie back to back at `offset` in `segment`. All later entries
+   * were appended after them. Some may have been compacted meanwhile.
+   */
+  relocate(first: number, sizes: Uint32Array, segment: number, offset: number): void {
+    let index = first
+    let at = offset
+    for (const size of sizes) {
+      if (index >= this.#first) this.#chunk(index).offsets[(index - this.#origin) % CHUNK_ENTRIES] = at
+      index++
+      at += size
+    }
+    this.#segments.raiseTo(segment)
+  }
+
   size(index: number): number {
     return this.#chunk(index).sizes[(index - this.#origin) % CHUNK_ENTRIES] as number
   }

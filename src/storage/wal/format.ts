@@ -38,11 +38,15 @@ export const FrameKind = {
   installed: 131,
   /** R7: index = the cluster version. */
   engineLevel: 132,
+  /** M25: index = the generation of this node's replica; flag 1: it is deleted. A change resets the group's log. */
+  replica: 133,
   commit: 255,
 } as const
 
 /** Flag of an install record. */
 export const INSTALL_VOIDS = 1
+/** Flag of a replica record. */
+export const REPLICA_DELETED = 1
 
 export interface SegmentHeader {
   readonly formatVersion: number
@@ -153,7 +157,7 @@ export function readFrame(bytes: Buffer, offset: number): FrameView {
 function isKnownKind(kind: number): boolean {
   return (
     isEntryKind(kind) ||
-    (kind >= FrameKind.hardState && kind <= FrameKind.engineLevel) ||
+    (kind >= FrameKind.hardState && kind <= FrameKind.replica) ||
     kind === FrameKind.commit
   )
 }

@@ -3,7 +3,9 @@
  * from the entry cache, from fetched windows or from disk. Every change is applied to the in-memory state and written
  * as a frame in the same order, so replaying the frames gives the same state.
  */
+
 import { assert, must } from '../../lib/assert.ts'
+import { errorCode } from '../../lib/coded-error.ts'
 import { type Entry, entryGroup } from '../../protocol/entry.ts'
 import type { HardState, Index, SnapshotMeta, Term } from '../../raft/types.ts'
 import type { Callback } from '../disk.ts'
@@ -13,7 +15,8 @@ import { EntryFetcher, type SegmentReader } from './entry-fetcher.ts'
 import { LogError } from './errors.ts'
 import { HARD_STATE_SIZE } from './format.ts'
 import type { LogGroupState } from './group-state.ts'
-import type { InstallRecord, LogGroup } from './types.ts'
+import { Relocation } from './relocation.ts'
+import type { InstallRecord, LogGroup, ReplicaRecord } from './types.ts'
 
 /** Bytes of the small records that go with an append or an install. */
 const RECORDS_BYTES = 2 * HARD_STATE_SIZE
@@ -24,6 +27,7 @@ export interface GroupLogHost extends SegmentReader {
   readonly cacheMeter: CacheMeter
   /** Returns the pending batch that takes `bytes` more. */
   batchFor(bytes: number): LogBatch
+  flush(): void
   /** The oldest segment that holds an entry still needed, over all groups. */
   oldestNeeded(): number
   /** The group's cache grew. */
@@ -44,6 +48,8 @@ export class GroupLog implements LogGroup, Appender {
   readonly #unsynced: Index[] = []
   #snapshotProvider: () => SnapshotMeta | null = () => null
   #onFetched: () => void = () => undefined
+  #relocation: Relocation | null = null
+  relocations = 0
 
   constructor(state: LogGroupState, host: GroupLogHost) {
     this.state = state
@@ -103,7 +109,10 @@ export class GroupLog implements LogGroup, Appender {
     const found = this.#inMemory(low, high, maxBytes)
     if (found !== null) this.#host.defer(() => done(null, found))
     else {
+      const { relocations } = this
       this.#fetch(low, high, maxBytes, (error, entries) => {
+        const hasMoved = errorCode(error) === 'COMPACTED' && relocations !== this.relocations
+        if (hasMoved && low <= this.lastIndex()) return this.read(low, high, maxBytes, done)
         if (error !== null) this.#reportDamage(error)
         done(error, entries)
       })
@@ -146,10 +155,7 @@ export class GroupLog implements LogGroup, Appender {
     const voids = state.term(index) !== term
     batch.records.install(state.id, record, voids)
     state.startInstall(record, voids)
-    if (voids) {
-      this.#cache.clear()
-      this.#fetcher.clear()
-    }
+    if (voids) this.#forgetEntries()
     this.#setHardState(hardState, batch)
     batch.retireBelow = this.#host.oldestNeeded()
     batch.dones.push(done)
@@ -160,6 +166,56 @@ export class GroupLog implements LogGroup, Appender {
     batch.records.installed(this.state.id, index)
     this.state.endInstall(index)
     batch.keep(this.state)
+  }
+
+  setReplica(replica: ReplicaRecord, done: () => void): void {
+    const { state } = this
+    const { generation, isDeleted } = state.replica ?? { generation: -1, isDeleted: true }
+    assert(
+      replica.isDeleted ? !isDeleted && replica.generation === generation : replica.generation > generation,
+      () => `Generation ${replica.generation} of shard ${state.id} cannot follow generation ${generation}`,
+    )
+    const batch = this.#host.batchFor(RECORDS_BYTES)
+    batch.records.replica(state.id, replica)
+    state.setReplica(replica)
+    this.#forgetEntries()
+    batch.keep(state)
+    batch.retireBelow = this.#host.oldestNeeded()
+    batch.dones.push(done)
+  }
+
+  /** M3. One relocation runs at a time, and `done` runs whether or not it succeeds. */
+  relocate(done: () => void): void {
+    if (this.#fetcher.hasDamage) return done()
+    const host = this.#host
+    const all = Number.POSITIVE_INFINITY
+    this.#relocation = new Relocation({
+      state: this.state,
+      log: this,
+      cachedFrom: (index) =>
+        index < this.#cache.first
+          ? null
+          : this.#cache.slice(index, this.lastIndex() + 1, all).map(({ frame }) => frame),
+      batchFor: (bytes) => host.batchFor(bytes),
+      flush: () => host.flush(),
+      done: (hasMoved) => {
+        this.#relocation = null
+        if (hasMoved) {
+          this.relocations++
+          this.#fetcher.relocated()
+          // oldestNeeded() also reflects compactions that are not durable yet, so retirement waits for another batch.
+          host.batchFor(0).retireBelow = host.oldestNeeded()
+          host.flush()
+        }
+        done()
+      },
+    })
+    this.#relocation.advance()
+  }
+
+  /** Abandons a relocation that is still reading. */
+  close(): void {
+    this.#relocation?.abandon()
   }
 
   appendDurable(): void {
@@ -173,6 +229,12 @@ export class GroupLog implements LogGroup, Appender {
     if (!this.#isDurable(first)) return false
     this.#cache.dropFirst()
     return true
+  }
+
+  #forgetEntries(): void {
+    this.#cache.clear()
+    this.#fetcher.clear()
+    this.#relocation?.replaced(0)
   }
 
   #isDurable(index: Index): boolean {
@@ -199,6 +261,7 @@ export class GroupLog implements LogGroup, Appender {
     assert(from > commitIndex, () => `Cannot replace entry ${from}: committed up to ${commitIndex}`)
     this.#cache.truncate(from)
     this.#fetcher.truncate(from)
+    this.#relocation?.replaced(from)
   }
 
   #setHardState(hardState: HardState, batch: LogBatch): void {

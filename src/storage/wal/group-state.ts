@@ -7,7 +7,7 @@ import type { HardState, Index, Term } from '../../raft/types.ts'
 import { NO_PEER } from '../../raft/types.ts'
 import { EntryIndex } from './entry-index.ts'
 import { RunLengthMap } from './run-length-map.ts'
-import type { InstallRecord } from './types.ts'
+import type { FoundGroup, InstallRecord, ReplicaRecord } from './types.ts'
 
 const NO_HARD_STATE: HardState = { term: 0, votedFor: NO_PEER, commitIndex: 0 }
 
@@ -17,6 +17,7 @@ export interface GroupCheckpoint {
   compactIndex: Index
   compactTerm: Term
   install: InstallRecord | null
+  replica: ReplicaRecord | null
 }
 
 export class LogGroupState implements GroupCheckpoint {
@@ -26,6 +27,7 @@ export class LogGroupState implements GroupCheckpoint {
   compactIndex: Index = 0
   compactTerm: Term = 0
   install: InstallRecord | null = null
+  replica: ReplicaRecord | null = null
   /** Invariant, once recovered: entries.first = compactIndex + 1. */
   readonly entries = new EntryIndex()
   readonly #terms = new RunLengthMap()
@@ -61,7 +63,7 @@ export class LogGroupState implements GroupCheckpoint {
     this.#terms.set(index, term)
   }
 
-  /** For replay only: older segments are gone, so the retained entries begin at `index`. */
+  /** Forgets all entries, so that the next has `index`. Replay needs this when older segments are gone. */
   startAt(index: Index): void {
     this.entries.reset(index)
     this.#terms.clear()
@@ -95,8 +97,31 @@ export class LogGroupState implements GroupCheckpoint {
     if (this.install !== null && this.install.index <= index) this.install = null
   }
 
+  /** M25: a new or deleted replica has no log and no hard state. A checkpoint repeats the record without effect. */
+  setReplica(replica: ReplicaRecord): void {
+    if (replica.generation === this.replica?.generation && replica.isDeleted === this.replica.isDeleted)
+      return
+    this.replica = replica
+    this.hardState = NO_HARD_STATE
+    this.compactIndex = 0
+    this.compactTerm = 0
+    this.install = null
+    this.startAt(1)
+  }
+
+  /** The segment of the first retained entry; -1 if there is none, or if it has no location yet. */
+  get oldestSegment(): number {
+    const { entries } = this
+    return entries.first <= entries.last ? entries.segment(entries.first) : -1
+  }
+
   kept(): GroupCheckpoint {
-    const { hardState, compactIndex, compactTerm, install } = this
-    return { hardState, compactIndex, compactTerm, install }
+    const { hardState, compactIndex, compactTerm, install, replica } = this
+    return { hardState, compactIndex, compactTerm, install, replica }
+  }
+
+  found(hasBegun: boolean): FoundGroup {
+    const { hardState, install, replica, compactIndex, lastIndex, lastTerm } = this
+    return { hasBegun, hardState, install, replica, firstIndex: compactIndex + 1, lastIndex, lastTerm }
   }
 }

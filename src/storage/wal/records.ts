@@ -2,11 +2,18 @@
 import { align8 } from '../../lib/bytes.ts'
 import { ENTRY_HEADER_SIZE } from '../../protocol/entry.ts'
 import type { HardState, Index, Term } from '../../raft/types.ts'
-import { FrameKind, HARD_STATE_SIZE, INSTALL_VOIDS, writeHardState, writeRecordHeader } from './format.ts'
+import {
+  FrameKind,
+  HARD_STATE_SIZE,
+  INSTALL_VOIDS,
+  REPLICA_DELETED,
+  writeHardState,
+  writeRecordHeader,
+} from './format.ts'
 import type { SlabPool } from './frame-buffer.ts'
 import { FrameBuffer } from './frame-buffer.ts'
 import type { GroupCheckpoint } from './group-state.ts'
-import type { InstallRecord } from './types.ts'
+import type { InstallRecord, ReplicaRecord } from './types.ts'
 
 const ZEROS = Buffer.alloc(8)
 
@@ -34,6 +41,10 @@ export class RecordWriter {
     this.#header(FrameKind.engineLevel, 0, 0, 0, level, 0)
   }
 
+  replica(group: number, { generation, isDeleted }: ReplicaRecord): void {
+    this.#header(FrameKind.replica, isDeleted ? REPLICA_DELETED : 0, group, 0, generation, 0)
+  }
+
   /** `voids` discards the earlier entries, because at this point the log did not hold (index, term). */
   install(group: number, record: InstallRecord, voids: boolean): void {
     const size = record.manifest.length
@@ -45,6 +56,8 @@ export class RecordWriter {
 
   /** Writes a group's checkpoint for a new segment, so that older segments are needed only for entries. */
   checkpoint(group: number, checkpoint: GroupCheckpoint): void {
+    // This comes first, because recovery resets the group when it first sees the replica.
+    if (checkpoint.replica !== null) this.replica(group, checkpoint.replica)
     this.hardState(group, checkpoint.hardState)
     this.compaction(group, checkpoint.compactIndex, checkpoint.compactTerm)
     if (checkpoint.install !== null) this.install(group, checkpoint.install, false)

@@ -8,7 +8,7 @@ import { readU32, readU64 } from '../../lib/bytes.ts'
 import { ENTRY_HEADER_SIZE, isEntryKind } from '../../protocol/entry.ts'
 import { LogError } from './errors.ts'
 import type { FrameView } from './format.ts'
-import { FrameKind, INSTALL_VOIDS, readFrame } from './format.ts'
+import { FrameKind, INSTALL_VOIDS, REPLICA_DELETED, readFrame } from './format.ts'
 import { LogGroupState } from './group-state.ts'
 
 export class LogReplay {
@@ -95,6 +95,11 @@ export class LogReplay {
         const manifest = Buffer.from(bytes.subarray(payload, payload + readU32(bytes, at)))
         const record = { index: frame.index, term: frame.term, manifest }
         must(group, 'group').startInstall(record, (frame.flags & INSTALL_VOIDS) !== 0)
+        return
+      }
+      case FrameKind.replica: {
+        const isDeleted = (frame.flags & REPLICA_DELETED) !== 0
+        must(group, 'group').setReplica({ generation: frame.index, isDeleted })
         return
       }
       default:

@@ -36,6 +36,14 @@ export class RunLengthMap {
     this.#values.push(value)
   }
 
+  /** Replaces every lower value with `value`. */
+  raiseTo(value: number): void {
+    const count = this.#values.findLastIndex((other) => other <= value) + 1
+    if (count === 0) return
+    this.#starts.splice(1, count - 1)
+    this.#values.splice(0, count, value)
+  }
+
   /** Forgets runs that begin at `from` or later. */
   truncate(from: number): void {
     while (this.#starts.length > 0 && (this.#starts.at(-1) as number) >= from) {

@@ -19,6 +19,12 @@ export interface InstallRecord {
   readonly manifest: Buffer
 }
 
+/** M25: the newest replica of a shard that this node has had. */
+export interface ReplicaRecord {
+  readonly generation: number
+  readonly isDeleted: boolean
+}
+
 export interface LogGroup extends LogReader {
   /** Entries [low, high) read back from disk when they are not in memory; at least one, at most maxBytes. */
   read(low: Index, high: Index, maxBytes: number, done: Callback<readonly Entry[]>): void
@@ -54,6 +60,8 @@ export interface RecoveredGroup {
 
 /** What recovery found for one group, before it changed anything. */
 export interface FoundGroup extends RecoveredGroup {
+  /** Null for the meta group, and for a shard that this node has never had. */
+  readonly replica: ReplicaRecord | null
   /** False if nothing was ever written to this log, or if all of it was lost. */
   readonly hasBegun: boolean
   readonly firstIndex: Index
@@ -78,11 +86,23 @@ export interface LogStatus {
   readonly spaceShort: boolean
   /** Bytes of entries held in memory, over all groups. */
   readonly cacheBytes: number
+  /** Completed relocations (M3). */
+  readonly relocations: number
 }
 
 export interface Log {
   group(id: number): LogGroup
   recovered(id: number): RecoveredGroup
+  /** The shards that this node has or has had, by group. */
+  replicas(): ReadonlyMap<number, ReplicaRecord>
+  /** M25: creates or deletes a replica, which resets the group's log and hard state. Durable when `done` runs. */
+  setReplica(group: number, replica: ReplicaRecord, done: () => void): void
+  /** The meta group and the live replicas of shards. */
+  readonly groupCount: number
+  /** M3: the segments are mostly obsolete, and the oldest cannot be retired because of this group's entries. */
+  blocksRetirement(group: number): boolean
+  /** M3: writes the group's retained entries again at the end of the log. If it cannot, the caller asks again later. */
+  relocate(group: number): void
   /** True while a write is in flight or a batch is waiting for a segment. */
   readonly busy: boolean
   /** Called at the end of an event-loop iteration. Writes the pending batch now, or after the write in flight. */
@@ -117,8 +137,8 @@ export interface WalOptions {
   /** The highest cluster version that this binary supports; a log above it is refused (R7). Default: no limit. */
   readonly engineLevelMax?: number
   /**
-   * Checks group 0 against the node's other state. An error fails startup with the files unchanged, so the operator can
-   * put missing files back.
+   * Checks the groups against the node's other state. An error fails startup with the files unchanged, so the operator
+   * can put missing files back.
    */
-  readonly validate?: (found: FoundGroup) => Error | null
+  readonly validate?: (found: (group: number) => FoundGroup) => Error | null
 }

@@ -1,6 +1,7 @@
 /**
- * Model-based tests of R5, R9 and R10: random appends, truncations, compactions and installs, with crashes at any time.
- * Each recovery must give the state after some operation, and never lose an acknowledged one.
+ * Model-based tests of R5, R9, R10, M3 and M25: random appends, truncations, compactions, installs, relocations and new
+ * replicas, with crashes at any time. Each recovery must give the state after some operation, and never lose an
+ * acknowledged one. A relocation is no operation of the model, because it must change nothing.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,6 +10,7 @@ import { type Random, SeededRandom } from '../../lib/random.ts'
 import { ENTRY_HEADER_SIZE } from '../../protocol/entry.ts'
 import { LogFixture, textEntry } from '../../testing/storage/log-fixture.ts'
 import {
+  emptyGroup,
   LogModel,
   lastIndexOf,
   lastTermOf,
@@ -29,6 +31,7 @@ class Run {
   readonly #fixture: LogFixture
   readonly #model = new LogModel(GROUPS)
   crashes = 0
+  relocations = 0
 
   constructor(seed: number) {
     this.#random = new SeededRandom(seed)
@@ -47,14 +50,28 @@ class Run {
     const id = this.#random.below(GROUPS)
     const group = must(this.#model.state[id], 'group')
     const log = this.#fixture.log.group(id)
-    const choice = this.#random.below(100)
+    const choice = this.#random.below(112)
     if (choice < 45) this.#append(id, group, log)
     else if (choice < 55) this.#compact(id, log)
     else if (choice < 58) this.#install(id, group, log)
     else if (choice < 60) this.#installed(id, group, log)
     else if (choice < 70) this.#check(log, group)
     else if (choice < 94) this.#turn()
-    else this.#restart()
+    else if (choice < 100) this.#restart()
+    else if (choice < 111) this.#relocate(id, group, log)
+    else this.#replaceReplica(id, group)
+  }
+
+  #relocate(id: number, group: ModelGroup, log: LogGroup): void {
+    if (this.#random.below(2) === 0) this.#installed(id, group, log)
+    this.#fixture.log.relocate(id)
+  }
+
+  #replaceReplica(id: number, { replica: had }: ModelGroup): void {
+    const isDeleted = had?.isDeleted === false
+    const replica = { generation: (had?.generation ?? 0) + (isDeleted ? 0 : 1), isDeleted }
+    const operation = this.#model.operate(id, (next) => Object.assign(next, emptyGroup(), { replica }))
+    this.#fixture.log.setReplica(id, replica, () => this.#model.acknowledged(operation))
   }
 
   #turn(): void {
@@ -99,7 +116,7 @@ class Run {
     const group = must(this.#model.state[id], 'group')
     const durable = must(this.#model.durable[id], 'group')
     const limit = Math.min(durable.hardState.commitIndex, lastIndexOf(durable))
-    if (limit <= group.compactIndex) return
+    if (limit <= group.compactIndex || durable.replica !== group.replica) return
     const index = group.compactIndex + 1 + this.#random.below(limit - group.compactIndex)
     this.#model.operate(id, (next) => {
       const dropped = next.entries.splice(0, index - next.compactIndex)
@@ -175,6 +192,7 @@ class Run {
   }
 
   #end(stop: () => void): void {
+    this.relocations += this.#fixture.log.status().relocations
     stop()
     // Some recoveries are interrupted too.
     while (this.#random.below(3) === 0) {
@@ -212,8 +230,9 @@ function payloadOf(frame: Buffer): string {
   return frame.toString('latin1', ENTRY_HEADER_SIZE, ENTRY_HEADER_SIZE + frame.readUInt32LE(0))
 }
 
-test('R5: after any crash the log shows a state between the last acknowledged and the last one', () => {
+test('R5, M3, M25: after any crash the log shows a state between the last acknowledged and the last one', () => {
   let crashes = 0
+  let relocations = 0
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const run = new Run(seed)
     try {
@@ -223,6 +242,7 @@ test('R5: after any crash the log shows a state between the last acknowledged an
       throw error
     }
     crashes += run.crashes
+    relocations += run.relocations
   }
-  assert(crashes > SEEDS)
+  assert(crashes > SEEDS && relocations > SEEDS)
 })

@@ -18,9 +18,19 @@ import { LogGroupState } from './group-state.ts'
 import { LogRecovery, type RecoveredLog } from './recovery.ts'
 import type { Segment } from './segment.ts'
 import { SegmentPool } from './segment-pool.ts'
-import type { FoundGroup, Log, LogGroup, LogStatus, RecoveredGroup, WalOptions } from './types.ts'
+import type {
+  FoundGroup,
+  Log,
+  LogGroup,
+  LogStatus,
+  RecoveredGroup,
+  ReplicaRecord,
+  WalOptions,
+} from './types.ts'
 import { WalWriter } from './writer.ts'
 
+/** M3: the segments' worth of log that may be in use beyond twice the retained entries. */
+const SLACK_SEGMENTS = 4
 const REMEDY = 'start the node with the Kvorum version that wrote its data directory, or a later one'
 
 /** Opens the log, creating its directory if needed. Errors: CORRUPT, UNSUPPORTED (LogError), system errors. */
@@ -30,7 +40,8 @@ export function openLog(options: WalOptions, done: Callback<Log>): void {
       done(error, undefined as never)
       return
     }
-    const refusal = tooNew(options, recovered) ?? options.validate?.(foundGroup(recovered)) ?? null
+    const refusal =
+      tooNew(options, recovered) ?? options.validate?.((group) => foundGroup(recovered, group)) ?? null
     if (refusal === null) done(null, new WriteAheadLog(options, recovered))
     else closeFiles([...recovered.used, ...recovered.unused], () => done(refusal, undefined as never))
   })
@@ -44,9 +55,8 @@ function tooNew({ engineLevelMax, folder }: WalOptions, { engineLevel }: Recover
   return new LogError('UNSUPPORTED', folder, 0, `${what}: ${REMEDY}`)
 }
 
-function foundGroup({ groups, used }: RecoveredLog): FoundGroup {
-  const { hardState, install, compactIndex, lastIndex, lastTerm } = groups.get(0) ?? new LogGroupState(0)
-  return { hasBegun: used.length > 0, hardState, install, firstIndex: compactIndex + 1, lastIndex, lastTerm }
+function foundGroup({ groups, used }: RecoveredLog, group: number): FoundGroup {
+  return (groups.get(group) ?? new LogGroupState(group)).found(used.length > 0)
 }
 
 class WriteAheadLog implements Log, GroupLogHost {
@@ -57,6 +67,10 @@ class WriteAheadLog implements Log, GroupLogHost {
   readonly #groups = new Map<number, GroupLog>()
   readonly #recovered = new Map<number, RecoveredGroup>()
   readonly #cacheBytesMax: number
+  readonly #segmentBytes: number
+  /** The groups to relocate. Only the first is under way, because each copy is held in memory. */
+  readonly #relocating = new Set<GroupLog>()
+  groupCount = 1
   #engineLevel: number
   #hasFailed = false
 
@@ -65,6 +79,7 @@ class WriteAheadLog implements Log, GroupLogHost {
     const segmentBytes = options.segmentBytes ?? limits.segmentBytes
     const batchBytes = options.batchBytes ?? limits.logBatchBytes
     this.#options = options
+    this.#segmentBytes = segmentBytes
     this.#cacheBytesMax = options.entryCacheBytes ?? limits.entryCacheBytes
     this.#engineLevel = recovered.engineLevel
     const onFatal = (error: Error): void => this.fatal(error)
@@ -120,6 +135,38 @@ class WriteAheadLog implements Log, GroupLogHost {
     return this.#recovered.get(id) ?? { hardState, install }
   }
 
+  replicas(): ReadonlyMap<number, ReplicaRecord> {
+    const replicas = new Map<number, ReplicaRecord>()
+    for (const [id, { state }] of this.#groups) if (state.replica !== null) replicas.set(id, state.replica)
+    return replicas
+  }
+
+  setReplica(group: number, replica: ReplicaRecord, done: () => void): void {
+    this.#recovered.delete(group)
+    this.#group(group).setReplica(replica, done)
+    this.#countGroups()
+  }
+
+  blocksRetirement(group: number): boolean {
+    const { used } = this.#writer
+    if (this.groupCount === 1 || used.length <= SLACK_SEGMENTS) return false
+    const oldest = this.oldestNeeded()
+    if (this.#group(group).state.oldestSegment !== oldest || oldest === used.at(-1)?.number) return false
+    let excess = -SLACK_SEGMENTS * this.#segmentBytes
+    for (const { number, offset } of used) if (number >= oldest) excess += offset
+    for (const { state } of this.#groups.values()) excess -= 2 * state.entries.bytes
+    return excess > 0
+  }
+
+  relocate(id: number): void {
+    const group = this.#group(id)
+    // A copy that exceeds a segment grows its file, and a write that fails for lack of space is fatal (R6).
+    if (this.#pool.spaceShort && group.state.entries.bytes > this.#segmentBytes / 2) return
+    const isIdle = this.#relocating.size === 0
+    this.#relocating.add(group)
+    if (isIdle) this.#relocateNext()
+  }
+
   flush(): void {
     this.#writer.start()
   }
@@ -128,9 +175,11 @@ class WriteAheadLog implements Log, GroupLogHost {
     const { syncAgeMs, syncBytes, pendingBytes, syncs, bytesWritten, used } = this.#writer
     let logBytes = 0
     let cacheBytes = 0
+    let relocations = 0
     for (const group of this.#groups.values()) {
       logBytes += group.state.entries.bytes
       cacheBytes += group.cacheBytes
+      relocations += group.relocations
     }
     const { readyBytes: preparedBytes, spaceShort } = this.#pool
     const segments = used.length + this.#pool.count
@@ -145,6 +194,7 @@ class WriteAheadLog implements Log, GroupLogHost {
       preparedBytes,
       spaceShort,
       cacheBytes,
+      relocations,
     }
   }
 
@@ -165,6 +215,8 @@ class WriteAheadLog implements Log, GroupLogHost {
   }
 
   close(done: () => void): void {
+    for (const group of this.#relocating) group.close()
+    this.#relocating.clear()
     this.#writer.drain(() => {
       this.#pool.close(() => closeFiles(this.#writer.used, done))
     })
@@ -178,8 +230,7 @@ class WriteAheadLog implements Log, GroupLogHost {
   oldestNeeded(): number {
     let oldest = this.#writer.used.at(-1)?.number ?? 0
     for (const { state } of this.#groups.values()) {
-      const { entries } = state
-      const segment = entries.first <= entries.last ? entries.segment(entries.first) : -1
+      const segment = state.oldestSegment
       if (segment >= 0 && segment < oldest) oldest = segment
     }
     return oldest
@@ -218,9 +269,22 @@ class WriteAheadLog implements Log, GroupLogHost {
       this.#recovered.set(state.id, { hardState, install })
       this.#groups.set(state.id, new GroupLog(state, this))
     }
+    this.#countGroups()
     for (const segment of recovered.unused) this.#pool.retire(segment)
     this.#writer.retireBelow(this.oldestNeeded())
     this.#pool.work()
+  }
+
+  #countGroups(): void {
+    this.groupCount = 1 + [...this.replicas().values()].filter(({ isDeleted }) => !isDeleted).length
+  }
+
+  #relocateNext(): void {
+    const [group] = this.#relocating
+    group?.relocate(() => {
+      this.#relocating.delete(group)
+      this.#relocateNext()
+    })
   }
 
   #group(id: number): GroupLog {

@@ -4,7 +4,7 @@
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { HardState } from '../../raft/types.ts'
-import type { Log, LogGroup } from '../../storage/wal/types.ts'
+import type { Log, LogGroup, ReplicaRecord } from '../../storage/wal/types.ts'
 
 export interface ModelEntry {
   readonly term: number
@@ -17,13 +17,14 @@ export interface ModelGroup {
   entries: ModelEntry[]
   hardState: HardState
   install: { index: number; term: number; manifest: string } | null
+  replica: ReplicaRecord | null
 }
 
 export type ModelState = ModelGroup[]
 
-function emptyGroup(): ModelGroup {
+export function emptyGroup(): ModelGroup {
   const hardState = { term: 0, votedFor: 0, commitIndex: 0 }
-  return { compactIndex: 0, compactTerm: 0, entries: [], hardState, install: null }
+  return { compactIndex: 0, compactTerm: 0, entries: [], hardState, install: null, replica: null }
 }
 
 export function lastIndexOf(group: ModelGroup): number {
@@ -98,7 +99,14 @@ export function observe(log: Log, count: number, read: (group: LogGroup) => Mode
     const compactTerm = must(group.term(compactIndex), 'term of the compaction point')
     const { hardState, install } = log.recovered(id)
     const record = install === null ? null : { ...install, manifest: install.manifest.toString('latin1') }
-    return { compactIndex, compactTerm, entries: read(group), hardState, install: record }
+    return {
+      compactIndex,
+      compactTerm,
+      entries: read(group),
+      hardState,
+      install: record,
+      replica: log.replicas().get(id) ?? null,
+    }
   })
 }
 
