@@ -108,6 +108,8 @@ export interface GroupStatus {
   readonly term: number
   /** Name of the leader, or '' while none is known. */
   readonly leader: string
+  /** The node that should lead the shard (M5); '' in the meta group. */
+  readonly preferredLeader: string
   readonly voters: readonly string[]
   readonly learners: readonly string[]
   /** A majority of the voters' nodes was reachable within the last second. */
@@ -255,7 +257,8 @@ export type AdminRequest =
       readonly peerAddress: string
       readonly waitMs?: number
     }
-  | { readonly kind: 'removeNode'; readonly name: string }
+  /** M5: with `force`, it does not wait until the shards have removed the node. */
+  | { readonly kind: 'removeNode'; readonly name: string; readonly force?: boolean }
   /** The wiped or new node `name` takes over from the member of that name (another incarnation) or from `old`. */
   | {
       readonly kind: 'replaceNode'
@@ -265,6 +268,8 @@ export type AdminRequest =
       readonly waitMs?: number
     }
   | { readonly kind: 'transferLeader'; readonly to: string | null }
+  /** M5: gives a shard's leadership to its preferred replica now. The meta group does that for every shard. */
+  | { readonly kind: 'rebalance' }
   /** Sent by a node that has reached the member at this address instead of the configured one. */
   | {
       readonly kind: 'moveNode'

@@ -104,6 +104,8 @@ export interface ClusterView {
   /** 0 while no leader is known. */
   readonly leader: PeerId
   readonly appliedIndex: number
+  /** This node has applied its own removal from the group. */
+  readonly isRemoved?: boolean
 }
 
 /** An internal command that the node itself proposes. */

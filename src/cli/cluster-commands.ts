@@ -1,6 +1,7 @@
 /** Definitions of the `kvorum cluster` subcommands. The implementations are in cluster/. */
 
 import { type Command, Option } from 'commander'
+import { SHARDS_MAX } from '../protocol/shards.ts'
 import { cleanCluster, killOne, removeEmptyDirectory, showStatus, stopCluster } from './cluster/commands.ts'
 import { runInForeground } from './cluster/foreground.ts'
 import { launchCluster } from './cluster/launch.ts'
@@ -127,6 +128,11 @@ function withLaunchOptions(command: Command): Command {
   return withJson(command, 'Print the leader, the console URL, and the nodes and their ports as JSON.')
     .argument('[flags...]', 'Flags of kvorum start to pass to every node. Put them after --.')
     .option('--nodes <COUNT>', 'Number of nodes in a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
+    .option(
+      '--shards <COUNT>',
+      'Number of shards in a new cluster (default: none).',
+      wholeNumber(1, SHARDS_MAX),
+    )
     .addOption(
       new Option(
         '--compat <system>',

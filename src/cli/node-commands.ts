@@ -136,8 +136,13 @@ function addChanges(node: Command): void {
       'Remove a member from the cluster. The cluster must have a quorum. The data directory of the member is not ' +
         'deleted. For a failed node, use kvorum node replace instead, which keeps the number of voters.',
     )
-    .action((name: string, _options: object, command: Command) =>
-      change(command, ['NODE', 'REMOVE', name], 'a majority of the members'),
+    .option('--force', 'In a sharded cluster, do not wait until every shard has removed the member.')
+    .action((name: string, { force }: { force?: boolean }, command: Command) =>
+      change(
+        command,
+        ['NODE', 'REMOVE', name, ...(force === true ? ['FORCE'] : [])],
+        'a majority of the members',
+      ),
     )
   withExamples(remove, ['kvorum -u redis://10.0.0.1 node remove n4'])
   const replace = withJson(node.command('replace <old> <name> <address>'), 'Print the result as JSON.')

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Argument, type Connection, ConnectionError } from '../client/connection.ts'
 import { type Reply, ReplyError, replyText } from '../client/reply.ts'
 import { CliError, exitCodes, note } from './exit.ts'
-import { entriesText, ProgressBar, type Terminal } from './progress.ts'
+import { ProgressBar, type Terminal } from './progress.ts'
 import type { TargetOptions } from './target.ts'
 import { withConnection } from './target.ts'
 
@@ -105,7 +105,7 @@ class CatchUpDisplay {
     )
   }
 
-  /** `progress` holds the unit ('bytes' or 'entries'), the amount done and the total. */
+  /** `progress` holds the unit ('bytes', 'entries' or 'shards'), the amount done and the total. */
   show(progress: readonly Reply[]): void {
     const [unit = '', done = '', total = ''] = progress.map((item) => replyText(item) ?? '')
     // The bar is visible only on a terminal. Elsewhere the "waiting" message is still needed.
@@ -116,7 +116,7 @@ class CatchUpDisplay {
       this.#bar =
         unit === 'bytes'
           ? new ProgressBar('Copying', this.#terminal)
-          : new ProgressBar('Catching up', this.#terminal, entriesText)
+          : new ProgressBar('Catching up', this.#terminal, (count) => `${Math.round(count)} ${unit}`)
     }
     this.#bar.show(Number(done), Number(total))
   }

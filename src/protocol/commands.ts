@@ -189,8 +189,12 @@ export function decodeCommand(bytes: Buffer, offset: number): DecodedCommand {
     at += length
   }
   assert(at === end, () => `Command at ${offset} has ${end - at} stray bytes`)
-  const command = { code: readU16(bytes, offset + 4), database: bytes[offset + 6] as number, args }
+  const command = { code: commandCodeAt(bytes, offset), database: bytes[offset + 6] as number, args }
   return hasAuthStamp ? { ...command, authStamp: authStampAt(bytes, offset + COMMAND_HEADER_SIZE) } : command
+}
+
+export function commandCodeAt(bytes: Buffer, offset: number): number {
+  return readU16(bytes, offset + 4)
 }
 
 function authStampAt(bytes: Buffer, at: number): Buffer {

@@ -91,6 +91,8 @@ export const limits = {
   keptRowsBytes: 512 * MiB, // C18
   /** Total size of the pending commands on one gateway node. At the limit, its clients are paused. */
   originBytes: 64 * MiB,
+  /** Unapplied entries of the shards that wait for their node's meta replica. At the limit, they accept no more. */
+  waitingEntryBytes: 64 * MiB,
   /** Reads waiting for a ReadIndex round on one node. */
   pendingReads: 100_000,
   /** Time that a command waits for a leader. */

@@ -7,12 +7,12 @@
 export interface Learning {
   readonly done: number
   readonly total: number
-  /** Files are copied first; then the entries that were written meanwhile. */
-  readonly unit: 'bytes' | 'entries'
+  /** Files are copied first; then the entries that were written meanwhile; then the shards, if any. */
+  readonly unit: 'bytes' | 'entries' | 'shards'
 }
 
 const LEARNING =
-  /^.* learns all data: (\d+) of (\d+) (bytes|entries) so far\. It becomes a member by itself; /
+  /^.* learns all data: (\d+) of (\d+) (bytes|entries|shards) so far\. It becomes a member by itself; /
 
 export function learningText(name: string, { done, total, unit }: Learning): string {
   const far = `${done} of ${total} ${unit} so far`
@@ -23,7 +23,7 @@ export function learningText(name: string, { done, total, unit }: Learning): str
 export function learningIn(answer: string | null): Learning | null {
   const [, done, total, unit] = LEARNING.exec(answer ?? '') ?? []
   if (done === undefined || total === undefined) return null
-  return { done: Number(done), total: Number(total), unit: unit === 'bytes' ? 'bytes' : 'entries' }
+  return { done: Number(done), total: Number(total), unit: unit as Learning['unit'] }
 }
 
 export const NO_LEADER = 'no leader is known; try again'

@@ -15,7 +15,8 @@ export interface ReplicaState {
 /** The metadata to store with a sealed memtable, as of the last applied entry. */
 export function saveAppliedState({ engine, configuration }: Omit<ReplicaState, 'store'>): Buffer {
   const { confState, members, removed, former } = configuration
-  return encodeMeta({ confState, members, removed, former, engine: engine.save() })
+  const catalogVersion = engine.sharding.isShard ? engine.sharding.version : undefined
+  return encodeMeta({ confState, members, removed, former, catalogVersion, engine: engine.save() })
 }
 
 /** Loads the metadata of the store's manifest, if there is one. */

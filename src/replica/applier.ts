@@ -49,6 +49,8 @@ export interface ApplierOptions extends TimeSliceOptions {
   readonly onApplied: (index: number, term: number) => void
   /** True when the memtable must be sealed and cannot be: applying waits for resume(). */
   readonly mustWait: () => boolean
+  /** M10: false if the entry must not begin yet. Applying then waits for resume(). */
+  readonly mayBegin?: (entry: Entry) => boolean
   readonly onFatal: (error: Error) => void
   readonly trace: Pick<ApplyTrace, 'enter' | 'leave' | 'fail'>
   /** R21: applying threw an exception. The state is undefined, and nothing more is applied. */
@@ -161,7 +163,7 @@ export class Applier {
     while (this.#index < this.#target && !this.#blocked) {
       if (this.#cursor === null && this.#mustWait()) return
       const entry = this.#current()
-      if (entry === null) return
+      if (entry === null || (this.atBoundary && this.#options.mayBegin?.(entry) === false)) return
       if (this.atBoundary) this.#options.trace.enter(entry.index, 0)
       if (!this.#apply(entry)) return
       this.#finishEntry(entry)

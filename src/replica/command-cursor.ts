@@ -1,5 +1,5 @@
 /** A cursor over the commands of a `commands` entry, across its runs (protocol/runs.ts). */
-import { type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
+import { commandCodeAt, type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
 import { type Entry, entryPayload } from '../protocol/entry.ts'
 import { decodeRunHeader, type RunHeader, STAMP_SIZE } from '../protocol/runs.ts'
 
@@ -35,6 +35,10 @@ export class CommandCursor {
       this.left = run.count
     }
     return true
+  }
+
+  get code(): number {
+    return commandCodeAt(this.payload, this.at)
   }
 
   decode(): DecodedCommand {

@@ -1,13 +1,14 @@
 /**
  * Dispatcher: admits a command and sends it on its path. Writes go to the write forwarder, linearizable reads to the
- * ReadIndex gate, and stale reads straight to the applied state.
+ * ReadIndex gate, and stale reads straight to the applied state. In a shard, the catalog hold comes first (M10).
  */
 import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
 import { rulesOf } from '../api/execute.ts'
 import type { OwnCommand } from '../api/group.ts'
 import { levelOf } from '../engine/commands/command-level.ts'
+import { shardCommands } from '../engine/shards/commands.ts'
 import { assert } from '../lib/assert.ts'
-import type { Command } from '../protocol/commands.ts'
+import { argumentBytes, type Command } from '../protocol/commands.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import { encodeWrite, reportingAccountChange } from './authorization-stamps.ts'
 import {
@@ -22,15 +23,22 @@ import {
 } from './clients/pending.ts'
 import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
 import type { Replica } from './replica.ts'
-import type { GroupOptions } from './replica-options.ts'
+import type { GroupOptions, MetaReplica } from './replica-options.ts'
+import { CatalogHold } from './shards/catalog-hold.ts'
 import type { Supervisor } from './supervisor.ts'
 
+/** The relay's commands are never held, because they bring what the others wait for. */
+const RELAYED = [shardCommands.applyRecord.code, shardCommands.trimOutbox.code]
+
 export class Dispatcher {
+  /** Null in the meta group. */
+  readonly hold: CatalogHold | null
   readonly #supervisor: Supervisor
   readonly #replica: Replica
   readonly #options: Pick<GroupOptions, 'group' | 'clock' | 'engine' | 'engineLevelMax'>
 
-  constructor(supervisor: Supervisor, options: GroupOptions) {
+  constructor(supervisor: Supervisor, options: GroupOptions, meta: MetaReplica | null) {
+    this.hold = meta === null ? null : new CatalogHold(meta.sharding, options.engine.sharding, options.clock)
     this.#supervisor = supervisor
     this.#replica = supervisor.replica
     this.#options = options
@@ -38,6 +46,32 @@ export class Dispatcher {
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
     const deadlineMs = this.#deadline(options.deadlineMs)
+    const { hold } = this
+    if (hold === null) return this.#dispatch(command, options, deadlineMs, done)
+    const isRead = command.spec.kind === 'read'
+    const isStaleRead = isRead && options.consistency === 'stale'
+    const isOpen = hold.isOpen(isStaleRead)
+    if (this.#replica.order?.isStalled === true && !(isStaleRead && isOpen)) {
+      const reply = errorCodeReply('BEHIND', 'its replica of the meta group lacks a catalog change')
+      return done({ reply, error: 'BEHIND' })
+    }
+    if (isOpen) return this.#dispatch(command, options, deadlineMs, done)
+    const run = (): void => this.#dispatch(command, options, deadlineMs, done)
+    hold.take({
+      writer: isRead ? null : options.session,
+      bytes: argumentBytes(command),
+      deadlineMs,
+      run,
+      done,
+    })
+  }
+
+  tick(nowMs: number): void {
+    const { clients, reachability } = this.#replica
+    this.hold?.tick(clients.ranMs(nowMs), () => reachability.hasQuorum())
+  }
+
+  #dispatch(command: Command, options: ExecuteOptions, deadlineMs: number, done: ExecuteDone): void {
     const session = sessionIn(this.#options.group, options.session)
     if (this.#isTooNew(command)) return done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
     if (this.#replica.applier.isStuck && options.consistency !== 'stale') return this.#refuseAsStuck(done)
@@ -71,7 +105,17 @@ export class Dispatcher {
 
   /** Submits a command of the node itself. `awaitsOutcome` is as in ExecuteOptions. */
   submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome: boolean): void {
-    this.#submitWrite(ownWrite(command, this.#deadline(Number.POSITIVE_INFINITY), done, awaitsOutcome))
+    const { hold } = this
+    const deadlineMs = this.#deadline(Number.POSITIVE_INFINITY)
+    const write = ownWrite(command, deadlineMs, done, awaitsOutcome)
+    if (hold === null || hold.isOpen(false) || RELAYED.includes(command.code)) return this.#submitWrite(write)
+    hold.take({
+      writer: null,
+      bytes: write.encoded.length,
+      deadlineMs,
+      run: () => this.#submitWrite(write),
+      done,
+    })
   }
 
   #read(

@@ -2,25 +2,27 @@
 
 import type { GroupStatus, HealthCheck } from '../api/execute.ts'
 import type { PeerId } from '../protocol/members.ts'
-import type { Replica } from './replica.ts'
 import type { GroupOptions } from './replica-options.ts'
 import { shardList } from './shards/shard-list.ts'
+import type { Supervisor } from './supervisor.ts'
 
 /** A node is not ready while a committed entry has waited longer than this to be applied. */
 export const READY_LAG_MS = 5_000
 
-export function groupStatus(options: GroupOptions, replica: Replica): GroupStatus {
+export function groupStatus(options: GroupOptions, { replica, preferredLeader }: Supervisor): GroupStatus {
   const { group, self, clock, log, store, engine } = options
   const { core, configuration, applier, lag } = replica
   const nameOf = (peer: PeerId): string => configuration.member(peer)?.name ?? ''
   const { tableBytes, memtableBytes } = store.status()
   const firstIndex = log.group(group).firstIndex()
   const lagMs = lag.ms(clock.monotonicMs())
+  const hasCatalog = replica.order === null || (engine.sharding.version > 0 && !replica.order.isStalled)
   return {
     id: group,
     role: configuration.isLearner(self.peerId) ? 'learner' : core.role,
     term: core.term,
     leader: nameOf(core.leader),
+    preferredLeader,
     voters: configuration.confState.voters.map(nameOf).sort(),
     learners: configuration.confState.learners.map(nameOf).sort(),
     quorum: replica.reachability.isHeard(),
@@ -34,7 +36,10 @@ export function groupStatus(options: GroupOptions, replica: Replica): GroupStatu
     storeBytes: tableBytes + memtableBytes,
     logBytes: log.bytesSince(group, firstIndex),
     isCaughtUp:
-      configuration.contains(self.peerId) && replica.clients.forwarder.session !== 0 && lagMs <= READY_LAG_MS,
+      configuration.contains(self.peerId) &&
+      replica.clients.forwarder.session !== 0 &&
+      lagMs <= READY_LAG_MS &&
+      hasCatalog,
   }
 }
 

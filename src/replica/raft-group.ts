@@ -52,6 +52,7 @@ import { AdminService } from './members/admin-service.ts'
 import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, GroupStart } from './replica-options.ts'
+import { rebalance } from './shards/rebalance.ts'
 import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
 import { Supervisor } from './supervisor.ts'
 
@@ -98,7 +99,7 @@ export class RaftGroup implements Group {
       leader: () => this.cluster.leader,
       send: (to, payload) => transport.send(to, 'control', FrameType.admin, group, [payload]),
       reply: (to, payload) => transport.send(to, 'control', FrameType.adminReply, group, [payload]),
-      perform: (request, done) => this.#supervisor?.membership.request(request, done),
+      perform: (request, done) => this.#supervisor?.perform(request, done),
     })
   }
 
@@ -110,12 +111,13 @@ export class RaftGroup implements Group {
   get cluster(): ClusterView {
     const { replica } = this
     if (replica === null) return { members: [], voters: [], leader: 0, appliedIndex: 0 }
-    const { members, confState } = replica.configuration
+    const { members, confState, removed } = replica.configuration
     return {
       members,
       voters: confState.voters,
       leader: replica.core.leader,
       appliedIndex: replica.applier.index,
+      isRemoved: removed.includes(this.#options.self.peerId),
     }
   }
 
@@ -152,7 +154,9 @@ export class RaftGroup implements Group {
   }
 
   hasPendingWrite(session: Session): boolean {
-    return sessionIn(this.id, session).newestWrite !== null
+    return (
+      sessionIn(this.id, session).newestWrite !== null || this.#dispatcher?.hold?.hasWriteOf(session) === true
+    )
   }
 
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
@@ -229,16 +233,18 @@ export class RaftGroup implements Group {
    * only a later version can read the data directory (R7), onFatal is called instead.
    */
   start(start: GroupStart, onStarted: () => void): void {
+    const meta = this.#meta === null ? null : this.#meta.#started.asMeta
     try {
       this.#supervisor = new Supervisor({
         ...this.#options,
         ...start,
-        meta: this.#meta === null ? null : this.#meta.#started,
+        meta,
         effects: this.#effects,
         submit: (command, done) => this.submit(command, done),
         reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
           this.#checkReplay?.()
+          this.#dispatcher?.tick(nowMs)
           this.#jobs.tick(nowMs)
           start.onTick(nowMs)
         },
@@ -247,7 +253,7 @@ export class RaftGroup implements Group {
       if (!isTooNew(error)) throw error
       return this.#options.onFatal(error)
     }
-    this.#dispatcher = new Dispatcher(this.#supervisor, this.#options)
+    this.#dispatcher = new Dispatcher(this.#supervisor, this.#options, meta)
     this.#supervisor.start()
     this.#effects.reset()
     onStarted()
@@ -279,6 +285,7 @@ export class RaftGroup implements Group {
     this.#isStopped = true
     this.#early.close()
     this.#supervisor?.stop()
+    this.#dispatcher?.hold?.stop()
   }
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {
@@ -314,8 +321,9 @@ export class RaftGroup implements Group {
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
-    if (this.isStarted) this.#admin.request(request, done)
-    else done('this node is not a member of a cluster yet')
+    if (!this.isStarted) done('this node is not a member of a cluster yet')
+    else if (request.kind === 'rebalance' && this.#meta === null) rebalance(this.#shards, done)
+    else this.#admin.request(request, done)
   }
 
   /**
@@ -373,9 +381,11 @@ export class RaftGroup implements Group {
 
   /** M6: the status of this group and of its shards, as far as they have started. */
   statuses(): GroupStatus[] {
-    const { replica } = this
-    if (replica === null) return []
-    return [groupStatus(this.#options, replica), ...this.#shards.flatMap((shard) => shard.statuses())]
+    if (this.#supervisor === null) return []
+    return [
+      groupStatus(this.#options, this.#supervisor),
+      ...this.#shards.flatMap((shard) => shard.statuses()),
+    ]
   }
 
   randomKeyPosition(database: number, fraction: number): RandomKeyRange {

@@ -14,6 +14,8 @@ import type { ApplyTrace } from './apply-trace.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import type { SpaceMonitor } from './guards/space-monitor.ts'
 import type { AddressBookOptions } from './members/address-book.ts'
+import type { Configuration } from './members/configuration.ts'
+import type { MetaCatalog } from './shards/catalog-order.ts'
 import type { Timing } from './timing.ts'
 
 /** What is known from the start of the process. */
@@ -68,7 +70,8 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
 }
 
 /** What a shard's replica uses of its node's replica of the meta group. */
-export interface MetaReplica {
+export interface MetaReplica extends MetaCatalog {
+  readonly configuration: Configuration
   readonly space: SpaceMonitor
 }
 

@@ -32,6 +32,7 @@ import { type GatewayLink, LeaderSide } from './leader/leader-side.ts'
 import { Configuration } from './members/configuration.ts'
 import { RecordPrefetcher } from './prefetcher.ts'
 import type { ReplicaOptions } from './replica-options.ts'
+import { CatalogOrder } from './shards/catalog-order.ts'
 import { LogTime } from './time/log-time.ts'
 import { SlicedQueue } from './time-slice.ts'
 import { coreTicks } from './timing.ts'
@@ -51,6 +52,8 @@ export class Replica {
   readonly leaderSide: LeaderSide
   readonly #retention: LogRetention
   readonly #entries: ClusterEntries
+  /** Null in the meta group. */
+  readonly order: CatalogOrder | null
   readonly applier: Applier
   readonly lag: ApplyLag
   readonly installer: SnapshotInstaller
@@ -90,6 +93,7 @@ export class Replica {
     this.#retention = this.#makeRetention()
     const { core, configuration, clients, leaderSide } = this
     this.#entries = new ClusterEntries({ ...options, core, configuration, clients, leaderSide })
+    this.order = this.#makeOrder()
     this.applier = this.#makeApplier()
     this.lag = new ApplyLag({ core, applier: this.applier, stalledMs: timing.holdMs }, clock.monotonicMs())
     this.installer = this.#makeInstaller()
@@ -136,6 +140,7 @@ export class Replica {
     const nowMs = this.#options.clock.monotonicMs()
     this.reachability.tick(nowMs)
     for (let i = 0; i < ticks; i++) this.core.tick()
+    this.order?.tick(ticks)
     this.time.tick()
     this.lag.tick(nowMs)
     this.clients.tick(nowMs, this.lag.graceMs(nowMs))
@@ -183,7 +188,7 @@ export class Replica {
     const nowMs = this.#options.clock.monotonicMs()
     this.stages.onIteration(nowMs)
     this.#wait(this.clients.flush(nowMs), nowMs)
-    this.#wait(this.leaderSide.cut(nowMs), nowMs)
+    if (this.order?.isFull !== true) this.#wait(this.leaderSide.cut(nowMs), nowMs)
     this.#pump(nowMs)
     this.leaderSide.commitNotifier.beforeApplying(!this.leading, nowMs)
     this.#options.transport.flush()
@@ -227,7 +232,7 @@ export class Replica {
       this.stages.onCommitted(this.core.commitIndex, nowMs)
       for (const read of ready.reads) this.leaderSide.readIndex.confirmed(read)
       const offer = ready.installSnapshot
-      if (offer !== null) this.installer.receiver.start(offer.from, offer.meta.index, nowMs)
+      if (offer !== null) this.installer.offered(offer.from, offer.meta.index, nowMs)
       this.#applyTo = ready.applyTo
     }
     this.#isPumping = false
@@ -379,6 +384,17 @@ export class Replica {
     })
   }
 
+  #makeOrder(): CatalogOrder | null {
+    const { meta, group, clock, log, engine } = this.#options
+    if (meta === null) return null
+    return new CatalogOrder({
+      meta,
+      shard: engine.sharding,
+      unappliedBytes: () => log.bytesSince(group, this.applier.index + 1),
+      onProgress: () => clock.defer(() => this.applier.resume()),
+    })
+  }
+
   #makeApplier(): Applier {
     const { group, clock, log, store, engine, effects, trace, logger, onFatal } = this.#options
     const { forwarder: gateway, runner } = this.clients
@@ -401,6 +417,7 @@ export class Replica {
       applyOther: (entry) => this.#entries.apply(entry),
       onApplied: (index) => this.#applied(index),
       mustWait: () => this.installer.isInstalling || this.#retention.mustWait(),
+      mayBegin: (entry) => this.order?.mayApply(entry) ?? true,
       onCrash: (error, { index, command }) => {
         logger.error('Applying a log entry threw an exception', {
           event: 'apply_failed',
@@ -431,6 +448,7 @@ export class Replica {
       configuration,
       clients,
       applier,
+      order: this.order,
       entries: this.#entries,
       request: (to, request) => this.#wire.snapshotRequest(to, request),
       schedule: () => this.schedule(),
@@ -466,7 +484,8 @@ export class Replica {
       onMessage: (message) => {
         if (message.kind === 'appendEntries') this.lag.heard(message.commitIndex)
         else if (message.kind === 'installSnapshot') this.lag.heard(message.meta.index)
-        this.core.step(message)
+        // M10: the leader probes a follower that does not acknowledge, and so resends what was dropped.
+        if (message.kind !== 'appendEntries' || this.order?.isFull !== true) this.core.step(message)
       },
       onForward: (from, payload) => this.leaderSide.proposer.receive(from, payload, clock.monotonicMs()),
       onRefuse: ({ stream, frame }) => this.clients.forwarder.refused(stream, frame),

@@ -125,8 +125,13 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
   const lagMs = replica.lag.ms(nowMs)
   // No other node has the data that is still intact here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
+  const isRemoved = sources.engine.sharding.placement.leaving.includes(identity.self.peerId)
   return [
-    check('node', leaving, 'this node is shutting down'),
+    check(
+      'node',
+      leaving || isRemoved,
+      leaving ? 'this node is shutting down' : 'this node is being removed',
+    ),
     check(
       'member',
       !configuration.contains(identity.self.peerId),

@@ -2,7 +2,7 @@
  * Supervisor: runs a replica under one 10 ms tick, together with membership changes and the guards that watch its disk,
  * its data and its peers. It decides whether this node may lead, and hands leadership over when it may not.
  */
-import type { ExecuteDone } from '../api/execute.ts'
+import type { AdminRequest, ExecuteDone } from '../api/execute.ts'
 import type { OwnCommand } from '../api/group.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -14,10 +14,15 @@ import { DiskStallGuard } from './guards/stall-guard.ts'
 import { AddressBook, type AddressBookOptions } from './members/address-book.ts'
 import { Membership } from './members/membership.ts'
 import { Replica } from './replica.ts'
-import type { ReplicaOptions } from './replica-options.ts'
+import type { MetaReplica, ReplicaOptions } from './replica-options.ts'
+import { PlacementReconciler } from './shards/placement-reconciler.ts'
+import { Placer } from './shards/placer.ts'
 import { Ticker } from './ticker.ts'
 
-type Unfitness = 'stalled' | 'leaving' | 'damaged'
+type Unfitness = 'stalled' | 'leaving' | 'damaged' | 'behind'
+
+/** A shard's replica whose applier is further behind than this would pause writes if it were given the leadership. */
+const SUCCESSOR_LAG_MS = 1_000
 
 export interface SupervisorOptions
   extends Omit<ReplicaOptions, 'onChange'>,
@@ -28,6 +33,8 @@ export interface SupervisorOptions
 export class Supervisor {
   readonly replica: Replica
   readonly membership: Membership
+  /** What the node's shards are given, if this is the meta group. */
+  readonly asMeta: MetaReplica
   readonly #options: SupervisorOptions
   /** M5: null in a shard, because only the meta group tracks addresses. */
   readonly #addressBook: AddressBook | null
@@ -36,12 +43,17 @@ export class Supervisor {
   readonly #stallGuard = new DiskStallGuard()
   readonly #electionTimeout: AdaptiveElectionTimeout
   readonly #damageGuard = new DamageGuard()
+  /** A replica that waits for the meta replica avoids leading in the same way as a damaged one (M10). */
+  #behindGuard: DamageGuard | null = null
+  #isLagging = false
   readonly #spaceGuard: SpaceGuard
+  /** Null in the meta group. */
+  readonly #reconciler: PlacementReconciler | null
   /** Why this node does not campaign; empty = it may. */
   readonly #unfit = new Set<Unfitness>()
 
   constructor(options: SupervisorOptions) {
-    const { clock, transport, timing } = options
+    const { clock, transport, timing, engine, meta } = options
     this.#options = options
     this.#clock = clock
     this.#ticker = new Ticker({
@@ -57,17 +69,23 @@ export class Supervisor {
     })
     const { core, configuration } = this.replica
     const hasLeader = (): boolean => core.leader !== 0
-    this.#addressBook =
-      options.meta === null ? new AddressBook({ ...options, configuration, hasLeader }) : null
+    this.#addressBook = meta === null ? new AddressBook({ ...options, configuration, hasLeader }) : null
     this.#electionTimeout = new AdaptiveElectionTimeout({ core, configuration, transport, timing })
     this.membership = this.#makeMembership()
     this.#spaceGuard = this.#makeSpaceGuard()
+    const { replica, membership, space } = this
+    this.#reconciler =
+      meta === null ? null : new PlacementReconciler({ ...options, meta, replica, membership })
+    this.asMeta = { space, configuration, sharding: engine.sharding, waiting: new Set() }
   }
 
   #makeMembership(): Membership {
     const { replica } = this
+    const { hasShards, isShard } = this.#options.engine.sharding
     return new Membership({
       ...this.#options,
+      isShard,
+      placer: hasShards ? new Placer({ ...this.#options, configuration: replica.configuration }) : null,
       core: replica.core,
       configuration: replica.configuration,
       leads: () => replica.leading,
@@ -85,7 +103,7 @@ export class Supervisor {
       endBackups: onLowSpace,
       replica: this.replica,
       self: self.peerId,
-      isNoSuccessor: () => this.leaving || damage.count > 0,
+      isNoSuccessor: () => this.leaving || damage.count > 0 || this.#isLagging,
     })
   }
 
@@ -109,6 +127,17 @@ export class Supervisor {
 
   get space(): SpaceMonitor {
     return this.#spaceGuard.watch
+  }
+
+  /** The name of the node that should lead this shard; '' in the meta group. */
+  get preferredLeader(): string {
+    return this.#options.meta?.configuration.member(this.#reconciler?.preferredLeader ?? 0)?.name ?? ''
+  }
+
+  /** Carries out an administrative request on the leader. */
+  perform(request: AdminRequest, done: (error: string | null) => void): void {
+    if (request.kind !== 'rebalance') this.membership.request(request, done)
+    else this.membership.request({ kind: 'transferLeader', to: this.preferredLeader }, done)
   }
 
   stop(): void {
@@ -148,10 +177,12 @@ export class Supervisor {
     this.replica.tick(ticks, () => {
       this.#electionTimeout.tick(nowMs)
       this.membership.tick(nowMs)
+      this.#reconciler?.tick(nowMs)
       if (this.#addressBook?.tick(nowMs)) this.#peersChanged()
       this.#options.onTick(nowMs)
       this.#spaceGuard.tick(nowMs)
       this.#watchDamage(nowMs)
+      this.#watchCatalog(nowMs)
     })
   }
 
@@ -199,6 +230,30 @@ export class Supervisor {
     if (unfit !== this.#unfit.has('damaged')) this.#setUnfit('damaged', unfit)
     this.#spaceGuard.reportToLeader()
     if (core.role === 'leader' && this.#damageGuard.shouldTransfer(nowMs)) this.#transferLeadership()
+  }
+
+  #watchCatalog(nowMs: number): void {
+    const { core, order, lag } = this.replica
+    if (order === null) return
+    const { isStalled } = order
+    this.#isLagging = isStalled || lag.ms(nowMs) > SUCCESSOR_LAG_MS
+    this.#spaceGuard.reportToLeader()
+    if (isStalled !== (this.#behindGuard !== null)) {
+      this.#behindGuard = isStalled ? new DamageGuard() : null
+      const { logger } = this.#options
+      if (isStalled)
+        logger.warn("The shard is waiting for a catalog change that this node's meta replica lacks", {
+          event: 'shard_waiting',
+        })
+      else logger.info('The shard is no longer waiting for the meta replica', { event: 'shard_resumed' })
+    }
+    const guard = this.#behindGuard
+    // As a last resort it campaigns, because its log may be the only one that can win. It then passes the log on.
+    const unfit =
+      guard?.mayCampaign({ hasLeader: core.leader !== 0, isAlone: false, isStuck: false }, nowMs) === false
+    if (unfit !== this.#unfit.has('behind')) this.#setUnfit('behind', unfit)
+    if (guard === null || core.role !== 'leader' || this.membership.bestSuccessor() === null) return
+    if (guard.shouldTransfer(nowMs)) this.#transferLeadership()
   }
 
   #changed(): void {

@@ -57,7 +57,10 @@ export async function launchCluster(
   const first = must(layout.nodes[0], 'a first node')
   const leader = isFullStart ? first.name : (await viewCluster(layout.nodes)).leader
   const lines = showNodes(layout, down, leader)
-  const given = [...compatArguments(layout), ...nodeArguments]
+  if (options.shards !== undefined && options.shards !== layout.shards)
+    note(`--shards is ignored, because the cluster in ${layout.folder} already exists`)
+  const shards = layout.shards === undefined ? [] : [`--shards=${layout.shards}`]
+  const given = [...compatArguments(layout), ...shards, ...nodeArguments]
   const children = down.map((node) => ({ node, child: startNode(layout, node, given) }))
   await waitUntilReady(layout, children, (node) => lines.tick(node.name))
   if (isFullStart) await ensureLeader(layout, first, passwordIn(nodeArguments) ?? clientPassword())

@@ -50,6 +50,8 @@ export interface ClusterLayout {
   readonly nodes: readonly LocalNode[]
   /** Null if no earlier system is emulated. */
   readonly compat: Compat | null
+  /** The --shards with which the cluster was created, in case its first start is interrupted. */
+  readonly shards?: number | undefined
   /** The user did not choose the PostgreSQL ports, so a start replaces those that are in use. */
   readonly canMovePostgres?: boolean
 }
@@ -57,6 +59,7 @@ export interface ClusterLayout {
 /** The user's flags. An absent one means the saved value, or the default. */
 export interface LayoutOptions {
   readonly nodes?: number
+  readonly shards?: number
   readonly redisPort?: number
   readonly httpPort?: number
   readonly peerPort?: number
@@ -103,6 +106,7 @@ export function loadLayout(folder: string): ClusterLayout | null {
   return {
     folder: resolve(folder),
     nodes: saved.nodes,
+    shards: saved.shards,
     compat,
     canMovePostgres: saved.canMovePostgres === true,
   }
@@ -112,6 +116,7 @@ interface SavedLayout {
   readonly version: number
   readonly nodes: readonly LocalNode[]
   readonly compat: string | null
+  readonly shards?: number
   readonly canMovePostgres?: boolean
 }
 
@@ -133,8 +138,8 @@ export function requireLayout(folder: string): ClusterLayout {
 export function saveLayout(layout: ClusterLayout): void {
   mkdirSync(layout.folder, { recursive: true })
   const path = layoutFile(layout)
-  const { compat, canMovePostgres, nodes } = layout
-  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, nodes }
+  const { compat, canMovePostgres, shards, nodes } = layout
+  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, shards, nodes }
   writeFileSync(`${path}.new`, `${JSON.stringify(saved, null, 2)}\n`)
   renameSync(`${path}.new`, path)
 }
@@ -153,7 +158,7 @@ export function newLayout(folder: string, options: LayoutOptions): ClusterLayout
     ...sentinelPortOf(options.sentinelPort, index),
     ...(options.tls === true ? { caFile: caFileOf(folder) } : {}),
   }))
-  const layout = { folder: resolve(folder), nodes, compat: options.compat ?? null }
+  const layout = { folder: resolve(folder), nodes, compat: options.compat ?? null, shards: options.shards }
   if (options.postgresPort !== undefined) return withPostgresPorts(layout, options.postgresPort)
   requireDistinctPorts(nodes)
   const defaults = nodes.map((node, index) => ({ ...node, postgresPort: DEFAULT_PORTS.postgres + index }))

@@ -49,6 +49,7 @@ import { lockCommands } from '../locks/commands.ts'
 import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { shardCommands } from '../shards/commands.ts'
+import { setPlacement } from '../shards/set-placement.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { tooNew } from '../too-new.ts'
 import { consumerCommands } from '../topics/consumer-commands.ts'
@@ -85,6 +86,7 @@ export const internalCommands = {
   ...lockCommands,
   ...consumerCommands,
   ...shardCommands,
+  setPlacement,
   joinLock,
   killLive,
   sweep,

@@ -4,23 +4,24 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { PeerId } from '../../protocol/members.ts'
 
-/** The generation of the replicas that a cluster is bootstrapped with. */
+/** M25: the generation of a node's first replica of a shard, whose peer id is that of the node. */
 export const FIRST_GENERATION = 1
 
 export interface PlacedReplica {
   /** The node's peer id in the meta group. */
   readonly node: PeerId
-  /** M25: the number of the record that placed the replica. In a proposed placement, 0 stands for the new record. */
   readonly generation: number
 }
 
 export interface ShardPlacement {
   readonly replicas: readonly PlacedReplica[]
-  /** The node that should lead; 0 if any may. */
+  /** The node that should lead. */
   readonly preferredLeader: PeerId
 }
 
 export interface Placement {
+  /** The cluster whose nodes it names. A restored cluster has another id, and ignores it. */
+  readonly clusterId: string
   /** The number of the record that stored it; 0 before the first placement. */
   readonly version: number
   /** Shard K is at index K - 1. The list is empty before the first placement. */
@@ -29,7 +30,7 @@ export interface Placement {
   readonly leaving: readonly PeerId[]
 }
 
-export const NO_PLACEMENT: Placement = { version: 0, shards: [], leaving: [] }
+export const NO_PLACEMENT: Placement = { clusterId: '', version: 0, shards: [], leaving: [] }
 
 /** A shard's applied Raft configuration. */
 export interface ShardConfiguration {
@@ -41,7 +42,8 @@ export interface ShardConfiguration {
 
 export const NO_CONFIGURATION: ShardConfiguration = { index: 0, voters: [], learners: [] }
 
-export function writePlacement(writer: ByteWriter, { version, shards, leaving }: Placement): void {
+export function writePlacement(writer: ByteWriter, { clusterId, version, shards, leaving }: Placement): void {
+  writer.text(clusterId)
   writer.u64(version)
   writer.list(shards, ({ replicas, preferredLeader }) => {
     writer.list(replicas, ({ node, generation }) => {
@@ -55,6 +57,7 @@ export function writePlacement(writer: ByteWriter, { version, shards, leaving }:
 
 export function readPlacement(reader: ByteReader): Placement {
   return {
+    clusterId: reader.text(),
     version: reader.u64(),
     shards: reader.list(() => ({
       replicas: reader.list(() => ({ node: reader.u64(), generation: reader.u64() })),

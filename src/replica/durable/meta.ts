@@ -4,7 +4,7 @@
  *
  *   0  4  format version (1)
  *   4  4  length of the JSON part
- *   8  -  JSON: { confState, members, removed, former }
+ *   8  -  JSON: { confState, members, removed, former }, and in a shard catalogVersion
  *      -  engine state (engine/engine.ts)
  */
 import { assert } from '../../lib/assert.ts'
@@ -14,11 +14,20 @@ import type { SavedConfiguration } from '../members/configuration.ts'
 const VERSION = 1
 
 export interface ReplicaMeta extends SavedConfiguration {
+  /** M10: repeats that of a shard's engine state, for a receiver that must not load it yet. */
+  readonly catalogVersion?: number | undefined
   readonly engine: Buffer
 }
 
-export function encodeMeta({ engine, confState, members, removed, former }: ReplicaMeta): Buffer {
-  const json = Buffer.from(JSON.stringify({ confState, members, removed, former }))
+export function encodeMeta({
+  engine,
+  confState,
+  members,
+  removed,
+  former,
+  catalogVersion,
+}: ReplicaMeta): Buffer {
+  const json = Buffer.from(JSON.stringify({ confState, members, removed, former, catalogVersion }))
   const head = Buffer.allocUnsafe(8)
   writeU32(head, 0, VERSION)
   writeU32(head, 4, json.length)

@@ -6,6 +6,7 @@ import { assert } from '../../lib/assert.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { Callback } from '../../storage/disk.ts'
+import { decodeManifest } from '../../storage/lsm/manifest.ts'
 import { type CallbackStep, steps } from '../../storage/steps.ts'
 import { tryLoadAppliedState } from '../applied-state.ts'
 import type { Applier } from '../applier.ts'
@@ -13,6 +14,8 @@ import type { ClientSide } from '../clients/client-side.ts'
 import type { ClusterEntries } from '../cluster-entries.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
+import type { CatalogOrder } from '../shards/catalog-order.ts'
+import { decodeMeta } from './meta.ts'
 import type { SnapshotRequest } from './snapshot-frames.ts'
 import { type ReceivedSnapshot, SnapshotReceiver } from './snapshot-receiver.ts'
 
@@ -21,6 +24,7 @@ export interface SnapshotInstallerParts {
   readonly configuration: Configuration
   readonly clients: ClientSide
   readonly applier: Applier
+  readonly order: CatalogOrder | null
   readonly entries: ClusterEntries
   readonly request: (to: PeerId, request: SnapshotRequest) => void
   /** The core has something to do. */
@@ -55,13 +59,25 @@ export class SnapshotInstaller {
     return this.#isInstalling
   }
 
+  /** A replica that waits for the meta replica declines offers, which the leader keeps repeating. */
+  offered(from: PeerId, index: number, nowMs: number): void {
+    const { core, order } = this.#parts
+    if (order?.isWaiting === true && !this.receiver.active) core.snapshotAbandoned()
+    else this.receiver.start(from, index, nowMs)
+  }
+
   #received(snapshot: ReceivedSnapshot): void {
-    const { applier, core } = this.#parts
+    const { applier, core, order } = this.#parts
     if (snapshot.index <= applier.index) {
       this.receiver.finished(true)
       return core.snapshotAbandoned()
     }
     if (applier.stopped) return
+    // M10: an open transfer would make the leader retain its log. The received files stay for the next one.
+    if (order?.mayReach(decodeMeta(decodeManifest(snapshot.manifest).meta).catalogVersion ?? 0) === false) {
+      this.receiver.finished(false)
+      return core.snapshotAbandoned()
+    }
     assert(!this.#isInstalling, () => `Snapshot ${snapshot.index} arrived while another is being installed`)
     this.#isInstalling = true
     steps(this.#steps(snapshot), (error) => {

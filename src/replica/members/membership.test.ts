@@ -77,7 +77,8 @@ function fixture(learners: readonly number[] = []) {
   }
   /** The answers to the requests given to perform(). */
   const results: (string | null)[] = []
-  const perform = (request: AdminRequest): void => membership.request(request, (error) => results.push(error))
+  const perform = (request: Exclude<AdminRequest, { kind: 'rebalance' }>): void =>
+    membership.request(request, (error) => results.push(error))
   return { membership, configuration, state, steps, progress, copies, connected, run, perform, results }
 }
 

@@ -2,6 +2,9 @@
  * Membership changes on the leader: a node joins as a learner, is promoted when it has caught up, and replaces an older
  * incarnation of its name (or a named member) in one joint consensus change (section 6 of the Raft paper). Each stage
  * is derived from the committed configuration, so that a new leader continues where the old one stopped.
+ *
+ * With shards (M5), the meta group promotes or removes a node only after every shard has. In a shard, this class
+ * promotes learners and transfers leadership, and the placement decides the rest.
  */
 
 import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
@@ -13,6 +16,7 @@ import type { ConfChangeStep } from '../../raft/types.ts'
 import { isConnectable } from '../../transport/address.ts'
 import { olderBinaryError } from '../leader/cluster-version.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
+import type { Placer } from '../shards/placer.ts'
 import type { Configuration } from './configuration.ts'
 import { MembershipOperation } from './operation.ts'
 import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from './repeated-change.ts'
@@ -32,6 +36,9 @@ export interface MembershipOptions
   extends Pick<ReplicaOptions, 'transport' | 'clock' | 'logger' | 'self' | 'clusterId' | 'invite'> {
   readonly core: RaftCore
   readonly configuration: Configuration
+  /** Only the meta group of a sharded cluster has one. */
+  readonly placer?: Placer | null
+  readonly isShard?: boolean
   readonly leads: () => boolean
   /** The highest cluster version that is applied or proposed (R7). */
   readonly level: () => number
@@ -65,16 +72,26 @@ export class Membership {
       : null
   }
 
-  request(request: AdminRequest, done: (error: string | null) => void): void {
+  /** On the leader: the commit index of up to a second ago, which even a distant member should have acknowledged. */
+  get earlierCommitIndex(): number {
+    return this.#commits[0]
+  }
+
+  request(request: MemberChange | MoveRequest, done: (error: string | null) => void): void {
     if (!this.#options.leads()) return done(LEADS_NO_MORE)
     if (request.kind === 'moveNode') return done(this.#move(request))
     const nowMs = this.#options.clock.monotonicMs()
     const same = this.#operations.find((operation) => operation.isSame(request))
     // A repeated request is answered together with the first one.
     if (same?.wait(request, done, nowMs) === true) return
+    if (request.kind === 'addNode' && this.#isLeaving(request.name))
+      return done(
+        `${request.name} is being removed; when that is done, it can join with an empty data directory`,
+      )
     const isDone = this.#isDone(request, Number.NEGATIVE_INFINITY)
     // A new leader receives again all requests that its predecessor was working on.
-    const isNew = !isDone && !isBegun(request, this.#options.configuration)
+    const isResumed = request.kind === 'removeNode' && this.#isLeaving(request.name)
+    const isNew = !isDone && !isResumed && !isBegun(request, this.#options.configuration)
     const isBusy = isNew && this.#operations.some(({ learner }) => learner === 0)
     if (same !== undefined || isBusy || this.#operations.length >= OPERATIONS_MAX) return done(BUSY)
     // A replacement counts as done only once it is heard again, which the operation waits for.
@@ -103,7 +120,7 @@ export class Membership {
     if (found !== null && found !== 'self' && found.peerId === peerId)
       return `the leader can still reach it at ${from}`
     const kind = configuration.isVoter(peerId) ? 'addVoter' : 'addLearner'
-    if (!this.#propose([{ kind, peer: peerId }], [{ ...member, peerAddress }]))
+    if (!this.propose([{ kind, peer: peerId }], [{ ...member, peerAddress }]))
       return 'another membership change is in progress'
     logger.info('A member has a new address', {
       event: 'member_address_changed',
@@ -112,6 +129,11 @@ export class Membership {
       to: peerAddress,
     })
     return null
+  }
+
+  #isLeaving(name: string): boolean {
+    const { configuration, placer } = this.#options
+    return placer?.leaving.includes(configuration.named(name)?.peerId ?? 0) === true
   }
 
   #isDone(request: MemberChange, sinceMs: number): boolean {
@@ -141,6 +163,22 @@ export class Membership {
     for (const operation of this.#operations) this.#advance(operation, nowMs)
     this.#noteCommit(nowMs)
     this.#promoteLearners()
+    this.#removeLeaving()
+  }
+
+  /** Completes the removals that have lost their request. A member that is being replaced goes with the promotion. */
+  #removeLeaving(): void {
+    const { configuration, placer = null } = this.#options
+    if (placer === null) return
+    placer.prune()
+    const joining = configuration.confState.learners.filter((peer) => !placer.leaving.includes(peer))
+    const replaced = joining.flatMap((learner) => this.#replacedBy(learner))
+    for (const peer of placer.leaving)
+      if (configuration.contains(peer) && !replaced.includes(peer)) this.#proposeRemoval(peer)
+  }
+
+  #proposeRemoval(peer: PeerId, isForced = false): void {
+    if (isForced || this.#options.placer?.evict(peer) !== false) this.propose([{ kind: 'remove', peer }], [])
   }
 
   #check(request: MemberChange): string | null {
@@ -162,7 +200,8 @@ export class Membership {
         const member = configuration.named(request.name)
         if (member === undefined) return this.#unknown(request.name)
         const isLast = configuration.confState.voters.length === 1 && configuration.isVoter(member.peerId)
-        return isLast ? 'the last voter cannot be removed' : null
+        if (isLast) return 'the last voter cannot be removed'
+        return this.#options.placer?.checkRemoval(member, request.force === true) ?? null
       }
       case 'transferLeader':
         return request.to === null ? null : this.#checkSuccessor(request.to)
@@ -189,7 +228,7 @@ export class Membership {
       case 'replaceNode':
         return this.#advanceJoin(operation, request, nowMs)
       case 'removeNode':
-        return this.#remove(operation, request.name)
+        return this.#remove(operation, request.name, request.force === true)
       case 'transferLeader':
         return this.#transfer(operation, request.to)
     }
@@ -238,7 +277,7 @@ export class Membership {
     if (configuration.isVoter(peerId)) {
       const old = this.#replaced(request, peerId)
       if (settled && old === null) this.#finish(operation, null)
-      else if (settled && old !== null) this.#propose([{ kind: 'remove', peer: old.peerId }], [])
+      else if (settled && old !== null) this.#proposeRemoval(old.peerId)
       return
     }
     if (configuration.isLearner(peerId) || !settled) return
@@ -248,7 +287,7 @@ export class Membership {
       incarnation: info.incarnation,
       peerAddress: request.peerAddress,
     }
-    this.#propose([{ kind: 'addLearner', peer: peerId }], [member])
+    this.propose([{ kind: 'addLearner', peer: peerId }], [member])
   }
 
   /** Explains why no node of that name can join. */
@@ -263,7 +302,9 @@ export class Membership {
   #catchUpProgress(peer: PeerId): Learning {
     const copied = this.#options.copied(peer)
     if (copied !== null) return { ...copied, unit: 'bytes' }
-    const { core } = this.#options
+    const { core, placer } = this.#options
+    const placed = placer?.progressOf(peer) ?? null
+    if (placed !== null) return { ...placed, unit: 'shards' }
     const match = core.status().progress.find((progress) => progress.peer === peer)?.match ?? 0
     return { done: match, total: core.commitIndex, unit: 'entries' }
   }
@@ -275,11 +316,12 @@ export class Membership {
     return members.find((member) => member.name === request.old && member.peerId !== newPeer) ?? null
   }
 
-  #remove(operation: MembershipOperation, name: string): void {
-    const { configuration } = this.#options
+  #remove(operation: MembershipOperation, name: string, isForced: boolean): void {
+    const { configuration, placer } = this.#options
     const member = configuration.named(name)
     if (member === undefined) return this.#finish(operation, null)
-    this.#propose([{ kind: 'remove', peer: member.peerId }], [])
+    operation.timeoutReason = placer?.whyWaiting(member) ?? operation.timeoutReason
+    this.#proposeRemoval(member.peerId, isForced)
   }
 
   #transfer(operation: MembershipOperation, to: string | null): void {
@@ -318,15 +360,17 @@ export class Membership {
   }
 
   #promoteLearners(): void {
-    const { core, configuration } = this.#options
+    const { core, configuration, placer = null, isShard = false } = this.#options
     if (configuration.confState.votersOutgoing.length > 0) return
     for (const learner of configuration.confState.learners) {
       const progress = core.status().progress.find(({ peer }) => peer === learner)
       if (progress === undefined || !progress.recentActive) continue
       if (progress.match === 0 || progress.match + CAUGHT_UP_ENTRIES < this.#commits[0]) continue
+      const replaced = isShard ? [] : this.#replacedBy(learner)
+      if (placer !== null && !(placer.place(learner) && replaced.every((old) => placer.evict(old)))) continue
       const steps: ConfChangeStep[] = [{ kind: 'addVoter', peer: learner }]
-      for (const old of this.#replacedBy(learner)) steps.push({ kind: 'remove', peer: old })
-      this.#propose(steps, [])
+      for (const old of replaced) steps.push({ kind: 'remove', peer: old })
+      this.propose(steps, [])
       return
     }
   }
@@ -343,7 +387,8 @@ export class Membership {
       .map((member) => member.peerId)
   }
 
-  #propose(steps: readonly ConfChangeStep[], members: readonly Member[]): boolean {
+  /** False if the change cannot be proposed now. `members` names the peers that are new. */
+  propose(steps: readonly ConfChangeStep[], members: readonly Member[]): boolean {
     const known = [...members, ...this.#options.configuration.members]
     const unnamed = steps.find(({ peer }) => !known.some(({ peerId }) => peerId === peer))
     assert(unnamed === undefined, () => `Peer ${unnamed?.peer} has no name and address`)

@@ -95,6 +95,8 @@ export class MembershipOperation {
   }
 
   #hasProgressed({ done, total, unit }: Learning): boolean {
+    // One shard may take hours, and only its leader sees the progress. The node is connected, or this is not called.
+    if (unit === 'shards') return true
     if (unit === 'entries') {
       if (done <= this.#mostEntries) return false
       this.#mostEntries = done

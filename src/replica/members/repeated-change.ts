@@ -16,7 +16,7 @@ export interface NamedPeer {
 }
 
 /** The requests that administrators make. */
-export type MemberChange = Exclude<AdminRequest, { kind: 'moveNode' }>
+export type MemberChange = Exclude<AdminRequest, { kind: 'moveNode' | 'rebalance' }>
 type Named = Pick<JoinRequest, 'name' | 'peerAddress'>
 
 /** True when nothing of `request` is left to be done. */

@@ -63,7 +63,9 @@ const records: RelayFlow = {
 
 const status: RelayFlow = {
   target: 'meta',
-  next({ state: { sharding }, cluster: { voters, members, appliedIndex: index } }, meta) {
+  next({ state: { sharding }, cluster: { voters, members, appliedIndex: index, isRemoved } }, meta) {
+    // M5: the others may need this replica's vote until one of them knows of its removal.
+    if (isRemoved === true) return null
     const { version, configuration: known } = meta.reportOf(sharding.group)
     const learners = members.map(({ peerId }) => peerId).filter((peer) => !voters.includes(peer))
     const isKnown =

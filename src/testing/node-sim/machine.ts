@@ -121,6 +121,8 @@ export class Machine {
   confirmOutageUntil = 0
   /** The --shards of its next process. */
   shards: number
+  /** The groups whose frames it does not receive, which stalls single replicas. */
+  readonly deafGroups = new Set<number>()
   /** Its disk had faults that may still cause an exit. */
   diskFaults = false
   leaving = false
@@ -197,6 +199,10 @@ export class Machine {
         if (error !== null) return this.#end(error)
         check(!this.unfinished, () => `${this.name} runs on an unfinished restore`)
         this.#node = node
+        const onFrame = node.onFrame.bind(node)
+        node.onFrame = (from, type, group, payload) => {
+          if (!this.deafGroups.has(group)) onFrame(from, type, group, payload)
+        }
         this.#options.onNode?.(node)
       },
     )

@@ -1,0 +1,109 @@
+/**
+ * Catalog hold (M10): the gateway's queue in front of a shard. A command waits here until the shard's replica has every
+ * record that the node's meta replica had when the command arrived. Commands leave in the order of their arrival.
+ */
+import type { ExecuteDone, Session } from '../../api/execute.ts'
+import type { ShardingView } from '../../engine/shards/sharding.ts'
+import type { Clock } from '../../lib/clock.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { limits } from '../../protocol/limits.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+
+type Catalog = Pick<ShardingView, 'version' | 'onChange'>
+
+export interface HeldCommand {
+  /** The session of a client's write; otherwise null. */
+  readonly writer: Session | null
+  readonly bytes: number
+  /** On the clock that tick() is given. */
+  readonly deadlineMs: number
+  readonly run: () => void
+  /** Called only if the command is refused here. */
+  readonly done: ExecuteDone
+}
+
+export class CatalogHold {
+  readonly #meta: Catalog
+  readonly #shard: Catalog
+  /** The catalog version that each command waits for, in the order of arrival. */
+  readonly #held = new Map<HeldCommand, number>()
+  /** The number of held writes of each session. */
+  readonly #writes = new Map<Session, number>()
+  #bytes = 0
+
+  constructor(meta: Catalog, shard: Catalog, clock: Pick<Clock, 'defer'>) {
+    this.#meta = meta
+    this.#shard = shard
+    const onChange = (): void => {
+      if (this.#held.size > 0) clock.defer(() => this.#release())
+    }
+    meta.onChange(onChange)
+    shard.onChange(onChange)
+  }
+
+  /** Whether a command that arrives now may bypass the queue. */
+  isOpen(isStaleRead: boolean): boolean {
+    return isStaleRead ? this.#canServe(0) : this.#held.size === 0 && this.#canServe(this.#meta.version)
+  }
+
+  hasWriteOf(session: Session): boolean {
+    return this.#writes.has(session)
+  }
+
+  take(command: HeldCommand): void {
+    if (this.#held.size >= limits.pendingReads || this.#bytes >= limits.originBytes)
+      return refuse(command, 'OVERLOADED')
+    this.#held.set(command, this.#meta.version)
+    this.#count(command, 1)
+  }
+
+  /** Without a quorum, commands fail as they would in the replica (R15). */
+  tick(nowMs: number, hasQuorum: () => boolean): void {
+    if (this.#held.size === 0) return
+    this.#release()
+    if (hasQuorum()) this.#refuseUntil(nowMs, 'BEHIND')
+    else this.#refuseUntil(Number.POSITIVE_INFINITY, 'NO_QUORUM')
+  }
+
+  stop(): void {
+    this.#refuseUntil(Number.POSITIVE_INFINITY, 'SHUTTING_DOWN')
+  }
+
+  /** Before record 1 a shard has no cluster version, and after a restart it may be ahead of the meta replica. */
+  #canServe(needed: number): boolean {
+    const { version } = this.#shard
+    return version >= Math.max(needed, 1) && version <= this.#meta.version
+  }
+
+  #release(): void {
+    for (const [command, version] of this.#held) {
+      if (!this.#canServe(version)) return
+      this.#remove(command)
+      command.run()
+    }
+  }
+
+  #refuseUntil(untilMs: number, error: ErrorCode): void {
+    const due = [...this.#held.keys()].filter(({ deadlineMs }) => deadlineMs <= untilMs)
+    for (const command of due) this.#remove(command)
+    for (const command of due) refuse(command, error)
+  }
+
+  #remove(command: HeldCommand): void {
+    this.#held.delete(command)
+    this.#count(command, -1)
+  }
+
+  #count({ writer, bytes }: HeldCommand, change: number): void {
+    this.#bytes += change * bytes
+    if (writer === null) return
+    const writes = (this.#writes.get(writer) ?? 0) + change
+    if (writes === 0) this.#writes.delete(writer)
+    else this.#writes.set(writer, writes)
+  }
+}
+
+function refuse({ done }: HeldCommand, error: ErrorCode): void {
+  const detail = error === 'BEHIND' ? 'the shard and the meta group have different catalogs here' : undefined
+  done({ reply: errorCodeReply(error, detail), error })
+}

@@ -1,0 +1,138 @@
+/** Tests of membership changes in a sharded cluster. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { AdminRequest } from '../../api/execute.ts'
+import { placementCommand } from '../../engine/shards/set-placement.ts'
+import { must } from '../../lib/assert.ts'
+import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
+import { administer, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
+import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { pick } from '../../testing/random-choice.ts'
+
+const params = { shards: 2 }
+
+/** The members of each group, with a question mark after learners. */
+function membersOn(machine: Machine): string[] {
+  const groups = machine.node?.group.statuses() ?? []
+  return groups.map(({ voters, learners }) => [...voters, ...learners.map((name) => `${name}?`)].join(' '))
+}
+
+function untilMembers(cluster: SmallCluster, machine: Machine, names: string): void {
+  const isDone = (): boolean => membersOn(machine).filter((members) => members === names).length === 3
+  cluster.until(`all groups consist of ${names}`, cluster.world.polled(isDone))
+}
+
+function startNew(cluster: SmallCluster, name: string): Machine {
+  const machine = cluster.machine(name, ['n1', name])
+  machine.shards = 0
+  cluster.machines.push(machine)
+  machine.start()
+  return machine
+}
+
+function stallShard(cluster: SmallCluster, shard: number): () => void {
+  for (const { deafGroups } of cluster.machines) deafGroups.add(shard)
+  return () => {
+    for (const { deafGroups } of cluster.machines) deafGroups.clear()
+  }
+}
+
+test('M5, M25: a new node learns the number of shards, and votes in the meta group only after it does in all', () => {
+  const cluster = new SmallCluster({ params })
+  const { leader } = cluster
+  const resume = stallShard(cluster, 2)
+  const n4 = startNew(cluster, 'n4')
+  const request = { kind: 'addNode', name: 'n4', peerAddress: addressOf('n4') } as const
+  assert.match(administer(cluster, leader, { ...request, waitMs: 3_000 }) ?? '', /1 of 2 shards/)
+  assert.deepEqual(membersOn(leader), ['n1 n2 n3 n4?', 'n1 n2 n3 n4', 'n1 n2 n3'])
+  assert.equal(n4.node?.status().ready, false)
+  resume()
+  assert.equal(administer(cluster, leader, request), null)
+  assert.deepEqual(membersOn(leader), Array(3).fill('n1 n2 n3 n4'))
+  cluster.startAll()
+
+  const { sharding } = groupOn(leader, 0).state
+  const { placement } = sharding
+  assert.deepEqual(placement.shards[0]?.replicas.at(-1), { node: n4.node?.status().peerId, generation: 1 })
+  const outdated = placementCommand({ ...placement, version: 0 })
+  cluster.ask(leader, (node, answer) => node.group.submit(outdated, answer))
+  assert.equal(sharding.placement, placement)
+})
+
+test('M5: the only node is replaced by another', () => {
+  const cluster = new SmallCluster({ names: ['n1'], params })
+  const n1 = cluster.leader
+  const n2 = startNew(cluster, 'n2')
+  n1.ask({ kind: 'replaceNode', old: 'n1', name: 'n2', peerAddress: addressOf('n2') }, () => {})
+  untilMembers(cluster, n2, 'n2')
+  n1.kill()
+  cluster.until('n2 leads', () => shardLeaders(n2) === 'n2 n2')
+})
+
+test('M5: a removal waits for the shards, and completes without its request after all nodes have crashed', () => {
+  const cluster = new SmallCluster({ params })
+  const n1 = must(cluster.machines[0], 'n1')
+  const resume = stallShard(cluster, 2)
+  n1.ask({ kind: 'removeNode', name: 'n3' }, () => assert.fail('It did not wait'))
+  cluster.pass(2_000)
+  assert.deepEqual(membersOn(n1), ['n1 n2 n3', 'n1 n2', 'n1 n2 n3'])
+  assert.equal(cluster.machines[2]?.node?.status().reasons[0], 'this node is being removed')
+  assert.match(
+    administer(cluster, n1, { kind: 'addNode', name: 'n3', peerAddress: addressOf('n3') }) ?? '',
+    /being removed/,
+  )
+  for (const machine of cluster.machines) machine.crash()
+  resume()
+  for (const machine of cluster.machines) machine.start()
+  untilMembers(cluster, n1, 'n1 n2')
+  cluster.until('the mark is gone', () => groupOn(n1, 0).state.sharding.placement.leaving.length === 0)
+})
+
+test('M5: a forced removal skips the wait, unless a shard would lose its quorum for good', () => {
+  const cluster = new SmallCluster({ params })
+  const n1 = must(cluster.machines[0], 'n1')
+  administer(cluster, n1, { kind: 'transferLeader', to: 'n1' })
+  const resume = stallShard(cluster, 2)
+  cluster.pass(500)
+  n1.ask({ kind: 'removeNode', name: 'n3' }, () => {})
+  cluster.pass(500)
+  assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n3', force: true }), null)
+  assert.match(
+    administer(cluster, n1, { kind: 'removeNode', name: 'n2', force: true }) ?? '',
+    /shards 1, 2 could never have a quorum/,
+  )
+  resume()
+  untilMembers(cluster, n1, 'n1 n2')
+})
+
+for (let seed = 1; seed <= 3; seed++) {
+  test(`M5: nodes are added, replaced and removed while machines crash (seed ${seed})`, () => {
+    const cluster = new SmallCluster({ params, seed })
+    const random = cluster.world.random.fork('crashes')
+    const n1 = must(cluster.machines[0], 'n1')
+    const change = (request: AdminRequest, names: string): void => {
+      let isDone = false
+      for (let round = 0; !isDone; round++) {
+        assert.ok(round < 100, `${request.kind} is stuck at ${membersOn(n1)}`)
+        n1.ask(request, (error) => {
+          isDone ||= error === null
+        })
+        cluster.pass(100 + random.below(500))
+        const machine = pick(random, cluster.machines)
+        if (round < 8) machine.crash()
+        machine.start()
+      }
+      untilMembers(cluster, n1, names)
+    }
+    startNew(cluster, 'n4')
+    change({ kind: 'addNode', name: 'n4', peerAddress: addressOf('n4') }, 'n1 n2 n3 n4')
+    const n3 = must(cluster.machines[2], 'n3')
+    n3.wipe()
+    n3.start()
+    change({ kind: 'replaceNode', old: 'n3', name: 'n3', peerAddress: addressOf('n3') }, 'n1 n2 n3 n4')
+    cluster.machines.splice(1, 1)
+    change({ kind: 'removeNode', name: 'n2' }, 'n1 n3 n4')
+    cluster.startAll()
+    cluster.until('the new node leads its shard', () => shardLeaders(n1) === 'n4 n3')
+  })
+}

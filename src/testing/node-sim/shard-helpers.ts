@@ -1,0 +1,38 @@
+/** Helpers for tests of the Raft groups in a sharded SmallCluster. */
+import type { AdminRequest, ExecuteResult } from '../../api/execute.ts'
+import { emptyRecordCommand } from '../../engine/shards/commands.ts'
+import { must } from '../../lib/assert.ts'
+import type { RaftGroup } from '../../replica/raft-group.ts'
+import type { Machine } from './machine.ts'
+import type { SmallCluster } from './small-cluster.ts'
+
+export function groupOn(machine: Machine, group: number): RaftGroup {
+  return must(machine.node?.groups.all[group], `group ${group} on ${machine.name}`)
+}
+
+/** The leader of each shard, as the machine knows it. */
+export function shardLeaders(machine: Machine): string {
+  const names = machine.node?.groups.shards.map((shard) => shard.position().leader || '-')
+  return names?.join(' ') ?? ''
+}
+
+/** Returns null or the error. */
+export function administer(
+  cluster: SmallCluster,
+  machine: Machine,
+  request: AdminRequest,
+  group = 0,
+): string | null {
+  const [error] = cluster.ask<[string | null]>(machine, (_node, answer) =>
+    groupOn(machine, group).admin(request, (result) => answer([result])),
+  )
+  return error
+}
+
+/** Appends an empty catalog record, and returns its number. */
+export function appendRecord(cluster: SmallCluster, machine: Machine): number {
+  const { reply } = cluster.ask<ExecuteResult>(machine, (node, answer) =>
+    node.group.submit(emptyRecordCommand(), answer),
+  )
+  return Number.parseInt(reply.toString('latin1', 1), 10)
+}
