@@ -241,6 +241,10 @@ export class RaftGroup implements Group {
         meta,
         effects: this.#effects,
         submit: (command, done) => this.submit(command, done),
+        onOverrun: (appliedMs) => {
+          const first = this.#meta ?? this
+          for (const { replica } of [first, ...first.#shards]) replica?.afterOverrun(appliedMs)
+        },
         reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
           this.#checkReplay?.()

@@ -79,6 +79,8 @@ export interface ReplicaOptions extends GroupOptions, GroupStart {
   /** Null in the meta group. */
   readonly meta: MetaReplica | null
   readonly effects: EffectsHub
+  /** Work of this group has blocked the event loop. Every replica of the node must get afterOverrun(). */
+  readonly onOverrun: (appliedMs: number) => void
   /** The configuration or the leader has changed. */
   readonly onChange: () => void
 }

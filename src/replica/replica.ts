@@ -344,7 +344,7 @@ export class Replica {
       slicedReplyBytes,
       self: self.peerId,
       link: this.#leaderLink(),
-      readQueue: new SlicedQueue({ clock, onOverrun: () => this.#sendHeartbeats() }),
+      readQueue: new SlicedQueue({ clock, onOverrun: () => this.#options.onOverrun(0) }),
       hasQuorum: () => this.reachability.hasQuorum(),
       nowMs: clock.monotonicMs(),
       holdMs: timing.holdMs,
@@ -427,16 +427,17 @@ export class Replica {
         throw error
       },
       onOverrun: (ms) => {
-        this.reachability.expectSilence(clock.monotonicMs(), ms)
         this.leaderSide.commitNotifier.expectSlowCommands()
-        this.#sendHeartbeats()
+        this.#options.onOverrun(ms)
       },
     })
     applier.reset(store.manifestIndex)
     return applier
   }
 
-  #sendHeartbeats(): void {
+  /** The event loop was blocked: for `appliedMs` by a command that the other nodes run too, or (0) by a read. */
+  afterOverrun(appliedMs: number): void {
+    if (appliedMs > 0) this.reachability.expectSilence(this.#options.clock.monotonicMs(), appliedMs)
     this.core.heartbeatNow()
     this.schedule()
   }
