@@ -330,6 +330,8 @@ export interface Executor {
   wantNotifications(classes: number): void
   /** The value that clients gave a replicated setting, as applied here; null when they never did. */
   setting(name: SettingName): string | null
+  /** M9: waits until all shards have the catalog that this node has now. Without shards, `done` is called at once. */
+  awaitShards(options: ExecuteOptions, done: (behind: string | null) => void): void
   status(): NodeStatus
   position(): NodePosition
   /** Calls `listener` when the known leader changes. It must only take note. The returned function ends it. */

@@ -118,6 +118,8 @@ export const BUSY_PERIOD_LEVEL = 17
 export const COST_FORECAST_LEVEL = 17
 /** A schema job that a row has failed keeps the number and values of the error. */
 export const JOB_CAUSE_LEVEL = 17
+/** The message of a successful compaction job says that it has completed. */
+export const COMPACTION_TEXT_LEVEL = 17
 /** DDL on sequences, types and extensions passes its idempotency key in its command, like other schema changes. */
 export const OBJECT_KEYS_LEVEL = 17
 /** A cluster can have shards. */

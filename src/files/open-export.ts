@@ -18,11 +18,12 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 type Done = (file: FileReader | StatementError) => void
 
 export function openExport(
-  host: QueryHost,
+  { hosts }: QueryHost,
   { user, id }: ExportRequest,
   options: ExecuteOptions,
   done: Done,
 ): void {
+  const host = hosts.ofOwner(user)
   const { group, clock } = host
   const answer: Done = (file) => clock.defer(() => done(file))
   group.readBarrier({ ...options, consistency: 'linearizable' }, (code) => {

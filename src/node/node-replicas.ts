@@ -7,6 +7,7 @@ import { ENGINE_LEVEL } from '../engine/level.ts'
 import { FIRST_GENERATION } from '../engine/shards/placement.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import { ExportQueues } from '../parquet/export-queues.ts'
 import { ParquetExport } from '../parquet/parquet-export.ts'
 import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
@@ -63,6 +64,7 @@ export class NodeReplicas {
   /** Both are indexed by group. */
   readonly engines: KvEngine[] = []
   readonly exports: ParquetExport[] = []
+  readonly #exportQueues = new ExportQueues()
   readonly #options: NodeOptions
   readonly #resources: NodeResources
   readonly #hooks: NodeHooks
@@ -189,6 +191,7 @@ export class NodeReplicas {
       clock: seams.clock,
       disk: seams.disk,
       logger: this.#loggerOf(group.id),
+      queues: this.#exportQueues,
       fileJobs: seams.fileJobs ?? seams.jobs,
       storageRoot: settings.storageRoot,
       objects: seams.objects ?? null,

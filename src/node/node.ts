@@ -6,6 +6,7 @@
 import type { Accounts } from '../api/accounts.ts'
 import { NO_BACKUPS } from '../api/backup-metrics.ts'
 import type { BlockingApi } from '../api/blocking.ts'
+import { awaitShards, type ShardsDone } from '../api/catalog-wait.ts'
 import type {
   AdminRequest,
   EffectsListener,
@@ -226,6 +227,10 @@ export class Node implements Executor {
 
   wantNotifications(classes: number): void {
     this.engine.wantNotifications(classes)
+  }
+
+  awaitShards(options: ExecuteOptions, done: ShardsDone): void {
+    awaitShards(this.group, this.#options.seams.clock, options, done)
   }
 
   setting(name: SettingName): string | null {

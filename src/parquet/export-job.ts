@@ -3,15 +3,19 @@
  * running any more, and runs them one at a time. It also ends the jobs that report the removal of files. Each
  * destination has an instance of it.
  */
+
 import type { JobPass, JobSteps, LeaderJob, OwnCommand } from '../api/group.ts'
 import { internalCommands } from '../engine/commands/command-table.ts'
+import { isInShards } from '../engine/shards/task-scheduling.ts'
 import { isUnfinished, OUTDATED, type TableJob } from '../engine/tables/parquet/definitions.ts'
 import { isPerOwner } from '../engine/tables/parquet/directories.ts'
+import { FILES_REMOVED } from '../engine/tables/parquet/finish.ts'
 import { encodeStep, type JobStep } from '../engine/tables/parquet/job-steps.ts'
 import { OwnerRecords } from '../engine/tables/parquet/owner-records.ts'
 import { writeU32 } from '../lib/bytes.ts'
 import type { Clock } from '../lib/clock.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
+import type { ExportQueues } from './export-queues.ts'
 import { type FlushHost, SharedFlush } from './flush.ts'
 import { OwnersFlush } from './owners/owners-flush.ts'
 import { MANIFEST, tableDirectory } from './paths.ts'
@@ -31,6 +35,7 @@ const FAILURE_MS = 30_000
 export interface ParquetExportJobOptions extends FlushHost {
   readonly self: string
   readonly clock: Clock
+  readonly queues: ExportQueues
   /** Whether this node's copy of the directory matches the replicated state. */
   readonly isReconciled: (folder: string) => boolean
   /** Whether the last attempt to make it match has failed. */
@@ -53,12 +58,14 @@ export class ParquetExportJob implements LeaderJob {
   }
 
   *run(pass: JobPass): JobSteps {
-    const { tables, clock } = this.#options
+    const { tables, clock, queues } = this.#options
     const { epoch, flushes } = tables.parquet
     const nextFlush =
       flushes.find(({ tableId }) => this.#serves(tables.definitions.tableById(tableId))) ?? null
+    if (nextFlush !== null && !isWritten(nextFlush) && !queues.enter(this)) return
     const beganMs = clock.monotonicMs()
     const pauseMs = nextFlush === null ? null : yield* this.#advance(pass, nextFlush)
+    queues.leave(this)
     if (pauseMs === null && (beganMs < this.#policiesMs || !(yield* this.#beginDue(pass))))
       yield* this.#endCleanup(pass)
     const untilMs = beganMs + (pauseMs ?? POLL_MS)
@@ -66,6 +73,7 @@ export class ParquetExportJob implements LeaderJob {
   }
 
   stop(): void {
+    this.#options.queues.leave(this)
     this.#flush?.stop()
     this.#flush = null
     this.#waiting.clear()
@@ -75,7 +83,7 @@ export class ParquetExportJob implements LeaderJob {
   *#advance(pass: JobPass, job: TableJob): JobSteps<number | null> {
     const { tables, self, clock } = this.#options
     const { number } = job
-    if (job.state === 'running' && job.file < 0) {
+    if (isWritten(job)) {
       yield* this.#end(pass, job)
       return 0
     }
@@ -115,9 +123,9 @@ export class ParquetExportJob implements LeaderJob {
     }
   }
 
-  /** Whether the table's files belong to this job's destination. */
+  /** Whether the table's files belong to this job's group and destination. */
   #serves(table: TableDefinition | null): boolean {
-    if (table === null) return false
+    if (table === null || isInShards(this.#options.group.state.sharding, table)) return false
     const { parquet } = this.#options.tables
     const { folder = '' } = parquet.directoryOf(table.id) ?? parquet.storage(table.options.storage) ?? {}
     return this.#options.destination.has(folder)
@@ -169,14 +177,19 @@ export class ParquetExportJob implements LeaderJob {
   }
 
   *#endCleanup(pass: JobPass): JobSteps {
-    const { tables, destination, isReconciled, hasFailed } = this.#options
+    const { tables, group, destination, isReconciled, hasFailed } = this.#options
+    const isOfShards = (folder: string): boolean => group.state.sharding.hasShards && isPerOwner(folder)
     const isClean = (folder: string): boolean =>
-      destination.has(folder) && isReconciled(folder) && !hasFailed(folder)
+      destination.has(folder) && !isOfShards(folder) && isReconciled(folder) && !hasFailed(folder)
     const job = tables.parquet.jobs.find(
       ({ kind, state, folder }) => kind === 'cleanup' && state === 'running' && isClean(folder),
     )
-    if (job !== undefined) yield* complete(pass, job, 'Removed the files of the table')
+    if (job !== undefined) yield* complete(pass, job, FILES_REMOVED)
   }
+}
+
+function isWritten({ state, file }: TableJob): boolean {
+  return state === 'running' && file < 0
 }
 
 function hasPolicy({ id, kind, options }: TableDefinition): boolean {

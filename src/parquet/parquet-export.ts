@@ -1,6 +1,6 @@
 /**
- * ParquetExport: one node's part in exporting tables to Parquet files. It owns the storage root, replicates files
- * between peers, and for each destination reconciles the directories and registers the leader job that runs flushes.
+ * ParquetExport: one replica's part in exporting its group's tables to Parquet files. It replicates files between
+ * peers, and for each destination reconciles the directories and registers the leader job that runs flushes.
  */
 
 import type { Group } from '../api/group.ts'
@@ -20,6 +20,7 @@ import { BucketDestination } from './destinations/bucket-destination.ts'
 import type { ExportDestination } from './destinations/destination.ts'
 import { DiskDestination } from './destinations/disk-destination.ts'
 import { isStepDone, ParquetExportJob, stepCommand } from './export-job.ts'
+import type { ExportQueues } from './export-queues.ts'
 import { FetchLanes, FileFetcher, readChunk } from './file-fetcher.ts'
 import type { FileMessage } from './file-frames.ts'
 import { FileOffers } from './file-offers.ts'
@@ -38,6 +39,8 @@ export interface ParquetExportOptions {
   readonly transport: Transport
   readonly disk: Disk
   readonly fileJobs: Jobs
+  /** Shared by the groups of the node. */
+  readonly queues: ExportQueues
   readonly storageRoot: string
   /** Null without --storage-s3. */
   readonly objects: ObjectStore | null
@@ -75,7 +78,8 @@ export class ParquetExport {
       clusterId,
       reserveBytes,
       path: options.storageRoot,
-      node: self.name,
+      // Groups share the root as nodes may, so each needs its own temporary names.
+      node: group.state.sharding.isShard ? `${self.name}@${group.id}` : self.name,
     })
     const send = (to: PeerId, message: FileMessage): void => this.#send(to, message)
     const sources = (): readonly PeerId[] => this.#sources()
@@ -101,10 +105,10 @@ export class ParquetExport {
 
   /** What all leader jobs of the export need. */
   get #jobHost(): Omit<UserArchivesOptions, 'disk' | 'root' | 'fetcher' | 'offers'> {
-    const { group, self, clock, logger, fileJobs, fileLimits = FILE_LIMITS } = this.#options
+    const { group, self, clock, logger, fileJobs, queues, fileLimits = FILE_LIMITS } = this.#options
     const nameOf = (peer: PeerId): string =>
       group.cluster.members.find(({ peerId }) => peerId === peer)?.name ?? String(peer)
-    return { group, clock, logger, fileLimits, nameOf, self: self.name, jobs: fileJobs }
+    return { group, clock, logger, queues, fileLimits, nameOf, self: self.name, jobs: fileJobs }
   }
 
   #startLane(destination: ExportDestination): ExportLane {

@@ -2,9 +2,12 @@
  * Paths of exported files, relative to each node's storage root. Names and templates are encoded so that a path can
  * never leave the directory of its storage.
  */
+
 import { createHash } from 'node:crypto'
+import { accountOf } from '../engine/accounts/account.ts'
 import type { StorageDefinition } from '../engine/tables/parquet/definitions.ts'
 import { OWNER } from '../engine/tables/parquet/directories.ts'
+import { slotOf } from '../protocol/shards.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { ExportFileRef } from './file-frames.ts'
 
@@ -16,6 +19,7 @@ const PART_LENGTH_MAX = 200
 const PATH_LENGTH_MAX = 4_000
 const PLACEHOLDERS: readonly string[] = ['{namespace}', '{tableName}', OWNER]
 const FILE = /^batch-(\d{1,15})\.parquet(\.tmp)?$/
+export const SLOT_IN_HASH = /(?<=^sha256\.)[0-9a-f]{4}/
 export const MANIFEST = 'manifest.json'
 /** The directory of users' archives. Neither a storage's path nor an encoded name can begin like this. */
 export const ARCHIVES_FOLDER = '%exports'
@@ -52,9 +56,17 @@ export function tableDirectory(
   return storage.folder === '' ? filled : `${storage.folder}/${filled}`
 }
 
-/** The directory of one owner. `folder` is the table's directory. */
-export function ownerDirectory(folder: string, owner: string): string {
-  return folder.replaceAll(OWNER, encodePart(owner))
+/**
+ * The directory of one owner. `folder` is the table's directory. With shards, the hash of a long name begins with the
+ * owner's slot instead, so that a shard can recognize its directories after their owners are gone.
+ */
+export function ownerDirectory(folder: string, owner: string, shards: number): string {
+  const part = encodePart(owner)
+  const slot = (): string =>
+    slotOf(Buffer.from(accountOf(owner).name))
+      .toString(16)
+      .padStart(4, '0')
+  return folder.replaceAll(OWNER, shards === 0 ? part : part.replace(SLOT_IN_HASH, slot))
 }
 
 /** A directory in S3 is named by its URL. No local one can look like that, because it has no colon. */

@@ -22,7 +22,7 @@ const RETRY_MS = 10_000
 export interface ReconcilerOptions {
   readonly destination: ExportDestination
   readonly tables: TablesView
-  readonly group: Pick<Group, 'readRange'>
+  readonly group: Pick<Group, 'readRange' | 'state'>
   readonly logger: Logger
 }
 

@@ -3,7 +3,7 @@
 import type { Accounts } from '../api/accounts.ts'
 import { actorOf } from '../api/actor.ts'
 import type { Backends } from '../api/backends.ts'
-import type { NodeStatus, Principal } from '../api/execute.ts'
+import type { ExecuteOptions, NodeStatus, Principal } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
@@ -11,6 +11,7 @@ import { must } from '../lib/assert.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
 import { groupOfOwner } from '../protocol/shards.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
@@ -123,6 +124,21 @@ export class GroupHosts {
     const shard = this.ofOwner(actorOf(principal)?.owner ?? '').group
     const aheadMs = shard.state.wallTime.toWall(shard.logTimeMs()) - group.state.wallTime.toWall(nowMs)
     return nowMs + Math.max(0, aheadMs)
+  }
+
+  /** The groups that may have rows of the table. */
+  withRowsOf(table: TableDefinition): readonly QueryHost[] {
+    return this.hasShards && isOwned(table) ? this.#all.slice(1) : [this.meta]
+  }
+
+  /** A read barrier in every group. `done` gets the first error. */
+  readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
+    const codes: (ErrorCode | null)[] = []
+    for (const { group } of this.#all) {
+      group.readBarrier(options, (code) => {
+        if (codes.push(code) === this.#all.length) done(codes.find((each) => each !== null) ?? null)
+      })
+    }
   }
 
   addShard(own: Pick<QueryHost, 'group' | 'holders' | 'files'>): QueryHost {

@@ -1,6 +1,7 @@
 /**
  * User purge. Once a dropped user can no longer be restored, a series of commands removes their rows and all related
- * metadata in batches, and then their account. A queue ordered by time says who is next.
+ * metadata in batches, and then their account. A queue ordered by time says who is next. With shards, the meta group
+ * decides and removes the account, and the owner's shard removes the data in between (M12).
  *
  *   0 u32 | 0x0a | 'erase' | time u64 BE | owner   ─► u32 id: tables up to this one are purged; or
  *                                                      u64 number of a flush: only the account is left
@@ -25,10 +26,19 @@ import type { CommandContext } from '../context.ts'
 import { unlinkOwner } from '../files/file-links.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
+import { sendAnswer, sendOrder } from '../shards/task-messages.ts'
 import type { Rows } from '../state/rows.ts'
 import { dropOwnerExports } from '../tables/parquet/owner-records.ts'
 import { removeUserExports } from '../tables/parquet/user-exports.ts'
-import { type Account, accountKey, accountOf, decodeAccount, encodeAccount, ownerOf } from './account.ts'
+import {
+  type Account,
+  accountKey,
+  accountOf,
+  decodeAccount,
+  encodeAccount,
+  ownerOf,
+  revisionIn,
+} from './account.ts'
 
 /** How long a dropped user can be restored. */
 export const RESTORABLE_MS = 30 * 24 * 60 * 60 * 1000
@@ -50,8 +60,19 @@ export function duePurgesRange(nowMs: number): StorageKeyRange {
 
 /** Queues the purge of an account that was just dropped, whether restorably or permanently. */
 export function schedulePurge(rows: Rows, account: Account): void {
-  const owner = toByteString(Buffer.from(ownerOf(account)))
-  rows.putIndex(LIST + bigEndian64(purgeAtMs(account)) + owner, encodeId(0))
+  queuePurge(rows, ownerOf(account), purgeAtMs(account))
+}
+
+export function queuePurge(rows: Rows, owner: string, atMs: number): void {
+  rows.putIndex(LIST + bigEndian64(atMs) + toByteString(Buffer.from(owner)), encodeId(0))
+}
+
+/** Does nothing if the name has been given to a new user since its shard finished the purge. */
+export function removePurgedAccount(context: CommandContext, name: string, revision: number): void {
+  const row = context.rows.get(accountKey(name))
+  if (row === null || revisionIn(row) !== revision) return
+  context.touch()
+  context.rows.put(accountKey(name), null)
 }
 
 function timeIn(entry: ByteString): number {
@@ -64,7 +85,7 @@ function purgeAtMs({ droppedMs, updatedMs, isErased }: Account): number {
 
 /** Does one batch of the work for a queue entry, and replies with the number of rows removed. */
 function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
-  const { rows, stampMs } = context
+  const { rows, sharding, stampMs } = context
   const entry = toByteString(arg as Buffer)
   const progress = rows.get(entry)
   // Another leader may have finished the purge, or its clock may lag that of the proposer.
@@ -74,7 +95,10 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const row = rows.get(accountKey(name))
   const account = row === null ? null : decodeAccount(name, row)
   const isNewest = account !== null && ownerOf(account) === owner
-  const isKept = isNewest && (account.droppedMs === 0 || purgeAtMs(account) > stampMs)
+  // A shard's log time says nothing about whether the meta group can still restore the user.
+  const isKept =
+    isNewest &&
+    (sharding.isShard ? !account.isErased : account.droppedMs === 0 || purgeAtMs(account) > stampMs)
   // Either the user was restored (a later drop has its own entry), or the data was purged with a later incarnation.
   if (account === null || isKept) {
     rows.putIndex(entry, null)
@@ -85,14 +109,21 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
     const after = { ...account, isErased: true, revision: context.revision, updatedMs: stampMs }
     rows.put(accountKey(name), encodeAccount(after))
   }
+  if (sharding.hasShards) {
+    rows.putIndex(entry, null)
+    sendOrder(context, { kind: 'purge', owner })
+    return integerReply(0)
+  }
   removeUserExports(context.tables.parquet, (job) =>
     isNewest ? accountOf(job.owner).name === name : job.owner === owner,
   )
   const purge = new UserPurge(context, owner, isNewest)
   const doneId = progress.length === FLUSH_SIZE ? null : purge.run(readU32(progress, 0))
   rows.putIndex(entry, doneId === null ? null : encodeId(doneId))
-  if (doneId === null && isNewest && !waitsForFlush(context, entry, progress))
-    rows.put(accountKey(name), null)
+  if (doneId === null && isNewest && !waitsForFlush(context, entry, progress)) {
+    if (sharding.isShard) sendAnswer(context, { kind: 'purged', name, revision: account.revision })
+    else rows.put(accountKey(name), null)
+  }
   return integerReply(ROWS_MAX - purge.left)
 }
 

@@ -348,6 +348,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
   17: {
     'internal|announce': 99,
     'internal|setplacement': 72,
+    'internal|task-result': 85,
     'internal|emptyrecord': 90,
     'internal|deleterecords': 95,
     'internal|reportshard': 96,

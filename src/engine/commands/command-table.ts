@@ -50,6 +50,7 @@ import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { shardCommands } from '../shards/commands.ts'
 import { setPlacement } from '../shards/set-placement.ts'
+import { finishShardTask } from '../shards/tasks.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { tooNew } from '../too-new.ts'
 import { consumerCommands } from '../topics/consumer-commands.ts'
@@ -88,6 +89,7 @@ export const internalCommands = {
   ...shardCommands,
   setPlacement,
   joinLock,
+  finishShardTask,
   killLive,
   sweep,
   trimTopic,

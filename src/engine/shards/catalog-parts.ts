@@ -15,6 +15,7 @@ import { objectLock } from '../locks/lock-request.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
 import { readStorage, writeStorage } from '../tables/parquet/export-codec.ts'
 import { readPlacement, writePlacement } from './placement.ts'
+import { applyTaskOrder } from './tasks.ts'
 
 export interface CatalogPart {
   /** Names the part in records, and must never change. */
@@ -151,8 +152,10 @@ const taskOrders: CatalogPart = {
   tag: 8,
   changes: ({ catalog: { taskOrders } }) =>
     taskOrders.length === 0 ? null : (writer) => writer.list(taskOrders, (order) => writer.bytes(order)),
-  apply(_context, reader) {
-    reader.list(() => reader.bytes())
+  apply(context, reader) {
+    // C2: the orders for all tables together cause a single miss.
+    const orders = reader.list(() => reader.bytes())
+    context.rows.needEach(orders, (order) => applyTaskOrder(context, order))
   },
 }
 

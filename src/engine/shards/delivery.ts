@@ -10,6 +10,7 @@ import { receiveMessage } from '../topics/outbox-messages.ts'
 import { type AddressedMessage, appendMessages } from '../topics/partitions.ts'
 import { decodeItems } from './numbered-log.ts'
 import { OutboxKind } from './outbox.ts'
+import { applyTaskAnswer } from './tasks.ts'
 
 /** Returns false, and changes nothing, if the batch would leave a gap. */
 export function deliverItems(context: CommandContext, shard: number, batch: Buffer): boolean {
@@ -39,6 +40,9 @@ export function deliverItems(context: CommandContext, shard: number, batch: Buff
       }
       case OutboxKind.audit:
         writeAuditRecord(context, content, Math.min(stampMs, wallTime.toLog(wallMs)))
+        break
+      case OutboxKind.task:
+        applyTaskAnswer(context, shard, content)
         break
       default:
         throw tooNew(`outbox item of kind ${body[0]}`)

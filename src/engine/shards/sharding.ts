@@ -17,6 +17,7 @@ import {
   writePlacement,
   writeShardConfiguration,
 } from './placement.ts'
+import { ShardTaskList } from './task-list.ts'
 
 export const DIGEST_SIZE = 32
 
@@ -106,13 +107,14 @@ export type ShardingView = Readonly<
     | 'lastAddedItem'
     | 'onChange'
   >
->
+> & { readonly tasks: Pick<ShardTaskList, 'all' | 'of'> }
 
 export class Sharding implements GroupIdentity {
   group = META_GROUP
   count = 0
   /** The last outbox item of the write that was applied last; 0 if that write added none. It is not saved. */
   lastAddedItem = 0
+  readonly tasks = new ShardTaskList()
   #values = INITIAL
   #committed = INITIAL
   #announced = INITIAL
@@ -194,6 +196,7 @@ export class Sharding implements GroupIdentity {
 
   /** A restored cluster has other members and other logs, so its shards report their status again. */
   beginAfterRestore(): void {
+    this.tasks.forgetExports()
     const { configuration, counts } = NO_STATUS
     this.update({ reports: this.reports.map((report) => ({ ...report, configuration, counts })) })
     this.commit()
@@ -209,10 +212,12 @@ export class Sharding implements GroupIdentity {
 
   commit(): void {
     this.#committed = this.#values
+    this.tasks.commit()
   }
 
   rollBack(): void {
     this.#values = this.#committed
+    this.tasks.rollBack()
   }
 
   /** Called after each write, and after load(). */
@@ -228,6 +233,7 @@ export class Sharding implements GroupIdentity {
     const { head, deleted, placement, reports, outbox } = this.#values
     writer.u32(this.group)
     writer.u32(this.count)
+    this.tasks.save(writer)
     writePosition(writer, head)
     writer.raw(head.digest)
     writer.u32(head.level)
@@ -243,6 +249,7 @@ export class Sharding implements GroupIdentity {
   load(reader: ByteReader): void {
     this.group = reader.u32()
     this.count = reader.u32()
+    this.tasks.load(reader)
     this.#values = {
       head: { ...readPosition(reader), digest: Buffer.from(reader.raw(DIGEST_SIZE)), level: reader.u32() },
       deleted: readPosition(reader),

@@ -14,6 +14,7 @@ import { scheduleLinkSweep } from '../files/file-links.ts'
 import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
+import { scheduleTableTasks } from '../shards/task-scheduling.ts'
 import { clearPartitions } from '../topics/partitions.ts'
 import { topicRange } from '../topics/topic-keys.ts'
 import type { TableJob } from './parquet/definitions.ts'
@@ -99,6 +100,7 @@ export function replaceDefinitions(
     if (after?.kind !== 'topic') context.rows.dropRange(topicRange(oid))
     else if (after.clears !== topic.clears) clearPartitions(context.rows, topic)
   }
+  for (const { id } of change.tables) scheduleTableTasks(context, definitions.tableById(id))
   context.touch()
   context.effects.schema()
   return null

@@ -97,7 +97,7 @@ export interface TablesView
 
 export class Tables {
   /** Storages, jobs and the export directories of tables. */
-  readonly parquet = new ExportState()
+  readonly parquet: ExportState
   readonly sequences = new SequenceCounters()
   #schema = Schema.of(0, [DEFAULT_NAMESPACE], [])
   #committedSchema = this.#schema
@@ -119,6 +119,7 @@ export class Tables {
 
   constructor(group: GroupIdentity = { group: META_GROUP, count: 0 }) {
     this.#group = group
+    this.parquet = new ExportState(group)
   }
 
   /**

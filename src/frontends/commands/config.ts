@@ -2,6 +2,7 @@
  * CONFIG: reads the parameters of config-parameters.ts and changes the mutable ones. A CONFIG SET of several parameters
  * is atomic.
  */
+
 import { isFirstSetting } from '../../engine/cluster/settings.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -10,6 +11,7 @@ import { errorReply, isErrorReply, mapReply, OK_REPLY, textReply } from '../../p
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import { type ConfigParameter, configParameters, findParameter } from '../settings/config-parameters.ts'
+import { blockUntilShardsConfirm } from './catalog-reply.ts'
 import { helpOf } from './help.ts'
 import { metered } from './metered.ts'
 
@@ -61,7 +63,7 @@ const set = localCommand('config|set', {
     if (Buffer.isBuffer(changes)) return changes
     const command = clusterCommand(client, changes)
     if (command === null) return applyHere(changes, frontend)
-    const answer = blockUntilReply(client)
+    const answer = blockUntilShardsConfirm(client, frontend)
     client.ask(command, (reply) => answer(isErrorReply(reply) ? reply : applyHere(changes, frontend)))
     return null
   },

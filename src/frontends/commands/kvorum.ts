@@ -2,6 +2,7 @@
  * KVORUM: cluster status and administration over RESP (`kvorum status`, `kvorum node`, `kvorum leader`). Any node
  * accepts these commands. The leader performs a change, and the reply is sent when it is complete.
  */
+
 import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { explainAnswer, type Learning, learningIn } from '../../protocol/membership-answers.ts'
@@ -20,6 +21,7 @@ import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import { asSeenFrom } from '../replication.ts'
 import { backup } from './backup.ts'
+import { blockUntilShardsConfirm } from './catalog-reply.ts'
 
 const row = { group: 'server', flags: ['admin', 'noscript', 'loading', 'stale'], since: '1.0.0' }
 const categories = ['@admin', '@slow', '@dangerous']
@@ -78,7 +80,7 @@ const tokens = localCommand('kvorum|tokens', {
   run: (client, [subcommand], frontend) => {
     if (subcommand?.toString('latin1').toUpperCase() !== 'ROTATE') return TOKENS_HELP
     const { executor, gate, clock } = frontend
-    const answer = blockUntilReply(client)
+    const answer = blockUntilShardsConfirm(client, frontend)
     const options = gate.executeOptions(client.session, client.principal, clock.monotonicMs())
     executor.accounts.replaceTokenKeys(options, (error) =>
       answer(error === null ? OK_REPLY : errorCodeReply(error)),

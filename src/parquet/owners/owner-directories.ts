@@ -3,10 +3,11 @@
 import { OWNER } from '../../engine/tables/parquet/directories.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import { type GroupIdentity, groupOfOwner, shardOfSlot } from '../../protocol/shards.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { eachInSeries } from '../../storage/steps.ts'
 import type { ExportDestination } from '../destinations/destination.ts'
-import { encodePart } from '../paths.ts'
+import { encodePart, SLOT_IN_HASH } from '../paths.ts'
 
 /** Matches the output of encodePart(). */
 const PART = '((?:[a-z0-9_-]|%[0-9A-F]{2})+|sha256\\.[0-9a-f]{64})'
@@ -51,6 +52,15 @@ export function ownerOfDirectory(folder: string, path: string): string | null {
   )
   const owner = fromByteString(bytes).toString()
   return encodePart(owner) === part && owner !== '' ? owner : null
+}
+
+/** Whether the files in an owner's directory belong to this group. To any other, they would look like orphans. */
+export function isOfGroup(folder: string, path: string, { group, count }: GroupIdentity): boolean {
+  if (count === 0) return true
+  const owner = ownerOfDirectory(folder, path)
+  if (owner !== null) return groupOfOwner(owner, count) === group
+  const [slot] = SLOT_IN_HASH.exec(patternOf(folder).exec(path)?.[1] ?? '') ?? []
+  return slot !== undefined && shardOfSlot(Number.parseInt(slot, 16), count) === group
 }
 
 function patternOf(folder: string): RegExp {

@@ -98,7 +98,10 @@ export class OwnersFlush {
   #write(snapshot: TableSnapshot, found: NextOwners, read: OwnersRead): void {
     const files = read.owners
       .filter(({ count }) => count > 0)
-      .map(({ owner, chunks }) => ({ folder: ownerDirectory(snapshot.archive.folder, owner.name), chunks }))
+      .map(({ owner, chunks }) => ({
+        folder: ownerDirectory(snapshot.archive.folder, owner.name, this.#host.group.state.sharding.count),
+        chunks,
+      }))
     this.#uncommitted = files.map(({ folder }) => folder)
     this.#lease.store(snapshot, { files, size: read.size }, (error, stored) => {
       if (this.#lease.job === null) return this.#done()
@@ -154,7 +157,9 @@ export class OwnersFlush {
     if (failure === null) return true
     this.#failuresInRow++
     this.#lastFailure = failure
-    this.#host.markDirty(ownerDirectory(archive.folder, read.owner.name))
+    this.#host.markDirty(
+      ownerDirectory(archive.folder, read.owner.name, this.#host.group.state.sharding.count),
+    )
     if (++this.#failures <= LOGGED_MAX) {
       const fields = { table: `${table.namespace}.${table.name}`, user: read.owner.name, error: failure }
       this.#host.logger.warn("Cannot write a user's Parquet files", {

@@ -21,7 +21,7 @@ import { eachInSeries } from '../../storage/steps.ts'
 import { manifestText } from '../manifest.ts'
 import { ownerDirectory } from '../paths.ts'
 import type { ReconcilerOptions } from '../shared-reconciler.ts'
-import { findOwnerDirectories, isOwnerDirectory, ownerOfDirectory } from './owner-directories.ts'
+import { findOwnerDirectories, isOfGroup, isOwnerDirectory, ownerOfDirectory } from './owner-directories.ts'
 
 /** The number of owner records that are read together. */
 const BATCH_SIZE = 100
@@ -161,7 +161,8 @@ export class OwnersReconciler {
   #takeDirty(path: string): void {
     const { parquet } = this.#options.tables
     for (const [folder, folders] of this.#folders) {
-      if (!isOwnerDirectory(folder, path)) continue
+      if (!isOwnerDirectory(folder, path) || !isOfGroup(folder, path, this.#options.group.state.sharding))
+        continue
       const owner = ownerOfDirectory(folder, path)
       if (parquet.flushOf(folders.tableId)?.state === 'running') return
       if (owner === null) folders.isWhole = false
@@ -185,7 +186,7 @@ export class OwnersReconciler {
   #reconcileOwner(folder: string, folders: TableDirectories, owner: string, done: Callback): void {
     const { group, tables } = this.#options
     const { tableId, failed } = folders
-    const path = ownerDirectory(folder, owner)
+    const path = ownerDirectory(folder, owner, group.state.sharding.count)
     // These are taken before the reads, or a file that is committed meanwhile would look like an orphan.
     const former = tables.parquet.directory(folder)
     const writing = tables.parquet.flushOf(tableId)?.file ?? -1
@@ -243,7 +244,7 @@ export class OwnersReconciler {
         if (last === undefined) return clear()
         const reconcile = ({ key }: { readonly key: ByteString }, after: Callback): void => {
           const owner = ownerOfRecord(key)
-          left.delete(ownerDirectory(folder, owner))
+          left.delete(ownerDirectory(folder, owner, group.state.sharding.count))
           this.#reconcileOwner(folder, folders, owner, after)
         }
         eachInSeries(records, reconcile, (failure) =>
@@ -264,7 +265,7 @@ export class OwnersReconciler {
     }
     findOwnerDirectories(destination, folder, (error, paths) => {
       if (error !== null) return done(error)
-      for (const path of paths) left.add(path)
+      for (const path of paths) if (isOfGroup(folder, path, group.state.sharding)) left.add(path)
       if (definitions.tableById(tableId) === null) clear()
       else next(from)
     })

@@ -17,6 +17,7 @@ import type { Jobs } from '../../storage/jobs.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
 import type { ExportFileLimits } from '../changed-rows.ts'
 import { stepCommand } from '../export-job.ts'
+import type { ExportQueues } from '../export-queues.ts'
 import type { FileOffers } from '../file-offers.ts'
 import { ARCHIVES_FOLDER, nameOfFile } from '../paths.ts'
 import type { StorageRoot } from '../storage-root.ts'
@@ -31,6 +32,7 @@ export interface AttemptHost {
   readonly logger: Logger
   readonly disk: Disk
   readonly jobs: Jobs
+  readonly queues: ExportQueues
   readonly root: StorageRoot
   readonly offers: FileOffers
   readonly fileLimits: ExportFileLimits
@@ -114,7 +116,7 @@ export class ExportAttempt {
   /** Exports run one at a time, so the space of the others can only shrink meanwhile. */
   #growthCheck(): (bytes: number, total: number, done: Callback) => void {
     const { group, root } = this.#host
-    const roomBytes = roomFor(group.state.tables.parquet, this.#job.owner)
+    const roomBytes = roomFor(group.state.tables.parquet, this.#job.owner, group.state.sharding.count)
     return (bytes, total, done) => {
       if (this.#isStopped) done(this.#cancellation)
       else if (total > limits.userExportBytes)

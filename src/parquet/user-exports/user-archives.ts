@@ -3,7 +3,12 @@
  * others, and reads them for downloads. Archives have their own fetcher and offers, so that they delay no flush.
  */
 
-import { isUnfinished, type TableJob, type UserArchive } from '../../engine/tables/parquet/definitions.ts'
+import {
+  groupOfJob,
+  isUnfinished,
+  type TableJob,
+  type UserArchive,
+} from '../../engine/tables/parquet/definitions.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
@@ -99,10 +104,12 @@ export class UserArchives {
     const { group, disk, root } = this.#options
     const { parquet } = group.state.tables
     const folder = `${root.path}/${ARCHIVES_FOLDER}`
+    const isOwn = (name: string): boolean =>
+      groupOfJob(parseArchiveName(name)?.job ?? 0, group.state.sharding.count) === group.state.sharding.group
     // Unlike root.list(), this does not create the storage root on a node that never exports.
     disk.list(folder, (error, listed) => {
       if (error !== null && errorCode(error) !== 'ENOENT') return done(error, false)
-      const names = error === null ? listed : []
+      const names = error === null ? listed.filter(isOwn) : []
       const wanted = parquet.userExports.filter(isDownloadable)
       for (const number of this.#verified)
         if (parquet.job(number)?.archive == null) this.#verified.delete(number)

@@ -26,10 +26,15 @@ export class UserExportJob implements LeaderJob {
     if (parquet.userExports.some((job) => isExpired(job, nowMs)))
       yield* pass.submit({ code: internalCommands.expireUserExports.code, args: [] })
     const [job] = parquet.tasks('user_export')
-    if (job !== undefined) yield* this.#advance(pass, job)
+    if (job !== undefined) {
+      if (!this.#host.queues.enter(this)) return
+      yield* this.#advance(pass, job)
+    }
+    this.stop()
   }
 
   stop(): void {
+    this.#host.queues.leave(this)
     this.#attempt?.stop()
     this.#attempt = null
   }
@@ -48,6 +53,5 @@ export class UserExportJob implements LeaderJob {
     this.#attempt = attempt
     while (!attempt.isOver && isUnfinished(parquet.job(number) ?? { state: 'cancelled' }))
       yield* pass.sleep(0)
-    this.stop()
   }
 }

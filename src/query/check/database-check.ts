@@ -1,6 +1,7 @@
 /**
  * CHECK DATABASE and CHECK TABLE: verify this node's copy of the committed data, and return a row for each problem.
  * They take no locks and write nothing. Each table is read from a snapshot of its own, as it is defined at that time.
+ * With shards, it is read in every group, including those that should have none of its rows.
  */
 
 import { errorOf } from '../../api/command-error.ts'
@@ -11,7 +12,7 @@ import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
-import type { StatementCallback, StatementOutcome } from '../runtime/outcome.ts'
+import { refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
@@ -23,8 +24,8 @@ import { checkView } from './view-check.ts'
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
 export const check: RunnerOf<'check', ReadDeps> = (host, call, { table }, done, { reads }) => {
-  reads.confirm(call.options, (error) =>
-    error === null ? new DatabaseCheck(host, reads, call, done).start(table) : done({ kind: 'error', error }),
+  host.hosts.readBarrier(call.options, (code) =>
+    code === null ? new DatabaseCheck(host, reads, call, done).start(table) : done(refusedWith(code)),
   )
 }
 
@@ -65,7 +66,8 @@ class DatabaseCheck implements CheckProgress {
       const tables = name === null ? definitions.tables : [tableOf(this.#call, name)]
       const views = name === null ? definitions.objects.filter((object) => object.kind === 'view') : []
       this.#left = [...tables, ...views].reverse()
-      for (const { id } of tables) this.totalRows += this.#host.group.state.tables.rowsOf(id)
+      for (const { group } of this.#host.hosts.all)
+        for (const { id } of tables) this.totalRows += group.state.tables.rowsOf(id)
       this.#host.checks.add(this)
     })
   }
@@ -82,28 +84,34 @@ class DatabaseCheck implements CheckProgress {
       return this.#end({ kind: 'result', result })
     }
     this.object = objectName(next)
-    if (isTable(next)) this.#checkTable(next)
+    if (isTable(next)) this.#checkTable(next, this.#host, [])
     else this.#checkView(next)
   }
 
-  #checkTable({ id, oid }: TableDefinition): void {
-    this.#reads.pinned(
+  /** Checks the table in the group of `host`, and then in the following ones. `found` collects the problems. */
+  #checkTable(definition: TableDefinition, host: QueryHost, found: DatabaseProblem[]): void {
+    const { id, oid } = definition
+    const { sharding } = host.group.state
+    this.#reads.of(host).pinned(
       this.#call,
       null,
       (state, ready) => {
-        const { tables, stampMs } = this.#host.group.state
+        const { tables, stampMs } = host.group.state
         // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
         const table =
           oid === undefined ? tables.definitions.tableById(id) : tables.definitions.tableByOid(oid)
-        const context = new GatewayContext(this.#host, this.#call)
-        this.#table = table && new TableCheck(table, { state, ready, tables, stampMs }, context)
+        const context = new GatewayContext(host, this.#call)
+        this.#table = table && new TableCheck(table, { state, ready, tables, stampMs, sharding }, context)
         return this.#table ?? FINISHED
       },
       (outcome) => {
-        const found = this.#table?.problems ?? []
+        const where = sharding.isShard ? ` (in shard ${sharding.group})` : ''
+        for (const each of this.#table?.problems ?? []) found.push({ ...each, problem: each.problem + where })
         this.#earlierRows = this.checkedRows
         this.#table = null
-        this.#report(outcome, found)
+        const next = host.hosts.all[sharding.group + 1]
+        if (outcome.kind === 'done' && next !== undefined) this.#checkTable(definition, next, found)
+        else this.#report(outcome, found)
       },
     )
   }

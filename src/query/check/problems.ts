@@ -15,6 +15,7 @@ export interface DatabaseProblem {
     | 'not_null'
     | 'row_count'
     | 'view'
+    | 'wrong_group'
   readonly problem: string
   readonly remedy: string
 }
@@ -81,6 +82,14 @@ export function wrongCount(counted: number, stored: number): DatabaseProblem {
     kind: 'row_count',
     problem: `The row count that COUNT(*) uses is ${stored}, but should be ${counted}`,
     remedy: 'Copy the rows into a new table, and replace this table with it.',
+  }
+}
+
+export function misplacedRows(): DatabaseProblem {
+  return {
+    kind: 'wrong_group',
+    problem: 'Rows are stored in a Raft group that they do not belong to',
+    remedy: 'No statement can reach these rows. Report this as a bug, and restore a backup if you need them.',
   }
 }
 

@@ -15,6 +15,7 @@ import { keyNames, valueText } from '../../engine/write-plans/violations.ts'
 import { must } from '../../lib/assert.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
+import { type GroupIdentity, groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/executor/operators/operator-run.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
@@ -71,6 +72,7 @@ export interface CheckedSnapshot {
   /** They match `state` only until the constructor returns. */
   readonly tables: TablesView
   readonly stampMs: number
+  readonly sharding: GroupIdentity
 }
 
 export class TableCheck implements QueryExecution {
@@ -81,6 +83,7 @@ export class TableCheck implements QueryExecution {
   readonly #state: ReadableState
   readonly #ready: () => void
   readonly #context: GatewayContext
+  readonly #identity: GroupIdentity
   readonly #shape: TableShape
   readonly #links: KeyLink[] = []
   readonly #storedCount: number
@@ -99,7 +102,7 @@ export class TableCheck implements QueryExecution {
 
   constructor(
     definition: TableDefinition,
-    { state, ready, tables, stampMs }: CheckedSnapshot,
+    { state, ready, tables, stampMs, sharding }: CheckedSnapshot,
     context: GatewayContext,
   ) {
     const { indexes, checks } = definition
@@ -110,6 +113,7 @@ export class TableCheck implements QueryExecution {
     }
     this.#state = state
     this.#ready = ready
+    this.#identity = sharding
     this.#context = context
     this.#shape = shapeOf(table)
     this.#storedCount = tables.rowsOf(table.id)
@@ -198,6 +202,9 @@ export class TableCheck implements QueryExecution {
         this.#lookups.push({ row, key: entry.key, entry, isExpired })
     }
     if (this.#isSecondScan) return
+    const { group, count } = this.#identity
+    if (count > 0 && group !== (isOwned(table) ? groupOfOwner(ownerAt(row), count) : META_GROUP))
+      report(problems.misplacedRows())
     for (const { id, name } of required)
       if (this.#attempt(() => values.at(id)) === null) report(problems.nulls(name))
     for (const check of checks)

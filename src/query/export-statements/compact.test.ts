@@ -18,7 +18,7 @@ describe('STORAGE COMPACT', () => {
     const [id] = /CO-[0-9a-f]{12}/.exec(String(started)) ?? []
     return (run(`SELECT job_type, status, message FROM system.jobs WHERE job_id = '${id}'`) as Value[][])[0]
   }
-  const completed = (message: string) => ['compact', 'completed', message]
+  const completed = (message: string) => ['compact', 'completed', `Compaction completed. ${message}`]
   const definition = "(id INT PRIMARY KEY, name TEXT) WITH (FLUSH_POLICY = 'interval:86399')"
 
   test('merges the files of a shared table, through a change of leader', async () => {

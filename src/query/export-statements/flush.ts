@@ -1,21 +1,25 @@
 /** FLUSH, STORAGE FLUSH and STORAGE COMPACT, which start export jobs, and KILL JOB. */
 
-import { errorOfResult } from '../../api/command-error.ts'
+import { errorOf, errorOfResult } from '../../api/command-error.ts'
+import type { ExecuteDone } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { isUnfinished, jobId, jobNumber } from '../../engine/tables/parquet/definitions.ts'
+import { isInShards } from '../../engine/shards/task-scheduling.ts'
+import { groupOfJob, isUnfinished, jobId, jobNumber } from '../../engine/tables/parquet/definitions.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { readU64 } from '../../lib/bytes.ts'
 import { flushCommand } from '../../parquet/export-job.ts'
+import type { Command } from '../../protocol/commands.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import {
   failed,
   messageResult,
+  refusedWith,
   type StatementCallback,
   type StatementOutcome,
   startedResult,
@@ -49,7 +53,7 @@ interface BegunJob {
 
 /** `answer` also gets the statement's scope, as a part of its message. */
 function beginJobs(
-  { group }: QueryHost,
+  host: QueryHost,
   call: StatementCall,
   statement: FlushSyntax,
   done: StatementCallback,
@@ -57,9 +61,9 @@ function beginJobs(
 ): void {
   const { kind, table, namespace } = statement
   const tables = tablesOf(call, statement)
-  const { args } = flushCommand(tables.map(({ id }) => id))
+  const { group } = host
   const spec = kind === 'flush' ? internalCommands.beginFlushes : internalCommands.beginCompactions
-  group.execute({ spec, database: 0, args }, call.options, (result) => {
+  const onResult: ExecuteDone = (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     const { definitions, parquet } = group.state.tables
@@ -77,7 +81,26 @@ function beginJobs(
         isOne ? ` for table '${only.namespace}.${only.name}'` : namespace && ` in namespace '${namespace}'`,
       ),
     )
+  }
+  const send = (ids: readonly number[]): void =>
+    group.execute({ spec, database: 0, args: flushCommand(ids).args }, call.options, onResult)
+  if (kind === 'compact' || !tables.some((each) => isInShards(group.state.sharding, each)))
+    return send(tables.map(({ id }) => id))
+  host.hosts.readBarrier({ ...call.options, consistency: 'linearizable' }, (code) => {
+    if (code !== null) return done(refusedWith(code))
+    // The meta group cannot tell at apply that the shards have nothing to write. No table has the id 0.
+    send(tables.map((each) => (isExported(host, each) ? 0 : each.id)))
   })
+}
+
+function isExported({ hosts }: QueryHost, { id }: TableDefinition): boolean {
+  return hosts.all.every(
+    ({
+      group: {
+        state: { tables },
+      },
+    }) => tables.parquet.flushOf(id) === null && tables.parquet.unwritten(id, tables.changesOf(id)) === 0,
+  )
 }
 
 function started(
@@ -113,7 +136,26 @@ function tablesOf(
 }
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
-export const killJob: RunnerOf<'kill job'> = (host, call, { job: id, at }, done) => {
+export const killJob: RunnerOf<'kill job'> = (meta, call, statement, done) => {
+  const host = meta.hosts.all[groupOfJob(jobNumber(statement.job), meta.group.state.sharding.count)] ?? meta
+  if (host === meta) return submit(host, call, killCommand(host, call, statement), killed(statement), done)
+  // The executor confirms a failure with the barrier of the meta group only.
+  host.group.readBarrier(call.options, (code) => {
+    if (code !== null) return done(refusedWith(code))
+    try {
+      submit(host, call, killCommand(host, call, statement), killed(statement), done)
+    } catch (error) {
+      done({ kind: 'error', error: errorOf(host, error) })
+    }
+  })
+}
+
+function killed({ job }: SyntaxOf<'kill job'>): StatementOutcome {
+  return messageResult(`Job ${job} killed: cancelled`)
+}
+
+/** Throws SqlFailure. */
+function killCommand(host: QueryHost, call: StatementCall, { job: id, at }: SyntaxOf<'kill job'>): Command {
   const job = host.group.state.tables.parquet.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
   if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
@@ -125,8 +167,7 @@ export const killJob: RunnerOf<'kill job'> = (host, call, { job: id, at }, done)
     state: 'cancelled',
     message: `Killed by ${call.actor.user}`,
   } as const
-  const command = { spec: internalCommands.stepJob, database: 0, args: [encodeStep(step)] }
-  submit(host, call, command, messageResult(`Job ${id} killed: cancelled`), done)
+  return { spec: internalCommands.stepJob, database: 0, args: [encodeStep(step)] }
 }
 
 /** Decodes the reply of `beginFlushes` or `beginCompactions`, a string of u64. */

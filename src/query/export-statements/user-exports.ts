@@ -28,7 +28,7 @@ export const exportUserData: RunnerOf<'export user data'> = (host, call, { at },
     database: 0,
     args: [Buffer.from(call.actor.owner)],
   }
-  host.group.execute(command, call.options, (result) => {
+  host.hosts.ofOwner(call.actor.owner).group.execute(command, call.options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     const refuse = (...values: string[]): void => done(failed(new SqlFailure('TOO_MANY_EXPORTS', values, at)))
@@ -43,9 +43,10 @@ export const exportUserData: RunnerOf<'export user data'> = (host, call, { at },
 /** Newest first. As in KalamDB, an absent message or URL is an empty text. */
 export const showExport: RunnerOf<'show export'> = (host, call, _statement, done) => {
   const { user, owner } = call.actor
-  host.group.readBarrier(call.options, (code) => {
+  const { group } = host.hosts.ofOwner(owner)
+  group.readBarrier(call.options, (code) => {
     if (code !== null) return done(refusedWith(code))
-    const own = host.group.state.tables.parquet.userExports.filter((job) => job.owner === owner).reverse()
+    const own = group.state.tables.parquet.userExports.filter((job) => job.owner === owner).reverse()
     const rows = own.map((job) => {
       const url = job.archive === null ? '' : `/v1/exports/${encodeURIComponent(user)}/${jobId(job)}`
       return [jobId(job), job.state, timestampOf(host, job.createdMs), job.message, url]

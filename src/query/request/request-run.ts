@@ -198,7 +198,11 @@ export class RequestRun {
     )
   }
 
-  readonly #finish = (outcome: StepOutcome): void => {
+  /** The answer is stored by now, so a retry after SHARD_BEHIND gets it once the shard has caught up. */
+  readonly #finish = (outcome: StepOutcome): void =>
+    this.#executor.confirmInShards(outcome, this.#endStep, null, this.#record?.isReplay)
+
+  readonly #endStep = (outcome: StepOutcome): void => {
     const executor = this.#executor
     const { step, session } = executor
     executor.endStep()

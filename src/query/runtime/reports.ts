@@ -40,7 +40,8 @@ export function reportOf(error: StatementError, text = ''): ErrorReport {
     message:
       code === 'UNAUTHENTICATED'
         ? 'the account was dropped, disabled or given a new password'
-        : errorMeaning(code),
+        : // P20 keeps only the message, which must name the shard.
+          errorMeaning(code) + (code === 'SHARD_BEHIND' ? `: ${detail}` : ''),
     detail: detail || undefined,
   }
 }

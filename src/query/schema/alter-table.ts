@@ -2,7 +2,7 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
-import { alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
+import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
 import { withIndex } from '../../sql/ddl/constraints.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
@@ -36,6 +36,7 @@ import {
 import { confirmUnchanged } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
+import { explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -67,7 +68,11 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   const table = tableOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
   const ddl = ddlContext(host, call, table)
-  const { table: after, said, isChanged } = alteredTable(table, nextVersion(table), changes, ddl)
+  const plan = (context = ddl): AlteredTable => alteredTable(table, nextVersion(table), changes, context)
+  const altered = mayHaveShardedRows(host, table)
+    ? explainingAssumedRows(table, plan, () => plan(ddlContext(host, call, table, 0)))
+    : plan()
+  const { table: after, said, isChanged } = altered
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
     const unchanged = messageResult(

@@ -35,6 +35,7 @@ import {
 import { sendWrite } from '../session/session-holder.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { draftChange, type PlannedChange } from './draft-change.ts'
+import { mayHaveShardedRows } from './sharded-rows.ts'
 
 const ZERO = 0x30
 const BULK = 0x24
@@ -175,17 +176,18 @@ export function checkStorage({ group }: QueryHost, { options }: TableDefinition,
   throw new SqlFailure('UNKNOWN_STORAGE', [options.storage], at)
 }
 
-/** `table` is null if it is being created. */
+/** `table` is null if it is being created. `assumedRows` replaces its row count (M11). */
 export function ddlContext(
   host: QueryHost,
   call: StatementCall,
   table: TableDefinition | null,
+  assumedRows = table !== null && mayHaveShardedRows(host, table) ? 1 : null,
 ): TableDdlContext {
   const { parsed, parameters, definitions, environment } = call
   const context = new GatewayContext(host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
   const { sequences } = call.tables
-  const rows = table === null ? 0 : call.tables.rowsOf(table.id)
+  const rows = assumedRows ?? (table === null ? 0 : call.tables.rowsOf(table.id))
   const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
   const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.control.mustRewrite)
   return {
@@ -194,7 +196,8 @@ export function ddlContext(
     inputs,
     context,
     // P17: the transaction will read the rows of its snapshot with the new definition.
-    hasRows: rows > 0 || (table !== null && (call.transaction?.tables.rowsOf(table.id) ?? 0) > 0),
+    hasRows:
+      rows > 0 || (table !== null && (assumedRows ?? call.transaction?.tables.rowsOf(table.id) ?? 0) > 0),
     effects,
     counterOf: (sequence) => sequences.counterOf(sequence),
   }

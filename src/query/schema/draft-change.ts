@@ -33,6 +33,7 @@ import { keyValidation, validationSteps } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge } from '../write-sets/private-tables.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
+import { mayHaveShardedRows } from './sharded-rows.ts'
 
 export interface PlannedChange extends SchemaChange {
   /** For a table whose rows must be converted. */
@@ -82,6 +83,10 @@ export function draftChange(
   }
   const nextStep = (): (() => void) => {
     const { rewrite } = planned
+    for (const { after, isEmptied } of planned.tables) {
+      if (after !== null && !isEmptied && unvalidatedOf(after).length > 0 && mayHaveShardedRows(host, after))
+        throw new SqlFailure('SHARDED_VALIDATION', [`${after.namespace}.${after.name}`])
+    }
     if (rewrite !== undefined && !mayBeLarge(call))
       checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
     const draft = state.draft.with(applied.definitions, change, note, Math.floor(host.group.logTimeMs()))

@@ -106,11 +106,11 @@ function showTable(
 ): StatementOutcome {
   if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.definitions))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
-  const { tables } = host.group.state
-  const archive = tables.parquet.directoryOf(table.id)
-  const files = archive?.files ?? 0
-  const { name, namespace, version, id } = table
-  return answerOf(call, STATS, [[name, namespace, version, tables.rowsOf(id), files, 0, null]])
+  const parts = host.hosts.withRowsOf(table).map(({ group }) => group.state.tables)
+  const rows = parts.reduce((sum, tables) => sum + tables.rowsOf(table.id), 0)
+  const files = parts.reduce((sum, { parquet }) => sum + (parquet.directoryOf(table.id)?.files ?? 0), 0)
+  const { name, namespace, version } = table
+  return answerOf(call, STATS, [[name, namespace, version, rows, files, 0, null]])
 }
 
 function describedColumns(table: TableDefinition, definitions: Definitions): Value[][] {

@@ -3,6 +3,7 @@
  * pending change and then only watches its job. The outcome is the same whether or not the gateway lives to report it.
  */
 
+import { awaitShards } from '../../api/catalog-wait.ts'
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { withoutIndex } from '../../sql/ddl/alter-table.ts'
@@ -140,7 +141,9 @@ export function awaitJob(
     const job = currentJob()
     if (job === null) return fail(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
     if (job.state === 'completed') return then()
-    if (!isUnfinished(job)) return fail(failed(failureOfJob(job)))
+    // M9: a shard enforces the pending constraints until it has the rollback. The failure is true either way.
+    if (!isUnfinished(job))
+      return awaitShards(host.group, host.clock, caller.options, () => fail(failed(failureOfJob(job))))
     fail(stillValidating({ namespace: job.namespace, name: job.table }, `job ${id} in system.jobs`))
   })
 }

@@ -15,6 +15,11 @@ export function isSchemaChange({ statement }: ParsedStatement): boolean {
   return specOf(statement).changes === 'schema'
 }
 
+export function mayRunCatalogStatement({ statement }: ParsedStatement): boolean {
+  const { changes, changesCatalog } = specOf(statement)
+  return changes === 'schema' || changes === 'nested' || changesCatalog
+}
+
 /** Whether a transaction would have to be able to undo the statement itself. */
 export function isChange(parsed: ParsedStatement): boolean {
   const { changes } = specOf(effectiveSyntax(parsed))

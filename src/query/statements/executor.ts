@@ -9,6 +9,7 @@
  */
 
 import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
+import { awaitShards, type ShardsDone } from '../../api/catalog-wait.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest, type StatementError } from '../../api/sql.ts'
 import { encodeNote } from '../../engine/accounts/audit.ts'
@@ -47,15 +48,16 @@ import {
   refusedWith,
   type StatementCallback,
   type StepCallback,
+  type StepOutcome,
   type TransactionOutcome,
 } from '../runtime/outcome.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import type { SessionState } from '../session/session-state.ts'
-import { isInShard } from '../transactions/transaction.ts'
+import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { catchesUp } from '../write-sets/index-catch-up.ts'
 import { auditNoteOf } from './audit-notes.ts'
-import { isChange, isSchemaChange } from './changes.ts'
+import { isChange, isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
 import type { StatementServices } from './services.ts'
 import { propertyOf } from './spec.ts'
@@ -105,6 +107,8 @@ export class StatementExecutor implements SessionExecutor {
   /** That of the enclosing statement. */
   #outer: StatementExecutor | null = null
   #runAs: RunAs | undefined
+  /** The current step has run a catalog statement, at any depth. */
+  #hasCatalogStatement = false
 
   constructor(scope: ExecutionScope, control: RunControl, rows: SqlRequest['rows']) {
     this.services = scope.services
@@ -144,12 +148,17 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   #asStep(step: readonly ExecutableStatement[], work: RunStatement | null, done: StepCallback): void {
-    const end: StepCallback = (outcome) => {
+    const answer: StepCallback = (outcome) => {
       this.endStep()
       if (this.#outer !== null) this.#outer.workMs += this.workMs
       if (outcome.kind === 'results') done(outcome)
       else this.report(outcome.error, (error) => done({ ...outcome, error }))
     }
+    const { transaction } = this.session
+    const end: StepCallback =
+      work === null && this.#outer === null && this.#host.hosts.hasShards
+        ? (outcome) => this.confirmInShards(outcome, answer, transaction)
+        : answer
     this.findImpersonated(step, end, () => {
       if (this.control.failure !== null) return end(failed(this.control.failure))
       this.beginStep(step, null)
@@ -161,6 +170,36 @@ export class StatementExecutor implements SessionExecutor {
         )
       }, end)
     })
+  }
+
+  /**
+   * M9: holds the success of the current step until all shards have the catalog that it saw or made. `transaction` is
+   * the one that was open before the step. A stored answer waits too, and does not tell what a routine has run.
+   */
+  confirmInShards(
+    outcome: StepOutcome,
+    done: StepCallback,
+    transaction: Transaction | null,
+    isReplay = false,
+  ): void {
+    const { step, control } = this
+    const { hosts, clock } = this.#host
+    if (!hosts.hasShards || outcome.kind !== 'results') return done(outcome)
+    const last = step.at(-1)?.statement.kind
+    const hasRun = isReplay ? step.some(mayRunCatalogStatement) : this.#hasCatalogStatement
+    if (transaction !== null) transaction.hasCatalogStatement ||= hasRun
+    const waits =
+      transaction === null
+        ? hasRun && last !== 'rollback'
+        : transaction.hasCatalogStatement && last === 'commit'
+    if (!waits) return done(outcome)
+    const end: ShardsDone = (behind) => done(behind === null ? outcome : refusedWith('SHARD_BEHIND', behind))
+    awaitShards(hosts.meta.group, clock, this.options, end, () => control.failure !== null)
+  }
+
+  #noteCatalogStatement(): void {
+    if (this.#outer === null) this.#hasCatalogStatement = true
+    else this.#outer.#noteCatalogStatement()
   }
 
   /** Must precede the authorization of the statements. */
@@ -198,6 +237,7 @@ export class StatementExecutor implements SessionExecutor {
     const { consistency, statementTimeoutMs, transaction } = this.session
     const { options } = this.#scope
     this.step = step
+    this.#hasCatalogStatement = false
     this.#record = record
     this.control.beginStatement(this.#host.clock, statementTimeoutMs)
     // The transaction of a request has chosen the consistency of its nested statements.
@@ -258,7 +298,8 @@ export class StatementExecutor implements SessionExecutor {
       // A commit plans nothing.
       if (statement.kind !== 'commit' && catchesUp(call, done)) return
       const own = effective.parsed.statement
-      const { run, changes, isRead } = specOf(own)
+      const { run, changes, changesCatalog, isRead } = specOf(own)
+      if (changes === 'schema' || changesCatalog) this.#noteCatalogStatement()
       const onOutcome: StatementCallback = (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const

@@ -48,6 +48,8 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   /** The relations that it names outside queries and writes. A role below `dba` needs the privilege for each use. */
   readonly uses?: Property<K, readonly NamedUse[]>
   readonly changes: Changes
+  /** M9: it may change a part of the catalog other than the schema. */
+  readonly changesCatalog?: boolean
   readonly run: RunnerOf<K, StatementServices>
   /** PostgreSQL's command tag. The default is the kind in upper case. */
   readonly tag?: string | ((statement: SyntaxOf<K>, text: string) => string)
@@ -87,6 +89,7 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
 
 export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | 'run' | 'tag'> = {
   uses: [],
+  changesCatalog: false,
   countedTag: null,
   columns: null,
   audit: null,

@@ -1,11 +1,14 @@
 /** System tables of the Parquet export: system.storages, jobs, job_nodes and manifest. */
 import type { ExportDirectory, TableJob } from '../../engine/tables/parquet/definitions.ts'
-import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
+import { groupOfJob, isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
 import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
 import { MANIFEST } from '../../parquet/paths.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, type SystemRows, timestampOf } from './system-row.ts'
+
+/** The worst comes first. A sharded table has that of its worst shard. */
+const SYNC_STATES = ['error', 'syncing', 'stale', 'pending_write', 'in_sync'] as const
 
 export const exportTables = {
   storages: (host) => {
@@ -24,8 +27,12 @@ export const exportTables = {
   },
 
   jobs: (host) => {
-    const leader = host.status().leader
-    return host.group.state.tables.parquet.jobs.map((job) => ({
+    const { leader, groups } = host.status()
+    const leaderOf = ({ number }: TableJob): Value =>
+      host.hosts.hasShards
+        ? (groups[groupOfJob(number, host.group.state.sharding.count)]?.leader ?? null)
+        : leader
+    return jobsOf(host).map((job) => ({
       job_id: jobId(job),
       job_type: job.kind,
       status: job.state,
@@ -40,13 +47,13 @@ export const exportTables = {
       updated_at: timestampOrNull(host, job.updatedMs),
       completed_at: timestampOrNull(host, job.finishedMs),
       node_id: textOrNull(job.node),
-      leader_node_id: isUnfinished(job) ? leader : textOrNull(job.node),
+      leader_node_id: isUnfinished(job) ? leaderOf(job) : textOrNull(job.node),
     }))
   },
 
   /** For each flush, the nodes that had all its files when the job ended. */
   job_nodes: (host) =>
-    host.group.state.tables.parquet.jobs.flatMap((job) =>
+    jobsOf(host).flatMap((job) =>
       job.holders.map((node) => ({
         job_id: jobId(job),
         node_id: node,
@@ -65,18 +72,22 @@ export const exportTables = {
       const table = definitions.tableById(archive.tableId)
       if (table === null || files === null) continue
       const { namespace, name } = table
+      const homes = host.hosts.withRowsOf(table)
+      const parts = homes.map(({ group }) => group.state.tables.parquet.directoryOf(table.id) ?? archive)
+      const updatedMs = Math.max(...parts.map((part) => part.updatedMs))
+      const states = homes.map((home) => syncState(home, archive))
       rows.push({
         cache_key: `${namespace}:${name}`,
         namespace_id: namespace,
         table_name: name,
         // A USER table gets a single row, because it has a manifest for each of its possibly many users.
         scope: isPerOwner(archive.folder) ? 'user' : 'shared',
-        etag: String(archive.version),
-        last_refreshed: timestampOrNull(host, archive.updatedMs),
-        last_accessed: timestampOrNull(host, archive.updatedMs),
+        etag: String(parts.reduce((sum, { version }) => sum + version, 0)),
+        last_refreshed: timestampOrNull(host, updatedMs),
+        last_accessed: timestampOrNull(host, updatedMs),
         in_memory: files.manifestOf(archive.folder) !== '',
         source_path: `${files.destinationOf(archive.folder).pathOf(archive.folder)}/${MANIFEST}`,
-        sync_state: syncState(host, archive),
+        sync_state: SYNC_STATES.find((state) => states.includes(state)) ?? null,
         manifest_json: textOrNull(files.manifestOf(archive.folder)),
       })
     }
@@ -84,8 +95,13 @@ export const exportTables = {
   },
 } as const satisfies Readonly<Record<string, SystemRows>>
 
+/** Oldest first. The shards' jobs are as this node has applied them, so that a shard that is down hides nothing. */
+function jobsOf({ hosts }: QueryHost): readonly TableJob[] {
+  return hosts.all.flatMap(({ group }) => group.state.tables.parquet.jobs).sort((a, b) => a.number - b.number)
+}
+
 /** 'stale' means that this node's directory or its manifest.json lacks some committed files. */
-function syncState(host: QueryHost, { folder, tableId }: ExportDirectory): string {
+function syncState(host: QueryHost, { folder, tableId }: ExportDirectory): (typeof SYNC_STATES)[number] {
   const { tables } = host.group.state
   const files = host.files()
   if (files?.hasFailed(folder) === true) return 'error'

@@ -79,6 +79,8 @@ export class Transaction implements ReadingTransaction {
   readonly stagings = new Stagings()
   #home: ReadDeps
   #anchor: HomeAnchor | null = null
+  /** M9: it has run a catalog statement, if only a no-op, so its commit waits for the shards. */
+  hasCatalogStatement = false
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []

@@ -2,12 +2,18 @@
  * Index backfill: a leader job that validates existing rows for schema changes and removes the entries of dropped
  * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all scans
  * have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader restarts the scans.
+ *
+ * A sharded table is scanned by each shard, which proposes its result instead. The meta group ends the change when the
+ * results have decided it (M12).
  */
 
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
+import { NO_CAUSE, type ShardTask } from '../../engine/shards/task-list.ts'
+import { taskResult } from '../../engine/shards/task-messages.ts'
+import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
@@ -28,6 +34,7 @@ import {
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { readOutcome } from '../../sql/write-format/outcome.ts'
+import { resultCommand } from './task-results.ts'
 
 /** Each row takes a few microseconds on every replica. */
 const BATCH_ROWS = 1_000
@@ -57,14 +64,14 @@ export class IndexBackfill implements LeaderJob {
   readonly name = 'index_backfill'
   /** A statement is waiting for this job, and an idle pass only compares two references. */
   readonly intervalMs = 0
-  readonly #state: Pick<AppliedState, 'locks' | 'engineLevel'>
+  readonly #state: Pick<AppliedState, 'locks' | 'engineLevel' | 'sharding'>
   readonly #tables: AppliedState['tables']
   /** By table id, in the order of their next batches. */
   readonly #backfills = new Map<number, Backfill>()
   /** The schema that the backfills were derived from. */
   #definitions: Definitions | null = null
 
-  constructor(state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel'>) {
+  constructor(state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel' | 'sharding'>) {
     this.#state = state
     this.#tables = state.tables
   }
@@ -72,6 +79,11 @@ export class IndexBackfill implements LeaderJob {
   *run(pass: JobPass): JobSteps {
     for (let backfill = this.#rotate(); backfill !== undefined; backfill = this.#rotate()) {
       const scan = must(backfill.scans[0], 'scan of a backfill')
+      if (isInShards(this.#state.sharding, backfill.table)) {
+        const { problem, cause } = must(this.#taskOf(backfill.table), 'task of a backfill')
+        yield* this.#end(pass, backfill.table, scan.work, problem, cause)
+        continue
+      }
       const rows = yield* pass.read(scan.range, backfill.batchRows, 1)
       const keys = rows.map(({ key }) => key)
       if (keys.length > 0) yield* this.#submitBatch(pass, backfill, scan, keys)
@@ -85,7 +97,7 @@ export class IndexBackfill implements LeaderJob {
     const { definitions } = this.#tables
     if (definitions !== this.#definitions) this.#update(definitions)
     for (const backfill of this.#backfills.values()) {
-      if (this.#isLocked(backfill.table)) continue
+      if (this.#isLocked(backfill.table) || this.#awaitsOtherGroups(backfill.table)) continue
       this.#backfills.delete(backfill.table.id)
       this.#backfills.set(backfill.table.id, backfill)
       return backfill
@@ -98,6 +110,15 @@ export class IndexBackfill implements LeaderJob {
     return (
       oid !== undefined && pending === undefined && this.#state.locks.conflicts(objectLock(oid, 'shared'))
     )
+  }
+
+  #taskOf({ id }: TableDefinition): ShardTask | null {
+    return this.#state.sharding.tasks.of(id, 'backfill')
+  }
+
+  #awaitsOtherGroups(table: TableDefinition): boolean {
+    const { sharding } = this.#state
+    return (sharding.isShard || isInShards(sharding, table)) && this.#taskOf(table)?.waiting.length !== 0
   }
 
   #update(definitions: Definitions): void {
@@ -133,17 +154,35 @@ export class IndexBackfill implements LeaderJob {
     const failure = failureOf(reply)
     if (failure === null) yield* pass.sleep(RETRY_MS)
     else if (failure.isOfBatch && keys.length > 1) backfill.batchRows = scanned.length >> 1
-    else yield* this.#end(pass, backfill.table, scan.work, failure.problem, reply)
+    else
+      yield* this.#end(
+        pass,
+        backfill.table,
+        scan.work,
+        problemText(backfill.table, scan.work, failure.problem),
+        reply,
+      )
   }
 
   /** Proposes the outcome of the scans: `problem` is '' if all rows have passed, and `cause` is its reply. */
-  *#end(pass: JobPass, table: TableDefinition, work: TableWork, problem: string, cause?: Buffer): JobSteps {
-    if (!this.#isCurrent(table)) return
+  *#end(
+    pass: JobPass,
+    table: TableDefinition,
+    work: TableWork,
+    problem: string,
+    cause: Buffer = NO_CAUSE,
+  ): JobSteps {
+    if (!this.#isCurrent(table) || this.#awaitsOtherGroups(table)) return
+    if (this.#state.sharding.isShard) {
+      const task = must(this.#taskOf(table), 'task of a backfill')
+      yield* pass.submit(resultCommand({ ...taskResult(task, stateOf(problem), problem), cause }))
+      return
+    }
     const job = this.#tables.parquet.schemaJobOf(table.id)
     yield* pass.submit(
       job === null
         ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.definitions.epoch)
-        : endOfJob(job.number, work, problem, this.#state.engineLevel >= JOB_CAUSE_LEVEL ? cause : undefined),
+        : endOfJob(job.number, problem, this.#state.engineLevel >= JOB_CAUSE_LEVEL ? cause : NO_CAUSE),
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
@@ -173,12 +212,19 @@ function scanOf(table: TableDefinition, work: TableWork): Scan {
   return { work, range, includes, nameOf: (storageKey) => storageKey.slice(range.from.length) }
 }
 
-/** Commits or rolls back a pending change. The message of a failure starts with its SQLSTATE. */
-function endOfJob(job: number, { kind }: TableWork, problem: string, cause?: Buffer): OwnCommand {
-  const state = problem === '' ? 'completed' : 'failed'
-  const message =
-    problem === '' ? '' : `${kind === 'fill' ? '23505' : kind === 'key' ? '23503' : '23514'}: ${problem}`
-  const step = encodeStep({ kind: 'end', job, file: -1, state, message, ...(cause && { cause }) })
+/** The message of a failed job starts with its SQLSTATE. */
+function problemText({ pending }: TableDefinition, { kind }: TableWork, problem: string): string {
+  if (pending === undefined) return problem
+  return `${kind === 'fill' ? '23505' : kind === 'key' ? '23503' : '23514'}: ${problem}`
+}
+
+function stateOf(problem: string): 'completed' | 'failed' {
+  return problem === '' ? 'completed' : 'failed'
+}
+
+/** Commits or rolls back a pending change. */
+function endOfJob(job: number, message: string, cause: Buffer): OwnCommand {
+  const step = encodeStep({ kind: 'end', job, file: -1, state: stateOf(message), message, cause })
   return { code: internalCommands.stepJob.code, args: [step] }
 }
 

@@ -39,19 +39,26 @@ interface ExpiryIndex {
   hasMore?(reply: Buffer): boolean
 }
 
-export function ttlExpiryJobs({ tables }: Pick<AppliedState, 'tables'>): LeaderJob[] {
-  const { expireFields, sweep, endLeases } = internalCommands
+export function ownerRowExpiry({ tables }: Pick<AppliedState, 'tables'>): LeaderJob {
+  return expiryJob('owner_row_expiry', {
+    range: (nowMs) => (tables.definitions.tables.some(isOwned) ? dueRange(nowMs) : null),
+    command: (rows) => ({
+      code: internalCommands.sweep.code,
+      args: rows.map(({ key }) => fromByteString(key)),
+    }),
+    hasMore: wasFull,
+  })
+}
+
+export function ttlExpiryJobs(state: Pick<AppliedState, 'tables'>): LeaderJob[] {
+  const { expireFields, endLeases } = internalCommands
   return [
     expiryJob('key_expiry', { range: expiryRangeUntil, command: expireCommand }),
     expiryJob('field_expiry', {
       range: fieldExpiryUntil,
       command: (rows) => ({ code: expireFields.code, args: encodeDueFields(rows) }),
     }),
-    expiryJob('owner_row_expiry', {
-      range: (nowMs) => (tables.definitions.tables.some(isOwned) ? dueRange(nowMs) : null),
-      command: (rows) => ({ code: sweep.code, args: rows.map(({ key }) => fromByteString(key)) }),
-      hasMore: wasFull,
-    }),
+    ownerRowExpiry(state),
     expiryJob('lease_expiry', {
       range: leaseEndsUntil,
       command: (rows) => ({

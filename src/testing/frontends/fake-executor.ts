@@ -253,6 +253,10 @@ export class FakeExecutor implements Executor {
     this.engine.wantNotifications(classes)
   }
 
+  awaitShards(_options: ExecuteOptions, done: (behind: null) => void): void {
+    done(null)
+  }
+
   setting(name: SettingName): string | null {
     return this.engine.setting(name)
   }

@@ -1,6 +1,9 @@
 /** Applies a job step to the replicated state (Q17). A file is committed by its step, and deleted only afterwards. */
+
 import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../../context.ts'
+import { sendAnswer } from '../../shards/task-messages.ts'
+import { scheduleFlushTask } from '../../shards/task-scheduling.ts'
 import { endSchemaJob } from '../change-schema.ts'
 import { commitOwnerFiles } from './commit-owner-files.ts'
 import {
@@ -12,14 +15,13 @@ import {
   type TableJob,
 } from './definitions.ts'
 import { freeDirectory } from './directories.ts'
-import type { ExportState } from './export-state.ts'
-import { finish, reached, summary } from './finish.ts'
+import { finish, reached, successMessage, summary } from './finish.ts'
 import { encodeFile, type JobStep } from './job-steps.ts'
 import { stepTask } from './tasks.ts'
 
 type StepOf<K extends JobStep['kind']> = Extract<JobStep, { readonly kind: K }>
 
-/** Returns false and changes nothing if the job has changed since the step was proposed. */
+/** Returns false if the job has changed since the step was proposed, or must wait for its directory. */
 export function applyStep(context: CommandContext, step: JobStep): boolean {
   const job = context.tables.parquet.job(step.job)
   if (job === null || !isUnfinished(job)) return false
@@ -44,13 +46,20 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
 }
 
 /** Takes a new file number, so that a file that the previous worker is still writing is never committed. */
-function take({ tables, stampMs }: CommandContext, job: TableJob, { node, folder }: StepOf<'take'>): boolean {
+function take(context: CommandContext, job: TableJob, { node, folder }: StepOf<'take'>): boolean {
+  const { tables, sharding, stampMs } = context
   const { parquet, definitions } = tables
   const table = definitions.tableById(job.tableId)
   if (!isFlush(job) || table === null) return false
-  const directory =
-    parquet.directoryOf(job.tableId) ??
-    newDirectory(parquet, job.tableId, table.options.storage, folder, stampMs)
+  const known = parquet.directoryOf(job.tableId)
+  if (known === null && sharding.isShard) {
+    // The meta group chooses the directory, and each job asks for it once.
+    if (job.folder !== '') return false
+    sendAnswer(context, { kind: 'directory', tableId: job.tableId, folder })
+    parquet.putJob({ ...job, folder }, stampMs)
+    return false
+  }
+  const directory = known ?? newDirectory(context, job.tableId, table.options.storage, folder)
   const isOnlyDue = job.changes === ONLY_DUE
   // Flush policies measure time from the last flush that covered all owners.
   const updatedMs = isOnlyDue ? directory.updatedMs : stampMs
@@ -62,14 +71,13 @@ function take({ tables, stampMs }: CommandContext, job: TableJob, { node, folder
 }
 
 /** In a directory that held another table's files, the numbering continues. */
-function newDirectory(
-  parquet: ExportState,
+export function newDirectory(
+  { tables, sharding, stampMs }: CommandContext,
   tableId: number,
   storage: string,
   preferred: string,
-  stampMs: number,
 ): ExportDirectory {
-  const { folder, next, version } = freeDirectory(parquet.directories, preferred)
+  const { folder, next, version } = freeDirectory(tables.parquet.directories, preferred, sharding.hasShards)
   const nothing = { files: 0, rows: 0, seq: 0, changes: 0, createdMs: stampMs, updatedMs: stampMs }
   return { ...nothing, folder, storage, tableId, first: next, next, version }
 }
@@ -132,15 +140,19 @@ function removeFiles(
 }
 
 /** Ends the job. Any file that it was writing is orphaned. */
-function end({ tables, stampMs }: CommandContext, job: TableJob, step: StepOf<'end'>): boolean {
+function end(context: CommandContext, job: TableJob, step: StepOf<'end'>): boolean {
+  const { tables, stampMs, engineLevel } = context
   const { parquet } = tables
-  const { state, message, file } = step
+  const { state, file } = step
   if (file >= 0 && file !== job.file) return false
   // The table's columns changed, so the job starts over.
   if (state === 'completed' && job.state === 'queued') return false
   const directory = parquet.directoryOf(job.tableId)
   if (job.file >= 0 && directory !== null)
     parquet.putDirectory({ ...directory, version: directory.version + 1 })
-  parquet.putJob({ ...job, state, message: message === '' ? job.message : message, file: -1 }, stampMs)
+  const text = step.message || job.message
+  const message = state === 'completed' ? successMessage(job, text, engineLevel) : text
+  parquet.putJob({ ...job, state, message, file: -1 }, stampMs)
+  scheduleFlushTask(context, job.tableId)
   return true
 }

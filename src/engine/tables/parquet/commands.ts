@@ -1,4 +1,5 @@
 /** Internal commands of Parquet export, which change storages and jobs. */
+
 import { must } from '../../../lib/assert.ts'
 import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
@@ -9,9 +10,11 @@ import type { Definitions, TableDefinition } from '../../../sql/schema/definitio
 import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { SQL_LEVEL } from '../../level.ts'
+import { isInShards, scheduleFlushTask } from '../../shards/task-scheduling.ts'
 import { applyStep } from './apply-step.ts'
 import { ONLY_DUE, OUTDATED, type StorageDefinition } from './definitions.ts'
 import { readStorage, writeStorage } from './export-codec.ts'
+import { successMessage } from './finish.ts'
 import { decodeStep } from './job-steps.ts'
 import { OwnerRecords } from './owner-records.ts'
 import { beginTask } from './tasks.ts'
@@ -87,11 +90,12 @@ const beginFlushes = internalCommand(37, 'internal|flush', {
   },
 })
 
-function beginFlush(context: CommandContext, tableId: number, isOnlyDue: boolean): number {
+export function beginFlush(context: CommandContext, tableId: number, isOnlyDue: boolean): number {
   const { tables, stampMs } = context
   const { parquet, definitions } = tables
   const table = definitions.tableById(tableId)
   if (table === null) return 0
+  if (isInShards(context.sharding, table)) return beginInShards(context, table, 'flush')
   const changes = tables.changesOf(tableId)
   const last = parquet.lastFlushOf(tableId)
   // A queued flush will export whatever exists when it starts.
@@ -141,10 +145,12 @@ const beginCompactions = internalCommand(89, 'internal|compact', {
   },
 })
 
-function beginCompaction({ tables, stampMs }: CommandContext, tableId: number): number {
+export function beginCompaction(context: CommandContext, tableId: number): number {
+  const { tables, stampMs, engineLevel } = context
   const { parquet, definitions } = tables
   const table = definitions.tableById(tableId)
   if (table === null) return 0
+  if (isInShards(context.sharding, table)) return beginInShards(context, table, 'compact')
   const current = parquet.flushOf(tableId)
   const last = parquet.lastFlushOf(tableId)
   // A running job may leave out the changes that were made after it began.
@@ -157,10 +163,22 @@ function beginCompaction({ tables, stampMs }: CommandContext, tableId: number): 
     stampMs,
   )
   if (current === null && (parquet.directoryOf(tableId)?.files ?? 0) === 0) {
-    const message = 'Nothing to compact: the table has no Parquet files'
+    const message = successMessage(job, 'Nothing to compact: the table has no Parquet files', engineLevel)
     parquet.putJob({ ...job, state: 'completed', message }, stampMs)
   }
   return job.number
+}
+
+/** M12: the shards may have changes that the running job leaves out, so only a queued one is reused. */
+function beginInShards(context: CommandContext, table: TableDefinition, kind: 'flush' | 'compact'): number {
+  const { parquet } = context.tables
+  const { id: tableId, namespace, name } = table
+  const last = parquet.lastFlushOf(tableId)
+  if (last?.state === 'queued') return kind === 'flush' || last.kind === kind ? last.number : 0
+  const job = { kind, state: 'queued', tableId, namespace, table: name, folder: '' } as const
+  const { number } = parquet.addJob(job, context.stampMs)
+  scheduleFlushTask(context, tableId)
+  return number
 }
 
 /** Replies 1, or 0 if the job has changed since the step was proposed. */

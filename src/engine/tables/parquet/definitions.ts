@@ -126,6 +126,11 @@ export function jobNumber(id: string): number {
   return match === null ? -1 : Number.parseInt(match[2] ?? '', 16)
 }
 
+/** M16: the group that has issued a job's number. */
+export function groupOfJob(number: number, shards: number): number {
+  return number % (shards + 1)
+}
+
 /** Whether the job writes a table's Parquet files. Such jobs share the table's queue. */
 export function isFlush({ kind }: Pick<TableJob, 'kind'>): boolean {
   return kind === 'flush' || kind === 'compact'

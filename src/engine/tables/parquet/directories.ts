@@ -26,14 +26,17 @@ export function mayCollide(one: string, other: string): boolean {
 
 /**
  * Returns `preferred`, or a similar directory that no table uses. `next` exceeds the numbers of all files that were
- * ever there, and `version` is at least any version in its manifest.json.
+ * ever there, and `version` is at least any version in its manifest.json. The meta group does not know the numbers that
+ * shards have used, so with `hasShards` a shared table also avoids the directories of former USER tables.
  */
 export function freeDirectory(
   directories: Iterable<ExportDirectory>,
   preferred: string,
+  hasShards: boolean,
 ): Pick<ExportDirectory, 'folder' | 'next' | 'version'> {
   const all = [...directories]
-  const taken = all.filter(({ tableId }) => tableId !== 0)
+  const avoidsOwners = hasShards && !isPerOwner(preferred)
+  const taken = all.filter((each) => each.tableId !== 0 || (avoidsOwners && isPerOwner(each.folder)))
   let folder = preferred
   for (let i = 2; ; i++) {
     const other = taken.find((directory) => mayCollide(directory.folder, folder))

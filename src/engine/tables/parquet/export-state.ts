@@ -7,6 +7,7 @@ import { must } from '../../../lib/assert.ts'
 import type { ByteReader } from '../../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { firstOwnNumber, type GroupIdentity, META_GROUP } from '../../../protocol/shards.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { textAtLevel } from '../../legacy-errors.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
@@ -50,6 +51,7 @@ export type NewJob = Pick<TableJob, 'kind' | 'state' | 'tableId' | 'namespace' |
 
 export class ExportState {
   readonly changedDirectories = new ChangedDirectories()
+  readonly #identity: GroupIdentity
   readonly #storages = new UndoMap<string, StorageDefinition>()
   readonly #jobs = new UndoMap<number, TableJob>()
   readonly #directories = new UndoMap<string, ExportDirectory>()
@@ -69,6 +71,10 @@ export class ExportState {
   /** Increases with every change, so that the export service can detect new work. */
   #epoch = 0
   #committedEpoch = 0
+
+  constructor(identity: GroupIdentity = { group: META_GROUP, count: 0 }) {
+    this.#identity = identity
+  }
 
   get epoch(): number {
     return this.#epoch
@@ -265,7 +271,7 @@ export class ExportState {
     const folder = directory?.folder ?? ''
     const job = { kind: 'cleanup', tableId, namespace, table: name, folder } as const
     if (directory === null) {
-      this.addJob({ ...job, state: 'completed' }, stampMs)
+      if (this.#identity.group === META_GROUP) this.addJob({ ...job, state: 'completed' }, stampMs)
       return
     }
     const nothing = { files: 0, rows: 0, seq: 0, changes: 0 }
@@ -394,7 +400,8 @@ export class ExportState {
   }
 
   #nextJob(stampMs: number): number {
-    this.#lastJob = Math.max(this.#lastJob + 1, (stampMs - JOBS_SINCE_MS) * JOBS_PER_MS)
+    const from = Math.max(this.#lastJob + 1, (stampMs - JOBS_SINCE_MS) * JOBS_PER_MS)
+    this.#lastJob = firstOwnNumber(from, this.#identity)
     return this.#lastJob
   }
 

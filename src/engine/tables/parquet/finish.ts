@@ -1,7 +1,10 @@
 /** Completion of a flush, once all its files are written. */
 
+import { COMPACTION_TEXT_LEVEL } from '../../level.ts'
 import { type ExportDirectory, ONLY_DUE, type TableJob } from './definitions.ts'
 import type { ExportState } from './export-state.ts'
+
+export const FILES_REMOVED = 'Removed the files of the table'
 
 /** The change count that the directory is now current with. If columns changed during the flush, it stays as it was. */
 export function reached(job: TableJob, directory: ExportDirectory, changes: number): number {
@@ -22,4 +25,9 @@ export function finish(
 
 export function summary({ rows, files }: TableJob): string {
   return files === 0 ? 'Nothing was left to write' : `Wrote ${rows} row(s) to ${files} file(s)`
+}
+
+/** KalamDB's clients look for the word "completed" in the message of a compaction. */
+export function successMessage({ kind }: TableJob, message: string, level: number): string {
+  return kind === 'compact' && level >= COMPACTION_TEXT_LEVEL ? `Compaction completed. ${message}` : message
 }

@@ -96,7 +96,7 @@ export type EndState = Extract<TableJobState, 'completed' | 'failed' | 'cancelle
 
 /** The positions in these lists are part of the log format. */
 const KINDS = ['take', 'enter', 'none', 'end', 'owners'] as const
-const END_STATES: readonly EndState[] = ['completed', 'failed', 'cancelled', 'skipped']
+export const END_STATES: readonly EndState[] = ['completed', 'failed', 'cancelled', 'skipped']
 
 export function encodeStep(step: JobStep): Buffer {
   const writer = new ByteWriter()

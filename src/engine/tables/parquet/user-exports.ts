@@ -65,7 +65,7 @@ const finishUserExport = internalCommand(92, 'internal|export-done', {
   isNeverRefused: true,
   level: MAINTENANCE_LEVEL,
   summary: "Completes an export of one user's data.",
-  execute: ({ tables: { parquet }, stampMs }, args) => {
+  execute: ({ tables: { parquet }, sharding, stampMs }, args) => {
     const { job: number, attempt, ...outcome } = decodeFinishedExport(args[0] as Buffer)
     const job = parquet.job(number)
     if (job?.state !== 'running' || job.file !== attempt) return integerReply(0)
@@ -73,7 +73,7 @@ const finishUserExport = internalCommand(92, 'internal|export-done', {
       if (older.owner === job.owner && older.archive !== null)
         parquet.putJob({ ...older, archive: null, message: `Replaced by ${jobId(job)}` }, stampMs)
     }
-    const { freeBytes, largest } = spaceOfOthers(parquet, job.owner)
+    const { freeBytes, largest } = spaceOfOthers(parquet, job.owner, sharding.count)
     if (outcome.archive.bytes > freeBytes && largest !== undefined)
       parquet.putJob({ ...largest, archive: null, message: EVICTED }, stampMs)
     parquet.putJob({ ...job, ...outcome, state: 'completed' }, stampMs)
@@ -97,8 +97,8 @@ export const userExportCommands = { beginUserExport, finishUserExport, expireUse
  * The most bytes that a new archive of this owner may have. When space runs out, it evicts the largest archive, but
  * never a smaller one than itself. Large exports therefore can neither block nor remove small ones.
  */
-export function roomFor(parquet: Pick<ExportState, 'userExports'>, owner: string): number {
-  const { freeBytes, largest } = spaceOfOthers(parquet, owner)
+export function roomFor(parquet: Pick<ExportState, 'userExports'>, owner: string, shards: number): number {
+  const { freeBytes, largest } = spaceOfOthers(parquet, owner, shards)
   return Math.max(freeBytes, bytesOf(largest) - 1)
 }
 
@@ -106,10 +106,13 @@ export function roomFor(parquet: Pick<ExportState, 'userExports'>, owner: string
 function spaceOfOthers(
   { userExports }: Pick<ExportState, 'userExports'>,
   owner: string,
+  shards: number,
 ): { readonly freeBytes: number; readonly largest: TableJob | undefined } {
   const others = userExports.filter((job) => job.owner !== owner && job.archive !== null)
   const [largest] = others.toSorted((a, b) => bytesOf(b) - bytesOf(a))
-  return { freeBytes: others.reduce((left, job) => left - bytesOf(job), limits.clusterExportBytes), largest }
+  // Shards divide the space equally, but each has room for one archive of the largest size.
+  const share = Math.max(Math.floor(limits.clusterExportBytes / Math.max(1, shards)), limits.userExportBytes)
+  return { freeBytes: others.reduce((left, job) => left - bytesOf(job), share), largest }
 }
 
 function bytesOf(job: TableJob | undefined): number {

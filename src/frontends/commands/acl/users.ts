@@ -2,6 +2,7 @@
  * ACL SETUSER, DELUSER, GETUSER, LIST, USERS and DRYRUN. They cover the cluster's accounts and root, which Redis calls
  * default.
  */
+
 import { type AccountChangeDone, type EditAccount, nameProblem } from '../../../api/accounts.ts'
 import { type ExecuteOptions, ROOT } from '../../../api/execute.ts'
 import { type Account, isAtLeast, newAccount } from '../../../engine/accounts/account.ts'
@@ -28,6 +29,7 @@ import {
 import { hostOf } from '../../../transport/address.ts'
 import type { FrontendContext } from '../../context.ts'
 import { blockUntilReply, type LocalCommand, localCommand, type RedisClient } from '../../local-command.ts'
+import { blockUntilShardsConfirm } from '../catalog-reply.ts'
 import { changedUser, isSecret, joinSelectors } from './change-user.ts'
 import { adminRow } from './options.ts'
 
@@ -63,7 +65,7 @@ const delUser = localCommand('acl|deluser', {
     if (names.some((name) => String(name) === ROOT.name)) {
       return errorReply("ERR The 'default' user cannot be removed")
     }
-    const answer = blockUntilReply(client)
+    const answer = blockUntilShardsConfirm(client, frontend)
     let dropped = 0
     const next = (at: number): void => {
       if (at === names.length) return answer(integerReply(dropped))
@@ -162,7 +164,7 @@ function withoutPassword(word: string): string {
 }
 
 function change(client: RedisClient, frontend: FrontendContext, what: Change, edit: EditAccount): void {
-  const answer = blockUntilReply(client)
+  const answer = blockUntilShardsConfirm(client, frontend)
   changeAs(client, frontend, what, edit, (failure) => {
     if (failure === null && !frontend.hasPassword) {
       frontend.log('warn', 'User accounts exist, but root has no password; set one with --password', {

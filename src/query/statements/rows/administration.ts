@@ -20,11 +20,12 @@ import { BY_NAME, userChanges } from '../audit-notes.ts'
 import type { StatementRows } from '../spec.ts'
 
 const METADATA = { changes: 'metadata', transaction: 'unsupported' } as const
+const CATALOG = { ...METADATA, changesCatalog: true } as const
 const OFFSETS = { changes: 'offsets', transaction: 'unsupported', columns: consumerColumns } as const
 
 export const ADMINISTRATION_ROWS = {
   'create user': {
-    ...METADATA,
+    ...CATALOG,
     role: ['dba', 'user operations'],
     tag: 'CREATE ROLE',
     audit: { ...BY_NAME, of: 'user', details: userChanges },
@@ -32,14 +33,14 @@ export const ADMINISTRATION_ROWS = {
   },
   // Users may change their own password and email address.
   'alter user': {
-    ...METADATA,
+    ...CATALOG,
     role: 'user',
     tag: 'ALTER ROLE',
     audit: { ...BY_NAME, of: 'user', details: userChanges },
     run: alterUser,
   },
   'drop user': {
-    ...METADATA,
+    ...CATALOG,
     role: ['dba', 'user operations'],
     tag: 'DROP ROLE',
     audit: { ...BY_NAME, of: 'user', details: ({ isPurged }) => (isPurged ? 'purge' : '') },
@@ -48,9 +49,9 @@ export const ADMINISTRATION_ROWS = {
   'export user data': { ...METADATA, role: 'user', run: exportUserData },
   'show export': { role: 'user', changes: 'nothing', columns: 'run', run: showExport },
 
-  'create storage': { ...METADATA, role: ['dba', 'storage operations'], audit: BY_NAME, run: createStorage },
-  'alter storage': { ...METADATA, role: ['dba', 'storage operations'], audit: BY_NAME, run: alterStorage },
-  'drop storage': { ...METADATA, role: ['dba', 'storage operations'], audit: BY_NAME, run: dropStorage },
+  'create storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: createStorage },
+  'alter storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: alterStorage },
+  'drop storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: dropStorage },
   'check storage': {
     role: ['dba', 'storage operations'],
     changes: 'nothing',
@@ -75,7 +76,7 @@ export const ADMINISTRATION_ROWS = {
     columns: ({ action }) => clusterColumns(action),
     run: cluster,
   },
-  'kill job': { ...METADATA, role: ['dba', 'KILL commands'], run: killJob },
+  'kill job': { ...CATALOG, role: ['dba', 'KILL commands'], run: killJob },
   'kill live': { ...METADATA, role: ['dba', 'KILL commands'], run: killLive },
 
   // A topic has the rows of all users.

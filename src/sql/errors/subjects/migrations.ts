@@ -48,4 +48,16 @@ export const migrationErrors = {
     text: 'a transaction cannot build an index on a STREAM table that has rows',
     hint: 'create the index outside a transaction',
   },
+  SHARDED_TABLE_ROWS: {
+    number: 1420,
+    state: '0A000',
+    text: 'the sharded table {0} counts as having rows, even if it is empty: {1}',
+    hint: 'create a new table instead, or TRUNCATE this one in the same transaction if no user needs its rows',
+  },
+  SHARDED_VALIDATION: {
+    number: 1421,
+    state: '0A000',
+    text: 'a transaction cannot index or validate the sharded table {0}, which counts as having rows even if it is empty',
+    hint: 'add each index or constraint with a statement of its own, outside a transaction',
+  },
 } as const satisfies SqlErrorSpecs

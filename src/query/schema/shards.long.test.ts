@@ -1,0 +1,194 @@
+/** Tests of catalog statements, schema changes, purges and the database check in a simulated sharded cluster. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { accountKey } from '../../engine/accounts/account.ts'
+import type { Row } from '../../engine/state/store.ts'
+import { must } from '../../lib/assert.ts'
+import { indexAt, type StorageKeyRange, tableRange } from '../../sql/rows/storage-keys.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
+import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
+
+const ONE_NODE = { names: ['n1'] }
+
+function notesOf({ gateway }: TaskCluster): TableDefinition {
+  return must(gateway.node?.engine.tables.definitions.table('default', 'notes'), 'table')
+}
+
+function stored(
+  cluster: TaskCluster,
+  group: number,
+  range: StorageKeyRange = tableRange(notesOf(cluster).id),
+): Row[] {
+  return cluster.nodes.ask(cluster.gateway, ({ groups }, done) =>
+    groups.all[group]?.readRange(range, 1_000, (_error, rows) => done(rows)),
+  )
+}
+
+function indexEntries(cluster: TaskCluster): number[] {
+  return [1, 2].map((shard) => stored(cluster, shard).filter(({ key }) => indexAt(key) !== null).length)
+}
+
+test('M9: changes, no-ops, retries and commits wait for every shard', () => {
+  const cluster = new TaskCluster()
+  const keyed = (text: string) =>
+    cluster.answer(text, { idempotency: { key: Buffer.from(text), fingerprint: Buffer.alloc(32) } })
+  const connect = () => new SimSqlConnection(cluster.nodes, cluster.gateway)
+  const create = 'CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY)'
+  const changes = [create, `DROP USER ${BOB}`, 'BEGIN; ALTER TABLE t ADD COLUMN n INT; COMMIT']
+  const resume = cluster.stall(2)
+  for (const text of [...changes, ...changes, 'DROP USER IF EXISTS nobody', 'DROP STORAGE IF EXISTS none']) {
+    const { error, effect } = keyed(text)
+    assert.match(JSON.stringify(error), /"SHARD_BEHIND".*"shard 2 did not confirm/, text)
+    assert.equal(effect, 'applied')
+  }
+  assert.equal(cluster.send(`BEGIN; ${create}; ROLLBACK; INSERT INTO t VALUES (1, 1)`), 'ok')
+  assert.equal(cluster.sendAs(ANN, 'DELETE FROM notes'), 'ok')
+
+  const connection = connect()
+  assert.equal(
+    connection.run(`BEGIN; ${create}; ROLLBACK; DO $$ BEGIN DELETE FROM t; END $$`),
+    'BEGIN,CREATE TABLE,ROLLBACK,DO',
+  )
+  assert.equal(connection.run(`BEGIN; ${create}`), 'BEGIN,CREATE TABLE')
+  assert.equal(connection.run('COMMIT'), 'FATAL 08007')
+  assert.match(String(connection.result?.error?.detail), /shard 2/)
+  for (const text of [create, `${create}; SELECT 1`, `DO $$ BEGIN ${create}; END $$`])
+    assert.equal(connect().run(text), 'FATAL 08007', text)
+
+  resume()
+  for (const text of changes) {
+    const { error, isReplay } = keyed(text)
+    assert.deepEqual([error, isReplay], [null, true], text)
+  }
+})
+
+test('M11: a sharded table counts as nonempty, unless the transaction has created or truncated it', () => {
+  const cluster = new TaskCluster(ONE_NODE)
+  const required = 'ALTER TABLE notes ADD COLUMN n INT NOT NULL'
+  for (const truncation of ['SELECT 1', 'TRUNCATE notes']) {
+    cluster.rows(truncation)
+    assert.match(cluster.message(required), /sharded table default.notes counts as having rows.*NOT NULL/)
+    assert.equal(cluster.send('ALTER TABLE notes MODIFY COLUMN text INT'), 'SHARDED_TABLE_ROWS')
+    assert.equal(cluster.send('ALTER TABLE notes DROP COLUMN none'), 'COLUMN_NOT_FOUND')
+    cluster.dialect = 'postgres'
+    for (const action of ['ALTER text TYPE int USING 1', 'ADD n serial', 'ADD r float8 DEFAULT random()'])
+      assert.equal(cluster.send(`ALTER TABLE notes ${action}`), 'SHARDED_TABLE_ROWS', action)
+    for (const action of [
+      'ADD UNIQUE (text)',
+      'ADD CHECK (id > 1)',
+      'ALTER text SET NOT NULL',
+      'ADD FOREIGN KEY (id) REFERENCES notes',
+    ])
+      assert.equal(cluster.send(`BEGIN; ALTER TABLE notes ${action}; COMMIT`), 'SHARDED_VALIDATION', action)
+    cluster.dialect = 'classic'
+  }
+  cluster.sendAs(BOB, "INSERT INTO notes VALUES (1, 'x')")
+  cluster.rows('ALTER TABLE notes ADD COLUMN d INT DEFAULT 7')
+  assert.deepEqual(cluster.rows(`EXECUTE AS USER '${BOB}' (SELECT d FROM notes)`), [[7]])
+  cluster.rows(`BEGIN; TRUNCATE notes; ${required}; CREATE INDEX ON notes (n);
+    CREATE USER TABLE more (id INT PRIMARY KEY, n INT); CREATE INDEX ON more (n); COMMIT`)
+  assert.deepEqual(stored(cluster, 2), [])
+})
+
+test('M12: a row in any shard fails a validation, with the error of an unsharded cluster', () => {
+  const [sharded, unsharded] = [2, 0].map((shards) => {
+    const cluster = new TaskCluster({ ...ONE_NODE, params: { shards } })
+    const actions = [
+      'ADD UNIQUE (text)',
+      'ADD CHECK (id < 2)',
+      'ALTER text SET NOT NULL',
+      'ADD FOREIGN KEY (up) REFERENCES notes',
+    ]
+    const connection = new SimSqlConnection(cluster.nodes, cluster.gateway)
+    cluster.rows('ALTER TABLE notes ADD COLUMN up INT')
+    const errors = [ANN, BOB].flatMap((user) => {
+      cluster.sendAs(user, "INSERT INTO notes VALUES (2, 'first', 9), (3, NULL, NULL)")
+      const own = actions.map((action) => {
+        assert.match(connection.run(`ALTER TABLE notes ${action}`), /^ERROR 23/)
+        return connection.result?.error
+      })
+      cluster.sendAs(user, 'DELETE FROM notes WHERE id > 1')
+      return own
+    })
+    for (const action of actions) assert.equal(connection.run(`ALTER TABLE notes ${action}`), 'ALTER TABLE')
+    cluster.settle()
+    assert.deepEqual(cluster.rows('CHECK DATABASE'), [])
+    return errors
+  })
+  assert.deepEqual(sharded, unsharded)
+})
+
+test('M12: an index is built and removed only when every shard has done its part, across restarts', () => {
+  const cluster = new TaskCluster()
+  cluster.stall(2)
+  const job = cluster.start('CREATE UNIQUE INDEX by_text ON notes (text)')
+  assert.deepEqual([cluster.statusOf(job), indexEntries(cluster)], ['running: ', [1, 0]])
+  cluster.restartFromCheckpoints()
+  assert.deepEqual([cluster.outcomeOf(job), indexEntries(cluster)], ['completed: ', [1, 1]])
+  const resume = cluster.stall(2)
+  cluster.send('DROP INDEX by_text')
+  assert.deepEqual([notesOf(cluster).indexes.length, indexEntries(cluster)], [1, [0, 1]])
+  resume()
+  cluster.settle()
+  assert.deepEqual([notesOf(cluster).indexes.length, indexEntries(cluster)], [0, [0, 0]])
+})
+
+test('M12: the hidden index of a foreign key is filled in the shards', () => {
+  const cluster = new TaskCluster(ONE_NODE)
+  cluster.rows(`ALTER TABLE notes ADD COLUMN up INT DEFAULT 1; CREATE INDEX wide ON notes (up, text);
+    ALTER TABLE notes ADD FOREIGN KEY (up) REFERENCES notes (id); DROP INDEX wide`)
+  cluster.settle()
+  assert.deepEqual(
+    notesOf(cluster).indexes.map(({ state }) => state),
+    ['ready'],
+  )
+  assert.deepEqual([indexEntries(cluster), cluster.rows('CHECK DATABASE')], [[1, 1], []])
+})
+
+test('M12: KILL JOB and DROP TABLE end a task', () => {
+  const cluster = new TaskCluster()
+  const resume = cluster.stall(2)
+  const killed = cluster.start('CREATE INDEX ON notes (text)')
+  cluster.send(`KILL JOB '${killed}'`)
+  const dropped = cluster.start('ALTER TABLE notes ADD CHECK (id > 0)')
+  cluster.send('DROP TABLE notes')
+  resume()
+  assert.equal(cluster.outcomeOf(killed), 'cancelled: Killed by root')
+  assert.equal(cluster.outcomeOf(dropped), 'cancelled: the table was dropped')
+})
+
+test("M12: an account outlives its rows, and a purge spares the name's next user", () => {
+  const cluster = new TaskCluster()
+  const accounts = (name: string): number[] =>
+    [0, 1, 2].map(
+      (group) => stored(cluster, group, { from: accountKey(name), to: `${accountKey(name)}\0` }).length,
+    )
+  const resume = cluster.stall(2)
+  for (const user of [ANN, BOB]) cluster.send(`DROP USER ${user} PURGE`)
+  assert.deepEqual([accounts(ANN), accounts(BOB), stored(cluster, 1)], [[0, 0, 1], [1, 1, 1], []])
+  cluster.send(`CREATE USER ${BOB} WITH PASSWORD 'a long password'`)
+  resume()
+  cluster.logIn(BOB)
+  cluster.rows("INSERT INTO notes VALUES (2, 'new')")
+  const { id } = notesOf(cluster)
+  cluster.nodes.until('the purge', () => cluster.gateway.node?.engines[2]?.tables.rowsOf(id) === 1)
+  assert.deepEqual(cluster.rows('SELECT text FROM notes'), [['new']])
+})
+
+test('M2: CHECK DATABASE reads every shard, and finds rows in the wrong group', () => {
+  const cluster = new TaskCluster(ONE_NODE)
+  const node = must(cluster.gateway.node, 'node')
+  for (const { key, value } of stored(cluster, 1)) node.storage.store.put(key, value)
+  node.engines[2]?.tables.count(notesOf(cluster).id, 1)
+  cluster.rows('CREATE NAMESPACE later')
+  assert.deepEqual(
+    cluster.rows('CHECK DATABASE').map((row) => row[2]),
+    [
+      `Rows are stored in a Raft group that they do not belong to: 1, such as a row of the user ${ANN}`,
+      'The row count that COUNT(*) uses is 0, but should be 1',
+      'The row count that COUNT(*) uses is 2, but should be 1 (in shard 2)',
+    ],
+  )
+})
