@@ -11,12 +11,8 @@ import type { ParameterValue, StatementError } from './sql.ts'
 export interface FileService {
   /** Begins the upload of one request. The caller must close it. */
   upload(): Upload
-  /** The parts that the statement may store: none if it is certain to fail, and null if they are not known yet. */
-  usableParts(
-    preview: UploadPreview,
-    options: ExecuteOptions,
-    done: (parts: readonly string[] | null) => void,
-  ): void
+  /** Judges the statement of an upload by what has arrived of its request. */
+  usableParts(preview: UploadPreview, options: ExecuteOptions, done: (usable: UsableParts) => void): void
   /** A linearizable read with the privileges of reading the file's row. */
   open(request: FileRequest, options: ExecuteOptions, done: (file: FileReader | StatementError) => void): void
   /** Opens an archive of EXPORT USER DATA, which only its owner can do. */
@@ -25,6 +21,13 @@ export interface FileService {
     options: ExecuteOptions,
     done: (file: FileReader | StatementError) => void,
   ): void
+}
+
+export interface UsableParts {
+  /** The parts that the statement may store: none if it is certain to fail, and null if they are not known yet. */
+  readonly parts: readonly string[] | null
+  /** M16: the group that its rows are most likely in, where the files must be staged. Undefined without shards. */
+  readonly group: number | undefined
 }
 
 /** What has arrived of a request before one of its files. Whatever is undefined may still follow. */
@@ -54,6 +57,8 @@ export interface UploadedFile {
   readonly mime: string
   /** The request is going to fail, so the file gets its reference but its bytes are not stored. */
   readonly isUnused?: boolean
+  /** That of the first file counts for the whole upload. The default is the meta group. */
+  readonly group?: number | undefined
 }
 
 /** Each call must wait for the `done` of the one before, which is the backpressure. An error is final. */

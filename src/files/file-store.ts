@@ -10,8 +10,9 @@ import type {
   FileService,
   Upload,
   UploadPreview,
+  UsableParts,
 } from '../api/files.ts'
-import type { OwnCommand } from '../api/group.ts'
+import type { Group, OwnCommand } from '../api/group.ts'
 import { clusterError, type StatementError } from '../api/sql.ts'
 import type { Random } from '../lib/random.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -42,6 +43,7 @@ const LOWEST_ID = 10n ** BigInt(FILE_ID_DIGITS - 1)
 type OpenDone = (file: FileReader | StatementError) => void
 
 interface QueuedChunk {
+  readonly group: Group
   readonly command: OwnCommand
   readonly isWanted: () => boolean
   readonly done: WriteDone
@@ -51,17 +53,18 @@ export class FileStore implements FileService {
   readonly #host: QueryHost
   readonly #uploads: UploadHost
   readonly #queue: QueuedChunk[] = []
-  #inFlight = 0
+  /** The group of each chunk that is unanswered. */
+  readonly #inFlight: Group[] = []
 
   constructor(host: QueryHost, random: Random) {
     this.#host = host
     this.#uploads = {
-      group: host.group,
+      hosts: host.hosts,
       clock: host.clock,
       newId: () => `${LOWEST_ID + (BigInt(`0x${random.bytes(16).toString('hex')}`) % (9n * LOWEST_ID))}`,
-      sendChunk: (command, isWanted, done) =>
+      sendChunk: (group, command, isWanted, done) =>
         this.#whenSupported(done, () => {
-          this.#queue.push({ command, isWanted, done })
+          this.#queue.push({ group, command, isWanted, done })
           this.#sendChunks()
         }),
     }
@@ -71,12 +74,8 @@ export class FileStore implements FileService {
     return new StagedUpload(this.#uploads)
   }
 
-  usableParts(
-    preview: UploadPreview,
-    options: ExecuteOptions,
-    done: (parts: readonly string[] | null) => void,
-  ): void {
-    findUsableParts(this.#host, preview, options, (parts) => this.#host.clock.defer(() => done(parts)))
+  usableParts(preview: UploadPreview, options: ExecuteOptions, done: (usable: UsableParts) => void): void {
+    findUsableParts(this.#host, preview, options, (usable) => this.#host.clock.defer(() => done(usable)))
   }
 
   /** R7: this node may lag, so the cluster version is too low only if it still is after a barrier. */
@@ -91,20 +90,28 @@ export class FileStore implements FileService {
   }
 
   #sendChunks(): void {
-    while (this.#inFlight < CHUNKS_IN_FLIGHT) {
-      const chunk = this.#queue.shift()
+    while (this.#inFlight.length < CHUNKS_IN_FLIGHT) {
+      const chunk = this.#takeChunk()
       if (chunk === undefined) return
       if (!chunk.isWanted()) continue
-      this.#inFlight++
-      this.#host.group.submit(chunk.command, ({ error, reply }) => {
+      this.#inFlight.push(chunk.group)
+      chunk.group.submit(chunk.command, ({ error, reply }) => {
         const failure = error !== null ? refusal(error) : reply.equals(OK_REPLY) ? null : errorOfReply(reply)
         this.#host.clock.defer(() => {
-          this.#inFlight--
+          this.#inFlight.splice(this.#inFlight.indexOf(chunk.group), 1)
           this.#sendChunks()
           chunk.done(failure)
         })
       })
     }
+  }
+
+  /** With shards, no group gets all slots, so one without a leader does not stop the others. */
+  #takeChunk(): QueuedChunk | undefined {
+    const sent = this.#inFlight
+    const isLast = this.#host.hosts.hasShards && sent.length === CHUNKS_IN_FLIGHT - 1
+    const at = this.#queue.findIndex(({ group }) => !isLast || sent.some((other) => other !== group))
+    return at < 0 ? undefined : this.#queue.splice(at, 1)[0]
   }
 
   open(request: FileRequest, given: ExecuteOptions, done: OpenDone): void {
@@ -133,7 +140,7 @@ export class FileStore implements FileService {
           const note = denialNoteOf(denial, options, address)
           return note === null ? answer(denial) : accounts.audit(note, options, () => answer(denial))
         }
-        openStoredFile(group, table, reader.actor.owner, request.id, (file) => {
+        this.#openInHome(table, reader.actor.owner, options, request.id, (file) => {
           if (!isUnchanged(caller, options.principal)) return this.open(request, options, done)
           if (reader.note === null) return answer(file)
           accounts.audit(
@@ -145,6 +152,21 @@ export class FileStore implements FileService {
         })
       })
     })
+  }
+
+  /** The meta group has passed its read barrier, and a shard needs its own. */
+  #openInHome(
+    table: TableDefinition,
+    owner: string,
+    options: ExecuteOptions,
+    id: string,
+    done: OpenDone,
+  ): void {
+    const { group } = this.#host.hosts.ofTable(table, owner)
+    if (group === this.#host.group) return openStoredFile(group, table, owner, id, done)
+    group.readBarrier(options, (code) =>
+      code === null ? openStoredFile(group, table, owner, id, done) : done(refusal(code)),
+    )
   }
 
   openExport(request: ExportRequest, options: ExecuteOptions, done: OpenDone): void {

@@ -5,10 +5,11 @@
 
 import { createHash } from 'node:crypto'
 import type { FileWriter, Upload, UploadedFile } from '../api/files.ts'
-import type { OwnCommand } from '../api/group.ts'
+import type { Group, OwnCommand } from '../api/group.ts'
 import type { StatementError } from '../api/sql.ts'
 import { fileCommands, STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
 import { CHUNK_BYTES } from '../engine/files/file-records.ts'
+import { must } from '../lib/assert.ts'
 import type { Timer } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
 import type { QueryHost } from '../query/host.ts'
@@ -20,10 +21,10 @@ const RENEWAL_MS = STAGED_FILE_TTL_MS / 6
 export type WriteDone = (error: StatementError | null) => void
 
 /** What an upload needs from the node. */
-export interface UploadHost extends Pick<QueryHost, 'group' | 'clock'> {
+export interface UploadHost extends Pick<QueryHost, 'hosts' | 'clock'> {
   newId(): string
   /** Sends a chunk when its turn comes, unless it is no longer wanted by then. */
-  sendChunk(command: OwnCommand, isWanted: () => boolean, done: WriteDone): void
+  sendChunk(group: Group, command: OwnCommand, isWanted: () => boolean, done: WriteDone): void
 }
 
 export class StagedUpload implements Upload {
@@ -32,15 +33,19 @@ export class StagedUpload implements Upload {
   readonly #parts = new Set<string>()
   /** The ids of the files that may have a chunk in the store. */
   readonly #staged = new Set<string>()
+  #group: Group
   #renewal: Timer | null = null
   #isClosed = false
 
   constructor(host: UploadHost) {
     this.#host = host
+    this.#group = host.hosts.meta.group
   }
 
   add(file: UploadedFile): FileWriter {
     const refusal = this.#refusalOf(file)
+    if (this.#parts.size === 0 && file.group !== undefined)
+      this.#group = must(this.#host.hosts.all[file.group], 'group of an upload').group
     this.#parts.add(file.part)
     const id = this.#host.newId()
     const sink: ChunkSink = {
@@ -76,7 +81,7 @@ export class StagedUpload implements Upload {
       return true
     }
     const command = { code: fileCommands.storeFileChunk.code, args: [Buffer.from(id), ...args] }
-    this.#host.sendChunk(command, isWanted, (error) => {
+    this.#host.sendChunk(this.#group, command, isWanted, (error) => {
       if (!this.#isClosed) done(error)
     })
   }
@@ -90,7 +95,7 @@ export class StagedUpload implements Upload {
 
   /** The outcome does not matter: the TTL covers a lost discard, and the next renewal a lost one. */
   #submit(code: number): void {
-    this.#host.group.submit({ code, args: [...this.#staged].map((id) => Buffer.from(id)) }, () => {})
+    this.#group.submit({ code, args: [...this.#staged].map((id) => Buffer.from(id)) }, () => {})
   }
 }
 

@@ -1,11 +1,11 @@
 /**
- * The early check of an upload: which files its statement could store, judged by the parts that precede them. It only
- * saves writing the others to the log. The statement still runs, and reports its own error.
+ * The early check of an upload: which files its statement could store, judged by the parts that precede them. It
+ * saves writing the others to the log, and finds their group. The statement still runs, and reports its own error.
  */
 
 import { type Actor, actorOf } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { UploadPreview } from '../api/files.ts'
+import type { UploadPreview, UsableParts } from '../api/files.ts'
 import { limits } from '../protocol/limits.ts'
 import { authorizeStatement, checkOwned, mayWrite } from '../query/authorization.ts'
 import type { ExecutableStatement } from '../query/call.ts'
@@ -57,8 +57,10 @@ export function findUsableParts(
   host: QueryHost,
   preview: UploadPreview,
   options: ExecuteOptions,
-  done: (parts: readonly string[] | null) => void,
+  answer: (usable: UsableParts) => void,
 ): void {
+  const done = (parts: UsableParts['parts'], home = host): void =>
+    answer({ parts, group: host.hosts.hasShards ? home.group.id : undefined })
   const readings = readingsOf(preview)
   const names = readings.map(({ parsed }) => impersonatedName(parsed)).filter((name) => name !== '')
   const check = (then: typeof done): void => {
@@ -69,12 +71,15 @@ export function findUsableParts(
       const { tables } = host.group.state.tables.definitions
       if (preview.text === undefined)
         return then(tables.some((table) => takesFiles(table, caller)) ? null : [])
-      const usable = readings.find((reading) => maySucceed(host, preview, reading, caller, users))
-      then(usable?.parsed.fileTargets?.map(({ part }) => part) ?? [])
+      for (const reading of readings) {
+        const home = likelyHome(host, preview, reading, caller, users)
+        if (home !== null) return then(reading.parsed.fileTargets?.map(({ part }) => part) ?? [], home)
+      }
+      then([])
     })
   }
-  check((parts) => {
-    if (parts?.length !== 0) return done(parts)
+  check((parts, home) => {
+    if (parts?.length !== 0) return done(parts, home)
     host.group.readBarrier(options, (error) => (error === null ? check(done) : done(null)))
   })
 }
@@ -97,14 +102,17 @@ function takesFiles(table: TableDefinition, { role }: Actor): boolean {
   return liveColumns(table).some(({ type }) => type.kind === 'file') && mayWrite(role, table)
 }
 
-/** The namespace and the database may follow the files, so each table of the statement's name may still be meant. */
-function maySucceed(
+/**
+ * Null if the statement is certain to fail. The namespace and the database may follow the files, so each table of the
+ * statement's name may still be meant. The one that is meant if they do not follow comes first.
+ */
+function likelyHome(
   host: QueryHost,
   preview: UploadPreview,
   { dialect, parsed: given, hasValues }: Reading,
   caller: Actor,
   users: ImpersonatedUsers,
-): boolean {
+): QueryHost | null {
   const {
     tables: { definitions },
     engineLevel,
@@ -112,7 +120,7 @@ function maySucceed(
   const { fileTargets = [], values } = given
   const name = fileTargets[0]?.table
   const effective = unlessRefused(() => effectiveStatement(given, caller, users, ''))
-  if (name === undefined || effective === null) return false
+  if (name === undefined || effective === null) return null
   const { parsed, actor, note } = effective
   const folded = foldName(name.name)
   const resolutions = definitions.tables.flatMap((table) => {
@@ -121,14 +129,18 @@ function maySucceed(
     const { namespace = own, database = databaseOf(table.namespace) } = preview
     const environment = requestEnvironment({ dialect, database }, namespace, engineLevel)
     const resolution = { definitions, namespace, environment }
-    return unlessRefused(() => lookUpRelation(resolution, name)) === table ? [resolution] : []
+    return unlessRefused(() => lookUpRelation(resolution, name)) === table ? [{ ...resolution, table }] : []
   })
+  const { namespace = 'default', database } = preview
+  const environment = requestEnvironment({ dialect, database }, namespace, engineLevel)
+  const likeliest = unlessRefused(() => lookUpRelation({ definitions, namespace, environment }, name))
+  resolutions.sort((a, b) => Number(b.table === likeliest) - Number(a.table === likeliest))
   // A qualified target leaves open which namespace the statement's other tables, types and sequences are in.
   const isComplete =
     preview.namespace !== undefined || name.namespace === '' || !mayNameOthers(parsed.statement)
-  return (
-    resolutions.length > CHECKED_TABLES ||
-    resolutions.some((resolution) =>
+  const found = resolutions.find(
+    (resolution) =>
+      resolutions.length > CHECKED_TABLES ||
       unlessRefused(() => {
         checkFileTargets(fileTargets, resolution)
         if (!isComplete) return true
@@ -137,8 +149,8 @@ function maySucceed(
         if (hasValues) new WritePlans(host).get({ ...resolution, actor, parsed, parameters: values })
         return true
       }),
-    )
   )
+  return found === undefined ? null : host.hosts.ofTable(found.table, actor.owner)
 }
 
 function mayNameOthers(statement: StatementSyntax): boolean {

@@ -15,7 +15,7 @@ import { SerialQueue } from '../lib/serial-queue.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
 import { limits } from '../protocol/limits.ts'
 import { GroupHosts, type QueryHost } from '../query/host.ts'
-import { LiveHub } from '../query/live/live-hub.ts'
+import { LiveService } from '../query/live/live-service.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import { QueryService } from '../query/query-service.ts'
 import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
@@ -58,7 +58,7 @@ export class NodeServices {
   readonly accounts: AccountService
   readonly sql: QueryService
   readonly fileStore: FileStore
-  readonly live: LiveHub
+  readonly live: LiveService
   readonly topics: TopicService
   readonly waiting: BlockedClients
   readonly hosts: GroupHosts
@@ -94,7 +94,7 @@ export class NodeServices {
     const host = this.hosts.meta
     this.sql = new QueryService(host)
     this.fileStore = new FileStore(host, random)
-    this.live = new LiveHub(host, this.sql.reads)
+    this.live = new LiveService(host, this.sql.reads)
     this.topics = new TopicService(host)
     this.waiting = new BlockedClients(blockingHost(meta, blockingClock))
     for (const listener of [this.watches, this.accounts, this.live, this.waiting]) meta.listen(listener)
@@ -107,7 +107,9 @@ export class NodeServices {
     if (!this.hosts.hasShards) for (const job of catalogJobs(meta.state)) meta.addLeaderJob(job)
     this.#relay.addShard(group)
     const holders = new HolderRegistry(group, this.hosts.meta.clock)
-    this.#serve(this.hosts.addShard({ group, holders, files: () => this.#files(group.id) }))
+    const host = this.hosts.addShard({ group, holders, files: () => this.#files(group.id) })
+    this.live.addShard(host)
+    this.#serve(host)
   }
 
   /** R17: from now on, no statement waits for a lock. */

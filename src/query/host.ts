@@ -148,6 +148,11 @@ export class GroupHosts {
   }
 }
 
+/** M16: a minimum revision is one of the meta group, so only a linearizable read of a shard is certain to meet it. */
+export function linearizableInShard(options: ExecuteOptions): ExecuteOptions {
+  return { ...options, consistency: 'linearizable', minRevision: 0 }
+}
+
 export interface CheckProgress {
   /** The table or view that is being checked. */
   readonly object: string

@@ -53,18 +53,24 @@ export class PlanCache<Plan> {
   readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
   readonly #usesOf: (plan: Plan) => StatementUses | null
   readonly #isUsable: (plan: Plan) => boolean
+  readonly #maxBytes: number
   /** The definitions of all cached plans. Installing a snapshot creates an equal one with new objects. */
   #definitions: Definitions | null = null
   #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>>()
   /** The estimated memory of the plans made since the cache was last emptied. */
   #bytes = 0
 
-  /** `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. */
+  /**
+   * `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. `sharers` is the number of
+   * caches that divide the memory of one.
+   */
   constructor(
     make: (call: PlannedCall, inputs: StatementInputs) => Plan,
     usesOf: (plan: Plan) => StatementUses | null,
     isUsable: (plan: Plan) => boolean = () => true,
+    sharers = 1,
   ) {
+    this.#maxBytes = CACHE_BYTES / sharers
     this.#make = make
     this.#usesOf = usesOf
     this.#isUsable = isUsable
@@ -85,7 +91,7 @@ export class PlanCache<Plan> {
   #find(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
     const { parsed, parameters, definitions, namespace, environment } = call
     const inputs = inputsOf(parsed.literals, parameters, meter, environment, definitions)
-    if (definitions !== this.#definitions || this.#bytes > CACHE_BYTES) {
+    if (definitions !== this.#definitions || this.#bytes > this.#maxBytes) {
       this.#bytes = 0
       this.#definitions = definitions
       this.#entries = new WeakMap()

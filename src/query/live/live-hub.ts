@@ -1,32 +1,20 @@
 /**
- * LiveHub: the live queries of one node. Subscriptions that have caught up are members: they get each row change from
+ * LiveHub: the live queries of one group. Subscriptions that have caught up are members: they get each row change from
  * one shared queue, in log order. New, resumed and slow subscriptions read what they have missed from the store
  * (subscription.ts), so nothing is buffered for an individual client.
  */
 
-import type { EffectsListener, ExecuteOptions } from '../../api/execute.ts'
-import type {
-  LiveChange,
-  LiveQueries,
-  LiveQueryStatus,
-  LiveRequest,
-  LiveSink,
-  LiveSubscription,
-} from '../../api/live.ts'
+import type { EffectsListener } from '../../api/execute.ts'
+import type { LiveChange } from '../../api/live.ts'
 import type { Effects, RowEvent } from '../../engine/effects/effects.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Clock } from '../../lib/clock.ts'
 import type { Task } from '../../lib/scheduler.ts'
-import { limits } from '../../protocol/limits.ts'
 import type { QueryHost } from '../host.ts'
 import type { SqlReads } from '../scans/reads.ts'
-import { liveId } from '../system/live-tables.ts'
-import { LiveFailure, tooMany } from './live-failure.ts'
-import { LiveMemory } from './live-memory.ts'
 import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
 import { LiveTable } from './live-table.ts'
-import { Subscription, type SubscriptionHost } from './subscription.ts'
+import type { SubscriptionHost } from './subscription.ts'
 
 /** Members that are notified between two clock reads. */
 const MEMBERS_PER_CHECK = 16
@@ -37,13 +25,11 @@ const EVENT_BYTES = 100
 type Queued = RowEvent | 'schema'
 
 /** Listens to the effects of the entries that this node applies. */
-export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
+export class LiveHub implements EffectsListener, SubscriptionHost {
   readonly host: QueryHost
   readonly reads: SqlReads
   readonly plans: LivePlans
-  readonly memory: LiveMemory
-  readonly #clock: Clock
-  readonly #subscriptions = new Set<Subscription>()
+  readonly #onQueued: (bytes: number) => void
   /** Keyed by the rows' key prefix, so each owner has a separate LiveTable. */
   readonly #tables = new Map<ByteString, LiveTable>()
   /** The number of LiveTables for each table id. */
@@ -57,44 +43,29 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   /** The delivery of the next event, while it is in progress. */
   #delivering: Iterator<void> | null = null
 
-  constructor(host: QueryHost, reads: SqlReads) {
+  /** `onQueued` is told how much the queue has grown or shrunk, and may reset the hub. */
+  constructor(host: QueryHost, reads: SqlReads, onQueued: (bytes: number) => void) {
     this.host = host
-    this.#clock = host.clock
     this.reads = reads
     this.plans = new LivePlans(host)
-    this.memory = new LiveMemory(host.clientBytes)
+    this.#onQueued = onQueued
   }
 
-  open(requested: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription {
-    // Resuming from 0 means reading everything.
-    const request = requested.from === 0 ? { ...requested, from: null, lastRows: null } : requested
-    const subscription = new Subscription(this, request, options, sink)
-    this.#subscriptions.add(subscription)
-    if (!this.memory.admit(subscription, options.principal, subscription.textBytes))
-      this.#clock.defer(() => subscription.fail(tooMany()))
-    else this.host.scheduler.wake(subscription)
-    return subscription
+  get queuedBytes(): number {
+    return this.#bytes
   }
 
-  list(): readonly LiveQueryStatus[] {
-    return [...this.#subscriptions].map(({ status }) => status)
-  }
-
-  get count(): number {
-    return this.#subscriptions.size
-  }
-
-  effects({ rows, schemaChanged, killed }: Effects): void {
-    if (killed !== '') this.#clock.defer(() => this.#kill(killed))
+  effects({ rows, schemaChanged }: Effects): void {
     if (this.#tables.size === 0) return
     // P21: the rows of a commit are written with its new definitions.
     if (schemaChanged) this.#queue.push('schema')
+    const before = this.#bytes
     for (const row of rows) {
       this.#queue.push(row)
       this.#bytes += EVENT_BYTES + (row.before?.length ?? 0) + (row.after?.length ?? 0)
     }
-    if (this.#bytes > limits.liveQueueBytes) this.reset()
-    else if (this.#queue.length > 0) this.host.scheduler.wake(this.#delivery, 'high')
+    this.#onQueued(this.#bytes - before)
+    if (this.#queue.length > 0) this.host.scheduler.wake(this.#delivery, 'high')
   }
 
   /** Discards the queue. Each member then reads what it has missed. */
@@ -138,17 +109,6 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     return this.#doneSeq
   }
 
-  forget(subscription: Subscription): void {
-    this.#subscriptions.delete(subscription)
-    this.memory.release(subscription)
-  }
-
-  #kill(id: string): void {
-    const { name } = this.host.status()
-    const failure = new LiveFailure('KILLED', 'ended by KILL LIVE QUERY')
-    for (const one of [...this.#subscriptions]) if (liveId(name, one.status) === id) one.fail(failure)
-  }
-
   /** Adjusts the number of owners whose rows in the table are subscribed to. */
   #watch(table: number, delta: 1 | -1): void {
     const before = this.#watched.get(table) ?? 0
@@ -165,6 +125,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   #empty(): void {
     this.#queue = []
     this.#next = 0
+    this.#onQueued(-this.#bytes)
     this.#bytes = 0
     this.#delivering = null
   }

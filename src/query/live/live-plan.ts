@@ -98,11 +98,13 @@ export class LivePlans {
 
   constructor(host: QueryHost) {
     this.#host = host
-    const { tables } = host.group.state
+    const { tables, sharding } = host.group.state
     this.#templates = new PlanCache(
       (call, inputs) => this.#bind(call, inputs),
       ({ uses }) => uses,
       ({ select, table }) => fitsTableSize(select.access.tableRows, tables.rowsOf(table.id)),
+      // A template has its shard's own definition, with the `_seq` from which a client can resume.
+      sharding.isShard ? sharding.count : 1,
     )
   }
 

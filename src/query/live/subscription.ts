@@ -7,7 +7,7 @@
 
 import { actorOf } from '../../api/actor.ts'
 import { errorOfResult } from '../../api/command-error.ts'
-import type { ExecuteOptions } from '../../api/execute.ts'
+import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import type {
   LiveChange,
   LiveError,
@@ -33,7 +33,7 @@ import { readTombstone } from '../../sql/rows/changes.ts'
 import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { QueryHost } from '../host.ts'
+import { linearizableInShard, type QueryHost } from '../host.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { InitialRows } from './initial-rows.ts'
@@ -54,17 +54,25 @@ export interface SubscriptionHost {
   readonly host: QueryHost
   readonly reads: SqlReads
   readonly plans: LivePlans
-  readonly memory: LiveMemory
   readonly doneSeq: number
   join(plan: LivePlan, member: LiveMember): LiveQuery
   leave(query: LiveQuery, member: LiveMember): void
+}
+
+/** The part of LiveService that a subscription uses. */
+export interface SubscriptionOwner {
+  readonly meta: SubscriptionHost
+  readonly memory: LiveMemory
+  hubOf(request: LiveRequest, context: GatewayContext, principal: Principal): SubscriptionHost
   forget(subscription: LiveSubscription): void
 }
 
 export class Subscription implements Task, LiveMember, LiveSubscription {
-  readonly #hub: SubscriptionHost
+  readonly #owner: SubscriptionOwner
+  /** It is fixed once the subscription has begun, because each group has its own `_seq`. */
+  #hub: SubscriptionHost
   readonly #request: LiveRequest
-  readonly #options: ExecuteOptions
+  #options: ExecuteOptions
   readonly #sink: LiveSink
   /** Fixes NOW() and CURRENT_USER for the life of the subscription. */
   readonly #context: GatewayContext
@@ -94,7 +102,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   #changes = 0
   #updatedMs = 0
 
-  constructor(hub: SubscriptionHost, request: LiveRequest, options: ExecuteOptions, sink: LiveSink) {
+  constructor(owner: SubscriptionOwner, request: LiveRequest, options: ExecuteOptions, sink: LiveSink) {
+    const hub = owner.meta
+    this.#owner = owner
     this.#hub = hub
     this.#request = request
     this.#options = options
@@ -137,7 +147,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#leave()
     this.#slowTimer?.cancel()
     this.#releaseAccount?.()
-    this.#hub.forget(this)
+    this.#owner.forget(this)
   }
 
   // --- As a member ---
@@ -190,6 +200,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   /** Does one read, or prepares for one. Calls `done`, possibly synchronously, when another step may follow. */
   #advance(done: (next: Step) => void): void {
+    if (this.#beginSeq === null) this.#chooseHub()
     if (!this.#isConfirmed) return this.#readBarrier(done)
     if (!this.#sink.hasRoom) return this.#awaitRoom()
     const reader = this.#currentQuery()
@@ -212,6 +223,15 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
         done(this.#onChanges(reader, decodeChangedSince(result.reply)))
       }),
     )
+  }
+
+  #chooseHub(): void {
+    const hub = this.#owner.hubOf(this.#request, this.#context, this.#options.principal)
+    if (hub === this.#hub) return
+    this.#hub = hub
+    this.#reader = null
+    this.#isConfirmed = false
+    if (this.#options.minRevision) this.#options = linearizableInShard(this.#options)
   }
 
   /** This node's applied state must be fresh enough, which takes a ReadIndex round as for any other query. */
@@ -252,7 +272,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
     this.#account = principal.account?.now ?? null
     const plan = this.#hub.plans.get(this.#request, this.#context, actor)
-    if (!this.#hub.memory.holdPlan(this, plan)) throw tooMany()
+    // A table of the other group has taken the name.
+    if (this.#hub.host.hosts.ofTable(plan.form.table, plan.owner) !== this.#hub.host) throw tooOld()
+    if (!this.#owner.memory.holdPlan(this, plan)) throw tooMany()
     this.#reader = new LiveQuery(plan)
     if (before !== null && this.#beginSeq !== null) {
       const { table, shape } = before.plan.form
@@ -390,7 +412,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   #send(change: LiveChange): void {
     this.#changes++
-    this.#updatedMs = Math.floor(this.#hub.host.group.logTimeMs())
+    this.#updatedMs = Math.floor(this.#owner.meta.host.group.logTimeMs())
     this.#sink.change(change)
   }
 

@@ -1,10 +1,11 @@
 /**
  * The rows of pg_locks, pg_stat_activity and pg_stat_progress_copy, and the functions that go with them. All cover the
  * whole cluster. An account that is not an administrator sees only its own connections and locks, and no row shows a
- * key (P13).
+ * key (P13). The locks of shards are shown as this node has applied them, so that they need no quorum there.
  */
 
 import type { ListedBackend } from '../../api/backends.ts'
+import type { Group } from '../../api/group.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest } from '../../engine/locks/lock-request.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
@@ -48,8 +49,15 @@ function isVisible({ actor }: Reader, { client }: HolderRecord): boolean {
   return isAtLeast(actor.role, 'dba') || client.account === actor.user
 }
 
-function visibleHolders({ group }: QueryHost, reader: Reader): HolderRecord[] {
-  return group.state.locks.holders().filter((holder) => isVisible(reader, holder))
+interface GroupHolder {
+  readonly group: Group
+  readonly holder: HolderRecord
+}
+
+function visibleHolders({ hosts }: QueryHost, reader: Reader): GroupHolder[] {
+  return hosts.all
+    .flatMap(({ group }) => group.state.locks.holders().map((holder) => ({ group, holder })))
+    .filter(({ holder }) => isVisible(reader, holder))
 }
 
 function micros(wallMs: number | null): number | null {
@@ -78,14 +86,14 @@ export function activitySource(
 
 function* lockRows(host: QueryHost, reader: Reader): Generator<SystemRow> {
   // Records change in place while the rows are read in time slices.
-  const holders = visibleHolders(host, reader).map((holder) => ({
+  const holders = visibleHolders(host, reader).map(({ group, holder }) => ({
     identity: {
-      virtualtransaction: `${holder.session}/${holder.number}`,
+      virtualtransaction: `${group.state.sharding.isShard ? `${group.id}:` : ''}${holder.session}/${holder.number}`,
       pid: holder.client.processId || null,
     },
     grants: [...holder.grants],
     waiting: holder.waiting,
-    waitstart: micros(host.group.state.wallTime.toWall(holder.waitingSinceMs)),
+    waitstart: micros(group.state.wallTime.toWall(holder.waitingSinceMs)),
   }))
   for (const { identity, grants, waiting, waitstart } of holders) {
     // A lock that is held in both scopes has one row.
@@ -114,7 +122,7 @@ export class ClusterActivity implements BackendAccess {
   readonly #host: QueryHost
   readonly #reader: Reader
   readonly #backends: ReadonlyMap<number, ListedBackend>
-  readonly #holders: ReadonlyMap<number, HolderRecord>
+  readonly #holders: ReadonlyMap<number, GroupHolder>
 
   /** Asks the other nodes for their connections, and then waits for the locks that those have taken. */
   static gather(
@@ -133,8 +141,8 @@ export class ClusterActivity implements BackendAccess {
     this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
-    const connected = visibleHolders(host, reader).filter(({ client }) => client.processId !== 0)
-    this.#holders = new Map(connected.map((holder) => [holder.client.processId, holder]))
+    const connected = visibleHolders(host, reader).filter(({ holder }) => holder.client.processId !== 0)
+    this.#holders = new Map(connected.map((each) => [each.holder.client.processId, each]))
   }
 
   signal(processId: number, action: 'cancel' | 'terminate'): boolean {
@@ -145,8 +153,8 @@ export class ClusterActivity implements BackendAccess {
 
   /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */
   blockers(processId: number): number[] {
-    const holder = this.#holders.get(processId)
-    const blockers = holder === undefined ? [] : this.#host.group.state.locks.blockers(holder)
+    const found = this.#holders.get(processId)
+    const blockers = found?.group.state.locks.blockers(found.holder) ?? []
     return blockers
       .filter((blocker) => isVisible(this.#reader, blocker))
       .map(({ client }) => client.processId)
@@ -180,7 +188,7 @@ export class ClusterActivity implements BackendAccess {
   *rows(): Generator<SystemRow> {
     const { definitions } = this.#reader
     for (const backend of this.#visible()) {
-      const waiting = this.#holders.get(backend.processId)?.waiting ?? null
+      const waiting = this.#holders.get(backend.processId)?.holder.waiting ?? null
       const [wait_event_type, wait_event] =
         backend.state !== 'active'
           ? ['Client', 'ClientRead']

@@ -3,10 +3,10 @@
  * planned against the meta group's catalog, so that all shards share the plans.
  */
 
-import type { ExecuteOptions } from '../../api/execute.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
+import { linearizableInShard } from '../host.ts'
 import { type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, type Isolation, isInShard } from '../transactions/transaction.ts'
@@ -41,7 +41,8 @@ export function enterHome(
   const home = homeOf(uses, actor)
   const { anchor, foreign } = home
   const usesShard = isInShard(anchor) || isInShard(foreign)
-  const call = usesShard && given.options.minRevision ? { ...given, options: forShard(given.options) } : given
+  const call =
+    usesShard && given.options.minRevision ? { ...given, options: linearizableInShard(given.options) } : given
   const isolation = isolationOf(call, home)
   const keepsSnapshot = isolation !== 'read committed'
   if (uses.advisoryLocks) checkSameGroup(transaction?.anchor ?? null, ADVISORY_LOCK)
@@ -68,7 +69,7 @@ export function fixHome(deps: ReadDeps, call: StatementCall, anchor: HomeAnchor,
   // A shard could not refuse the writes of a session that has lost its advisory locks (P18).
   if (session.holder?.sessionLocks.size) checkSameGroup(ADVISORY_LOCK, anchor)
   if (transaction === null) return
-  checkSameGroup(transaction.anchor, anchor, isRead || transaction.snapshot !== null)
+  checkSameGroup(transaction.anchor, anchor, isRead)
   if (transaction.anchor === null) transaction.fixHome(depsOf(deps, call, anchor), anchor)
 }
 
@@ -79,11 +80,6 @@ function depsOf(
 ): ReadDeps {
   const host = isInShard(anchor) ? hosts.ofOwner(call.actor.owner) : hosts.meta
   return { host, reads: reads.of(host) }
-}
-
-/** M16: a minimum revision is one of the meta group, so only a linearizable read of a shard is certain to meet it. */
-function forShard(options: ExecuteOptions): ExecuteOptions {
-  return { ...options, consistency: 'linearizable', minRevision: 0 }
 }
 
 /** M15: a single query can always read both groups, and so can a single write over HTTP. */
@@ -110,7 +106,7 @@ function waitsForShard(
     // The shard learns of a transaction's schema changes only after its commit.
     if (host.hosts.tables.definitions.tableById(table.id) !== table) throw crossGroup(table, SCHEMA_CHANGE)
     if (isCopyOf(table, group.state.tables.definitions.tableById(table.id))) continue
-    group.readBarrier(forShard(options), (code) =>
+    group.readBarrier(linearizableInShard(options), (code) =>
       postpone(code === null ? { kind: 'again' } : refusedWith(code)),
     )
     return true

@@ -62,7 +62,7 @@ function remedyFor(other: HomeAnchor, isRead: boolean): string {
     return 'take the lock in another session, or lock rows with SELECT … FOR UPDATE'
   return isRead
     ? 'read both in a single statement outside a transaction, or in an interactive READ COMMITTED transaction'
-    : 'write or lock them in separate transactions'
+    : 'use them in separate transactions'
 }
 
 function nameOf(anchor: HomeAnchor): string {

@@ -90,7 +90,7 @@ function* stats(host: QueryHost, definitions: Definitions): Generator<SystemRow>
   for (const { name } of definitions.namespaces) {
     for (const { id } of definitions.tablesOf(name)) {
       count++
-      rows += tables.rowsOf(id)
+      rows += host.hosts.tables.rowsOf(id)
     }
   }
   const status = host.status()

@@ -38,7 +38,7 @@ import { Scheduler } from '../../lib/scheduler.ts'
 import { NodeServices } from '../../node/node-services.ts'
 import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { LiveHub } from '../../query/live/live-hub.ts'
+import type { LiveService } from '../../query/live/live-service.ts'
 import type { QueryService } from '../../query/query-service.ts'
 import { encodeWrite, reportingAccountChange } from '../../replica/authorization-stamps.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
@@ -73,7 +73,7 @@ export class FakeExecutor implements Executor {
   readonly watches: WatchHub
   readonly listings: Listings
   readonly sql: QueryService
-  readonly live: LiveHub
+  readonly live: LiveService
   readonly topics: TopicApi
   readonly fileStore: FileService
   readonly accounts: AccountService

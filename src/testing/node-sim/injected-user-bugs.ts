@@ -6,6 +6,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { writeU32 } from '../../lib/bytes.ts'
 import { decodeAuthStamp, encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { LiveHub } from '../../query/live/live-hub.ts'
+import { LiveService } from '../../query/live/live-service.ts'
 import { AccountCache } from '../../services/accounts/account-cache.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
@@ -45,7 +46,7 @@ export const userBugs = {
   accountsOutliveSnapshot: () => patch(AccountCache.prototype, 'forgetAll', () => () => {}),
   /** A live query keeps using the account as it was when the query began. */
   liveOutlivesAccount: () =>
-    intercept(LiveHub.prototype, 'open', ({ original }, request, options, sink) => {
+    intercept(LiveService.prototype, 'open', ({ original }, request, options, sink) => {
       const { name, account } = options.principal
       const frozen = account === null ? null : { name, now: account.now, hold: () => () => {} }
       return original(request, { ...options, principal: { name, account: frozen } }, sink)

@@ -1,7 +1,7 @@
 /** The multipart form of POST /v1/api/sql: its text parts are the request, and its files are staged as they arrive. */
 
 import { isUtf8 } from 'node:buffer'
-import type { Upload } from '../../../api/files.ts'
+import type { Upload, UploadedFile, UsableParts } from '../../../api/files.ts'
 import type { StatementError } from '../../../api/sql.ts'
 import { type Json, readJson } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -13,6 +13,9 @@ import { type FormPart, formParts } from './multipart.ts'
 
 const FILE_PREFIX = 'file:'
 const TEXT_PARTS = ['sql', 'params', 'namespace_id', 'dialect', 'database']
+const STAGED_ELSEWHERE =
+  'The files arrived before their table was known, and were not stored in its Raft group; ' +
+  'send the parts sql, namespace_id, dialect and database before the files'
 const INTERRUPTED: StatementError = {
   kind: 'cluster',
   code: 'NO_QUORUM',
@@ -34,13 +37,19 @@ export async function readSqlForm(call: HttpCall, upload: Upload): Promise<SqlFo
   let room = limits.formTextBytes
   let usable: readonly string[] | null = null
   let checkedTexts = -1
+  /** The group that the files are staged in, and the number of text parts that it was chosen by. */
+  let staging: { readonly group: number | undefined; readonly texts: number } | undefined
   for await (const part of formParts(call.request.raw, clock, config.httpHeadersMs)) {
     if (part.name.startsWith(FILE_PREFIX)) {
-      if (checkedTexts < texts.size && usable?.length !== 0) usable = await usableParts(call, texts)
+      if (checkedTexts < texts.size && usable?.length !== 0) {
+        const { parts, group } = await usableParts(call, texts)
+        usable = parts
+        staging ??= { group, texts: texts.size }
+      }
       checkedTexts = texts.size
       // One file without a placeholder fails the whole request.
       if (usable?.includes(part.name.slice(FILE_PREFIX.length)) === false) usable = []
-      await stage(call, upload, part, usable?.length === 0)
+      await stage(call, upload, part, { isUnused: usable?.length === 0, group: staging?.group })
       continue
     }
     if (!TEXT_PARTS.includes(part.name))
@@ -52,6 +61,10 @@ export async function readSqlForm(call: HttpCall, upload: Upload): Promise<SqlFo
     texts.set(part.name, bytes.toString())
   }
   if (!texts.get('sql')?.trim()) throw invalid('EMPTY_SQL', 'No SQL statements provided')
+  if (staging?.group !== undefined && staging.texts < texts.size) {
+    const { parts, group } = await usableParts(call, texts)
+    if (parts?.length && group !== staging.group) throw invalid('CROSS_GROUP', STAGED_ELSEWHERE)
+  }
   const files = [...upload.files].map(([part, { name, mime, sha256 }]) => [part, name, mime, sha256])
   return {
     members: membersOf(texts),
@@ -70,10 +83,7 @@ function membersOf(texts: ReadonlyMap<string, string>): Record<string, Json> {
 }
 
 /** See FileService.usableParts(). Throws if one of the text parts so far is invalid. */
-async function usableParts(
-  call: HttpCall,
-  texts: ReadonlyMap<string, string>,
-): Promise<readonly string[] | null> {
+async function usableParts(call: HttpCall, texts: ReadonlyMap<string, string>): Promise<UsableParts> {
   // These defaults are valid with any other parts.
   const body = sqlBodyOf({ sql: '', dialect: 'postgres', ...membersOf(texts) })
   const preview = {
@@ -83,22 +93,23 @@ async function usableParts(
     dialect: texts.has('dialect') || body.database !== undefined ? (body.dialect ?? 'classic') : undefined,
     database: body.database,
   }
-  const parts = await call.runFileStep<readonly string[] | null>('read', body.text.length, (options, done) =>
+  const { parts, group } = await call.runFileStep<UsableParts>('read', body.text.length, (options, done) =>
     call.frontend.executor.fileStore.usableParts(preview, options, done),
   )
-  if (parts === null) return null
+  if (parts === null) return { parts, group }
   const { size } = new Set(parts)
-  return size > limits.requestFiles || Number(call.header('content-length')) > formBytes(size) ? [] : parts
+  const isTooMuch = size > limits.requestFiles || Number(call.header('content-length')) > formBytes(size)
+  return { parts: isTooMuch ? [] : parts, group }
 }
 
 async function stage(
   call: HttpCall,
   upload: Upload,
   { name, filename, type, content }: FormPart,
-  isUnused: boolean,
+  use: Pick<UploadedFile, 'isUnused' | 'group'>,
 ): Promise<void> {
   const part = name.slice(FILE_PREFIX.length)
-  const writer = upload.add({ part, name: filename || part, mime: type, isUnused })
+  const writer = upload.add({ part, name: filename || part, mime: type, ...use })
   const store = async (
     bytes: number,
     step: (done: (error: StatementError | null) => void) => void,

@@ -1,0 +1,325 @@
+/** SQL on a cluster with shards. Whatever is not refused must answer as it does without them. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { SqlRequest } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
+import { groupOfOwner } from '../../protocol/shards.ts'
+import { type ClusterSqlClient, SqlCluster } from '../../testing/queries/sql-cluster.ts'
+
+const SHARDS = 2
+const CROSS_GROUP = /^ERROR 0A000 USER table 'default\.\w+' is in a shard/
+const POSTGRES = { dialect: 'postgres' } as const
+const SETUP = [
+  "CREATE USER ann WITH PASSWORD 'a-long-password' ROLE service",
+  "CREATE USER cat WITH PASSWORD 'a-long-password' ROLE service",
+  'CREATE USER TABLE notes (id int PRIMARY KEY, tag int, body text)',
+  'CREATE USER TABLE counted (id serial PRIMARY KEY, n int)',
+  'CREATE TABLE tags (id int PRIMARY KEY, name text)',
+  "INSERT INTO tags VALUES (1, 'red'), (2, 'blue')",
+]
+const JOIN = 'SELECT n.id, name FROM notes n JOIN tags t ON t.id = tag ORDER BY 1'
+
+function start(shards = SHARDS, names = ['n1']) {
+  const cluster = new SqlCluster({ params: { shards }, names })
+  const root = cluster.client()
+  for (const text of SETUP) succeed(root, text)
+  return { cluster, root, ann: cluster.client('ann', names.length - 1), cat: cluster.client('cat') }
+}
+
+function succeed(client: ClusterSqlClient, ...texts: readonly string[]): void {
+  for (const text of texts) assert.doesNotMatch(client.query(text), /^ERROR/, text)
+}
+
+function keyed(key: string): Partial<SqlRequest> {
+  return { ...POSTGRES, idempotency: { key: Buffer.from(key), fingerprint: Buffer.alloc(32) } }
+}
+
+function groupOf({ machine }: ClusterSqlClient, id: number) {
+  const { meta, shards } = must(machine.node, 'node').groups
+  return must([meta, ...shards][id], 'group')
+}
+
+const EVERYWHERE = [
+  "INSERT INTO notes VALUES (1, 1, current_user), (2, 2, 'b') RETURNING *",
+  'SELECT * FROM notes WHERE id = 1',
+  "UPDATE notes SET body = body || '!' WHERE tag > 0",
+  JOIN,
+  'SELECT (SELECT count(*) FROM tags), count(*) FROM tagged',
+  'INSERT INTO notes SELECT id + 10, id, name FROM tags',
+  'INSERT INTO notes SELECT max(id) + 1 FROM notes',
+  'UPDATE notes SET body = name FROM tags t WHERE t.id = tag AND notes.id = 2',
+  'INSERT INTO tags SELECT id + 100, body FROM notes',
+  'DELETE FROM tags WHERE id - 100 IN (SELECT id FROM notes) RETURNING name',
+  'INSERT INTO counted (n) VALUES (1), (2) RETURNING id',
+  'UPDATE counted SET id = DEFAULT WHERE n = 1 RETURNING id',
+  "INSERT INTO notes VALUES (1000 + nextval('counted_id_seq'))",
+  "SELECT nextval('counted_id_seq') FROM notes WHERE id = 1",
+  'BEGIN; INSERT INTO notes VALUES (20); DELETE FROM notes WHERE id = 11; COMMIT',
+  'BEGIN; INSERT INTO notes VALUES (21); INSERT INTO counted (n) VALUES (3); COMMIT',
+  'BEGIN; DELETE FROM notes; SELECT count(*) FROM notes; ROLLBACK; UPDATE tags SET name = name WHERE id = 0',
+  'DO $$ BEGIN FOR i IN 30..32 LOOP INSERT INTO notes VALUES (i); END LOOP; END $$',
+  "SELECT count(*) FROM notes, pg_class WHERE relname = 'notes'",
+  'SELECT count(*) FROM notes, pg_roles WHERE rolname = current_user',
+  'SELECT id FROM notes WHERE id < 3 ORDER BY 1 FOR UPDATE',
+  "INSERT INTO events VALUES (1, '[1,0]'), (2, '[0,1]')",
+  'SELECT name FROM events JOIN tags USING (id) ORDER BY 1',
+  'SELECT * FROM counted ORDER BY 1',
+  'SELECT * FROM notes ORDER BY 1',
+]
+const ON_CONNECTION = [
+  'BEGIN',
+  'SAVEPOINT early',
+  "SELECT nextval('counted_id_seq'), count(*) FROM tags",
+  'LOCK TABLE notes IN ROW EXCLUSIVE MODE',
+  'INSERT INTO notes VALUES (40, 1)',
+  'SET CONSTRAINTS ALL IMMEDIATE',
+  'SELECT count(*) FROM tags',
+  `DECLARE c CURSOR FOR ${JOIN}`,
+  'FETCH ALL c',
+  'ROLLBACK TO early',
+  'COPY counted (n) FROM STDIN',
+  'PREPARE p AS INSERT INTO notes VALUES ($1)',
+  'EXECUTE p(41)',
+  'COMMIT',
+  'BEGIN',
+  "UPDATE tags SET name = 'green' WHERE id = 1",
+  JOIN,
+  'SELECT id FROM notes WHERE id = 41',
+  'COMMIT',
+  'BEGIN ISOLATION LEVEL SERIALIZABLE',
+  'SELECT 1',
+  'UPDATE notes SET tag = 2 WHERE tag IS NULL',
+  "SELECT relname FROM pg_class WHERE relname = 'notes'",
+  'COMMIT',
+  "SET wide_statements = 'batches'",
+  'COPY notes (id) FROM STDIN',
+  'CREATE TABLE copied AS SELECT id FROM notes',
+  'SELECT count(*), (SELECT sum(id) FROM counted) FROM copied',
+]
+const AS_ROOT = [
+  "EXECUTE AS USER 'ann' (INSERT INTO counted (n) VALUES (9) RETURNING id)",
+  "EXECUTE AS USER 'cat' (SELECT id FROM notes ORDER BY 1)",
+  "EXECUTE AS USER 'cat' (SELECT id FROM events ORDER BY COSINE_DISTANCE(v, '[0,1]') LIMIT 1)",
+  'SELECT count(*) FROM notes',
+  "SELECT metric_value FROM system.stats WHERE metric_name = 'total_rows'",
+]
+
+test('M14: statements on every route answer as they do without shards, and rows are only in their home', () => {
+  const [plain, sharded] = [0, SHARDS].map((shards) => {
+    const { cluster, root, ann, cat } = start(shards, ['n1', 'n2', 'n3'])
+    succeed(root, `CREATE VIEW tagged AS ${JOIN}`)
+    const answers = [
+      root.request(
+        'CREATE STREAM TABLE events (id INT PRIMARY KEY, v EMBEDDING(2)) WITH (TTL_SECONDS = 600)',
+      ),
+      ...EVERYWHERE.map((text, at) => `${text}: ${cat.request(text, keyed(`${at}`))}`),
+      ...[...EVERYWHERE, ...ON_CONNECTION].map((text) => `${text}: ${ann.query(text, '50\n51\n')}`),
+    ]
+    cluster.pass(200)
+    return { root, answers: [...answers, ...AS_ROOT.map((text) => `${text}: ${root.request(text)}`)] }
+  })
+  const { root, answers } = must(sharded, 'cluster')
+  assert.deepEqual(answers, plain?.answers)
+  assert.deepEqual(
+    answers.filter((answer) => answer.includes('ERROR')),
+    [],
+  )
+  const hasRows = (name: string): boolean[] =>
+    [0, 1, 2].map((id) => {
+      const { tables } = groupOf(root, id).state
+      return tables.rowsOf(must(tables.definitions.table('default', name), name).id) > 0
+    })
+  assert.deepEqual(
+    [hasRows('notes'), hasRows('tags')],
+    [
+      [false, true, true],
+      [true, false, false],
+    ],
+  )
+})
+
+test('M14: what needs two homes is refused without an effect, and the error names both objects', () => {
+  const { root } = start()
+  const [user, shared] = ['INSERT INTO notes VALUES (1)', 'INSERT INTO tags VALUES (3)']
+  const cases = [
+    [`${user}; ${shared}`, /SHARED table 'default.tags'.*separate/],
+    [`${shared}; ${user}`, /SHARED table 'default.tags'.*separate/],
+    [`WITH w AS (${user}) ${shared}`, /'default.tags'/],
+    [`DO $$ BEGIN ${user}; ${shared}; END $$`, /'default.tags'/],
+    [`${user}; SELECT * FROM tags FOR SHARE`, /'default.tags'/],
+    ['LOCK TABLE notes, tags', /'default.tags'/],
+    [`${user}; CREATE TABLE fresh (id int)`, /a schema change/],
+    [`CREATE TABLE fresh (id int); ${user}`, /a schema change/],
+    ['TRUNCATE notes; SELECT * FROM notes', /a schema change/],
+    [`${user}; SELECT pg_advisory_lock(1)`, /an advisory lock/],
+    [`SELECT pg_advisory_xact_lock(1); ${user}`, /an advisory lock/],
+  ] as const
+  for (const [text, other] of cases) {
+    for (const answer of [
+      root.query(`BEGIN; ${text}; COMMIT`),
+      root.request(`BEGIN; ${text}; COMMIT`, POSTGRES),
+    ]) {
+      assert.match(answer, CROSS_GROUP, `${text}: ${answer}`)
+      assert.match(answer, other)
+    }
+    succeed(root, 'ROLLBACK')
+  }
+  const counts = ['notes', 'tags', 'pg_locks', "pg_class WHERE relname = 'fresh'"]
+  assert.equal(root.query(`SELECT ${counts.map((from) => `(SELECT count(*) FROM ${from})`)}`), '0|2|0|0')
+})
+
+test('M15: a retained snapshot covers one group', () => {
+  const { cluster, ann } = start()
+  succeed(ann, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT * FROM notes')
+  succeed(cluster.client('ann'), 'INSERT INTO notes VALUES (1, 1)')
+  assert.equal(ann.query('SELECT count(*) FROM notes'), '0')
+  assert.match(ann.query('SELECT * FROM tags'), CROSS_GROUP)
+  // This is what pg_dump does.
+  succeed(
+    ann,
+    'ROLLBACK',
+    'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY',
+    'SELECT count(*) FROM pg_class',
+  )
+  succeed(ann, 'LOCK TABLE notes, tags IN ACCESS SHARE MODE', 'SELECT * FROM tags')
+  assert.match(ann.query('SELECT * FROM notes WHERE id = 1'), CROSS_GROUP)
+  assert.match(ann.request(`BEGIN; ${JOIN}; COMMIT`), /READ COMMITTED/)
+})
+
+test('M15: a query sees every SHARED row that was written before a USER row that it sees', () => {
+  const { cluster, ann } = start()
+  const writer = cluster.client('ann')
+  const waiting: (() => void)[] = []
+  for (const group of [groupOf(ann, 0), groupOf(ann, groupOfOwner('ann', SHARDS))]) {
+    const snapshot = group.snapshot.bind(group)
+    group.snapshot = (options, done) => void waiting.push(() => snapshot(options, done))
+  }
+  const answer = ann.start(JOIN.replace('JOIN', 'LEFT JOIN'))
+  for (const id of [3, 4]) {
+    cluster.until('the query asks for a snapshot', () => waiting.length > 0)
+    succeed(writer, `INSERT INTO tags VALUES (${id}, 'new')`, `INSERT INTO notes VALUES (${id}, ${id})`)
+    ann.machine.sim.process.schedule(0, 'snapshot', must(waiting.pop(), 'snapshot'))
+  }
+  assert.equal(answer(), '3|new')
+})
+
+test('M8: a schema change fails the transactions of a shard with 40001, and their connections continue', () => {
+  const { cluster, root, ann, cat } = start()
+  const waiter = cluster.client('ann')
+  succeed(ann, 'INSERT INTO notes VALUES (1, 0)', 'BEGIN', 'UPDATE notes SET tag = 5', 'SAVEPOINT s')
+  succeed(cat, 'BEGIN', 'INSERT INTO notes VALUES (1)')
+  const update = waiter.start('UPDATE notes SET tag = tag + 1 WHERE id = 1 RETURNING tag')
+  const { locks } = groupOf(ann, groupOfOwner('ann', SHARDS)).state
+  cluster.until('the update waits', () => locks.holders().some(({ waiting }) => waiting !== null))
+  assert.equal(root.query('SELECT count(*) FROM pg_locks WHERE NOT granted'), '1')
+  succeed(root, 'ALTER TABLE notes ADD extra int')
+  assert.equal(update(), '1')
+  for (const answer of [ann.query('SELECT * FROM notes'), ann.query('ROLLBACK TO s'), cat.query('COMMIT')])
+    assert.match(answer, /^ERROR 40001/)
+  succeed(ann, 'ROLLBACK', 'BEGIN', 'DELETE FROM notes', 'COMMIT')
+  succeed(cat, 'INSERT INTO notes VALUES (1)')
+  assert.ok([ann, cat, waiter].every(({ isTerminated }) => !isTerminated))
+})
+
+test('M16: a session with an advisory lock can read its shard, but not write there', () => {
+  const { ann } = start()
+  succeed(ann, 'INSERT INTO notes VALUES (1)', 'SELECT pg_advisory_lock(id) FROM notes')
+  assert.match(ann.query('DELETE FROM notes'), /an advisory lock/)
+  assert.equal(ann.query('SELECT pg_advisory_unlock(id) FROM notes'), 't')
+  assert.equal(ann.query('DELETE FROM notes'), 'DELETE 1')
+})
+
+test("M16: a shard's transaction draws after a transaction that alters the sequence, and keeps its row locks", () => {
+  const { cluster, root, ann } = start()
+  succeed(root, 'BEGIN', 'ALTER SEQUENCE counted_id_seq RESTART 70')
+  succeed(ann, 'BEGIN', 'INSERT INTO notes VALUES (1)')
+  const insert = ann.start('INSERT INTO counted (n) VALUES (1) RETURNING id')
+  const { locks } = groupOf(ann, 0).state
+  cluster.until('the draw waits', () => locks.holders().some(({ waiting }) => waiting !== null))
+  succeed(root, 'COMMIT')
+  assert.equal(insert(), '70')
+  assert.equal(locks.holders().length, 0)
+  assert.match(cluster.client('ann').query('SET lock_timeout = 50; INSERT INTO notes VALUES (1)'), /55P03/)
+  succeed(ann, 'COMMIT')
+})
+
+test('M16: a keyed step has one answer, even if its table has since gone or moved to the other group', () => {
+  const { root } = start()
+  const requests = [
+    'INSERT INTO counted (n) VALUES (1) RETURNING id',
+    "EXECUTE AS USER 'ann' (INSERT INTO counted VALUES (7) RETURNING id)",
+    "EXECUTE AS USER 'cat' (INSERT INTO counted VALUES (7) RETURNING id)",
+    'INSERT INTO tags VALUES (3); INSERT INTO later VALUES (1)',
+    'INSERT INTO notes VALUES (1); DROP TABLE notes; CREATE TABLE notes (id int)',
+  ]
+  const send = (): string[] => requests.map((text, at) => root.request(text, keyed(`${at}`)))
+  const first = send()
+  assert.deepEqual(first.slice(0, 3), ['1', '7', '7'])
+  assert.deepEqual(send(), first)
+  succeed(root, 'DROP TABLE counted', 'CREATE USER TABLE later (id int PRIMARY KEY)')
+  assert.deepEqual(send(), first)
+  assert.equal(root.query('SELECT id FROM notes UNION ALL SELECT id FROM later'), '')
+})
+
+test("M16: a minimum revision refers to the meta group, and a shard's messages reach topics and listeners", () => {
+  const { cluster, root, ann } = start()
+  for (let n = 0; n < 20; n++) cluster.run(root.machine, ['SET', 'key', `${n}`])
+  const listener = cluster.client('ann')
+  succeed(listener, 'LISTEN news')
+  succeed(root, 'CREATE TOPIC changes', 'ALTER TOPIC changes ADD SOURCE notes ON INSERT')
+  succeed(ann, "BEGIN; NOTIFY news, 'hello'; INSERT INTO notes VALUES (1, 1); COMMIT")
+  const options = { consistency: 'stale', minRevision: groupOf(ann, 0).state.revision } as const
+  assert.ok(options.minRevision > groupOf(ann, groupOfOwner('ann', SHARDS)).state.revision)
+  assert.equal(ann.request(JOIN, {}, options), '1|red')
+  assert.equal(ann.request('INSERT INTO counted (n) VALUES (1)', {}, options), 'OK 1')
+  cluster.until('the notification arrives', () => listener.connection.takeNotification()?.payload === 'hello')
+  assert.match(root.request('CONSUME FROM changes FROM EARLIEST'), /\|ann\|insert$/i)
+})
+
+function subscribe(cluster: SqlCluster, client: ClusterSqlClient, table: string, from: number | null = null) {
+  const feed = { events: [] as string[], seq: 0 }
+  const request = {
+    id: table,
+    connection: 'c',
+    sql: `SELECT id FROM ${table}`,
+    from,
+    lastRows: null,
+    batchRows: 10,
+  }
+  feed.seq = cluster.ask<number>(client.machine, (node, settled) =>
+    node.live.open(request, client.options(), {
+      hasRoom: true,
+      opened() {},
+      batch: (rows) => feed.events.push(...rows.map(([id]) => `row ${id}`)),
+      change: ({ kind, key }) => feed.events.push(`${kind} ${key}`),
+      settled,
+      ended: (code) => {
+        feed.events.push(code)
+        settled(0)
+      },
+    }),
+  )
+  return feed
+}
+
+test("M16: a live query follows its rows' group, resumes on another node, and ends by KILL or revocation", () => {
+  const { cluster, root, ann, cat } = start(SHARDS, ['n1', 'n2', 'n3'])
+  succeed(ann, 'INSERT INTO notes VALUES (1)')
+  const own = subscribe(cluster, ann, 'notes')
+  const feeds = [own, subscribe(cluster, ann, 'tags'), subscribe(cluster, cat, 'notes')]
+  succeed(root, 'ALTER TABLE notes ADD extra int')
+  succeed(cat, 'INSERT INTO notes VALUES (9)', 'DELETE FROM tags WHERE id = 1')
+  succeed(ann, 'INSERT INTO notes VALUES (2)', 'DELETE FROM notes WHERE id = 1')
+  feeds.push(subscribe(cluster, cluster.client('ann', 1), 'notes', own.seq))
+  succeed(root, `KILL LIVE QUERY '${root.request('SELECT live_id FROM system.live')}'`, 'DROP USER ann')
+  cluster.until('all have ended', () => cluster.machines.every(({ node }) => node?.live.count === 0))
+  assert.deepEqual(
+    feeds.map(({ events }) => events.join(', ')),
+    [
+      'row 1, insert 2, delete 1, UNAUTHORIZED',
+      'row 1, row 2, delete 1, UNAUTHORIZED',
+      'insert 9, KILLED',
+      'insert 2, delete 1, UNAUTHORIZED',
+    ],
+  )
+})
