@@ -11,7 +11,7 @@ const CROSS_GROUP = /^ERROR 0A000 USER table 'default\.\w+' is in a shard/
 const POSTGRES = { dialect: 'postgres' } as const
 const SETUP = [
   "CREATE USER ann WITH PASSWORD 'a-long-password' ROLE service",
-  "CREATE USER cat WITH PASSWORD 'a-long-password' ROLE service",
+  "CREATE USER bob WITH PASSWORD 'a-long-password' ROLE service",
   'CREATE USER TABLE notes (id int PRIMARY KEY, tag int, body text)',
   'CREATE USER TABLE counted (id serial PRIMARY KEY, n int)',
   'CREATE TABLE tags (id int PRIMARY KEY, name text)',
@@ -23,7 +23,7 @@ function start(shards = SHARDS, names = ['n1']) {
   const cluster = new SqlCluster({ params: { shards }, names })
   const root = cluster.client()
   for (const text of SETUP) succeed(root, text)
-  return { cluster, root, ann: cluster.client('ann', names.length - 1), cat: cluster.client('cat') }
+  return { cluster, root, ann: cluster.client('ann', names.length - 1), bob: cluster.client('bob') }
 }
 
 function succeed(client: ClusterSqlClient, ...texts: readonly string[]): void {
@@ -98,21 +98,21 @@ const ON_CONNECTION = [
 ]
 const AS_ROOT = [
   "EXECUTE AS USER 'ann' (INSERT INTO counted (n) VALUES (9) RETURNING id)",
-  "EXECUTE AS USER 'cat' (SELECT id FROM notes ORDER BY 1)",
-  "EXECUTE AS USER 'cat' (SELECT id FROM events ORDER BY COSINE_DISTANCE(v, '[0,1]') LIMIT 1)",
+  "EXECUTE AS USER 'bob' (SELECT id FROM notes ORDER BY 1)",
+  "EXECUTE AS USER 'bob' (SELECT id FROM events ORDER BY COSINE_DISTANCE(v, '[0,1]') LIMIT 1)",
   'SELECT count(*) FROM notes',
   "SELECT metric_value FROM system.stats WHERE metric_name = 'total_rows'",
 ]
 
 test('M14: statements on every route answer as they do without shards, and rows are only in their home', () => {
   const [plain, sharded] = [0, SHARDS].map((shards) => {
-    const { cluster, root, ann, cat } = start(shards, ['n1', 'n2', 'n3'])
+    const { cluster, root, ann, bob } = start(shards, ['n1', 'n2', 'n3'])
     succeed(root, `CREATE VIEW tagged AS ${JOIN}`)
     const answers = [
       root.request(
         'CREATE STREAM TABLE events (id INT PRIMARY KEY, v EMBEDDING(2)) WITH (TTL_SECONDS = 600)',
       ),
-      ...EVERYWHERE.map((text, at) => `${text}: ${cat.request(text, keyed(`${at}`))}`),
+      ...EVERYWHERE.map((text, at) => `${text}: ${bob.request(text, keyed(`${at}`))}`),
       ...[...EVERYWHERE, ...ON_CONNECTION].map((text) => `${text}: ${ann.query(text, '50\n51\n')}`),
     ]
     cluster.pass(200)
@@ -204,21 +204,21 @@ test('M15: a query sees every SHARED row that was written before a USER row that
 })
 
 test('M8: a schema change fails the transactions of a shard with 40001, and their connections continue', () => {
-  const { cluster, root, ann, cat } = start()
+  const { cluster, root, ann, bob } = start()
   const waiter = cluster.client('ann')
   succeed(ann, 'INSERT INTO notes VALUES (1, 0)', 'BEGIN', 'UPDATE notes SET tag = 5', 'SAVEPOINT s')
-  succeed(cat, 'BEGIN', 'INSERT INTO notes VALUES (1)')
+  succeed(bob, 'BEGIN', 'INSERT INTO notes VALUES (1)')
   const update = waiter.start('UPDATE notes SET tag = tag + 1 WHERE id = 1 RETURNING tag')
   const { locks } = groupOf(ann, groupOfOwner('ann', SHARDS)).state
   cluster.until('the update waits', () => locks.holders().some(({ waiting }) => waiting !== null))
   assert.equal(root.query('SELECT count(*) FROM pg_locks WHERE NOT granted'), '1')
   succeed(root, 'ALTER TABLE notes ADD extra int')
   assert.equal(update(), '1')
-  for (const answer of [ann.query('SELECT * FROM notes'), ann.query('ROLLBACK TO s'), cat.query('COMMIT')])
+  for (const answer of [ann.query('SELECT * FROM notes'), ann.query('ROLLBACK TO s'), bob.query('COMMIT')])
     assert.match(answer, /^ERROR 40001/)
   succeed(ann, 'ROLLBACK', 'BEGIN', 'DELETE FROM notes', 'COMMIT')
-  succeed(cat, 'INSERT INTO notes VALUES (1)')
-  assert.ok([ann, cat, waiter].every(({ isTerminated }) => !isTerminated))
+  succeed(bob, 'INSERT INTO notes VALUES (1)')
+  assert.ok([ann, bob, waiter].every(({ isTerminated }) => !isTerminated))
 })
 
 test('M16: a session with an advisory lock can read its shard, but not write there', () => {
@@ -248,7 +248,7 @@ test('M16: a keyed step has one answer, even if its table has since gone or move
   const requests = [
     'INSERT INTO counted (n) VALUES (1) RETURNING id',
     "EXECUTE AS USER 'ann' (INSERT INTO counted VALUES (7) RETURNING id)",
-    "EXECUTE AS USER 'cat' (INSERT INTO counted VALUES (7) RETURNING id)",
+    "EXECUTE AS USER 'bob' (INSERT INTO counted VALUES (7) RETURNING id)",
     'INSERT INTO tags VALUES (3); INSERT INTO later VALUES (1)',
     'INSERT INTO notes VALUES (1); DROP TABLE notes; CREATE TABLE notes (id int)',
   ]
@@ -303,12 +303,12 @@ function subscribe(cluster: SqlCluster, client: ClusterSqlClient, table: string,
 }
 
 test("M16: a live query follows its rows' group, resumes on another node, and ends by KILL or revocation", () => {
-  const { cluster, root, ann, cat } = start(SHARDS, ['n1', 'n2', 'n3'])
+  const { cluster, root, ann, bob } = start(SHARDS, ['n1', 'n2', 'n3'])
   succeed(ann, 'INSERT INTO notes VALUES (1)')
   const own = subscribe(cluster, ann, 'notes')
-  const feeds = [own, subscribe(cluster, ann, 'tags'), subscribe(cluster, cat, 'notes')]
+  const feeds = [own, subscribe(cluster, ann, 'tags'), subscribe(cluster, bob, 'notes')]
   succeed(root, 'ALTER TABLE notes ADD extra int')
-  succeed(cat, 'INSERT INTO notes VALUES (9)', 'DELETE FROM tags WHERE id = 1')
+  succeed(bob, 'INSERT INTO notes VALUES (9)', 'DELETE FROM tags WHERE id = 1')
   succeed(ann, 'INSERT INTO notes VALUES (2)', 'DELETE FROM notes WHERE id = 1')
   feeds.push(subscribe(cluster, cluster.client('ann', 1), 'notes', own.seq))
   succeed(root, `KILL LIVE QUERY '${root.request('SELECT live_id FROM system.live')}'`, 'DROP USER ann')

@@ -105,8 +105,8 @@ export class SqlReads {
     begin: BeginRead,
     done: (outcome: SqlReadOutcome) => void,
   ): void {
-    const { hasShards, isShard } = this.#host.group.state.sharding
-    if (table !== null && hasShards && isOwned(table) !== isShard) return done(this.#wrongGroup())
+    const { count, isShard } = this.#host.group.state.sharding
+    if (table !== null && count > 0 && isOwned(table) !== isShard) return done(this.#wrongGroup())
     const tables = table === null ? [] : [table]
     this.#attempt(
       { caller, tables, meta: null, begin: (stateOf, ready) => begin(stateOf(table), ready), done },

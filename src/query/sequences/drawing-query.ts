@@ -115,9 +115,9 @@ export function sequenceLocks({ transaction }: StatementCall, draws: readonly Se
 /** M16: drawing fixes no home, so only a transaction that belongs to the meta group keeps the locks of sequences. */
 export function keepsSequenceLocks({ transaction, session }: StatementCall): boolean {
   if (transaction === null) return false
-  const { hasShards, isShard } = transaction.host.group.state.sharding
+  const { hasShards, meta } = transaction.host.hosts
   const mayMove = transaction === session.transaction && transaction.anchor === null
-  return !hasShards || (!isShard && !mayMove)
+  return !hasShards || (transaction.host === meta && !mayMove)
 }
 
 function sendDraw(

@@ -1,7 +1,6 @@
 /** The way from a session to its lock holder, which it gets only when it first needs a lock (P13, P14). */
 
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
-import { assert } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { QueryHost } from '../host.ts'
@@ -16,9 +15,13 @@ export interface HolderCaller extends LockCaller {
 /** M14: a session locks in one group at a time, so a holder in another is left from an earlier transaction. */
 export function holderOf(host: QueryHost, session: SessionState): Holder {
   const { holder, transaction } = session
-  assert(transaction === null || transaction.host === host, 'A transaction must lock only in its home')
   if (holder !== null && (holder.group === host.group || holder.isEnded)) return holder
-  assert(!holder?.sessionLocks.size, 'A session with advisory locks must not lock in a shard')
+  // A canceled query can outlast its answer. It gets no locks, and must not release those of later statements.
+  if ((transaction?.host ?? host) !== host || holder?.sessionLocks.size) {
+    const closed = newHolder(host, session)
+    closed.close()
+    return closed
+  }
   holder?.release(0, () => {})
   session.holder = newHolder(host, session)
   return session.holder
