@@ -3,8 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRequest } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
-import { type ClusterSqlClient, SqlCluster } from '../../testing/queries/sql-cluster.ts'
+import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 
 const SHARDS = 2
 const CROSS_GROUP = /^ERROR 0A000 USER table 'default\.\w+' is in a shard/
@@ -20,10 +22,10 @@ const SETUP = [
 const JOIN = 'SELECT n.id, name FROM notes n JOIN tags t ON t.id = tag ORDER BY 1'
 
 function start(shards = SHARDS, names = ['n1']) {
-  const cluster = new SqlCluster({ params: { shards }, names })
-  const root = cluster.client()
+  const cluster = new SmallCluster({ params: { shards }, names })
+  const root = clientOf(cluster)
   for (const text of SETUP) succeed(root, text)
-  return { cluster, root, ann: cluster.client('ann', names.length - 1), bob: cluster.client('bob') }
+  return { cluster, root, ann: clientOf(cluster, 'ann', names.length - 1), bob: clientOf(cluster, 'bob') }
 }
 
 function succeed(client: ClusterSqlClient, ...texts: readonly string[]): void {
@@ -168,10 +170,20 @@ test('M14: what needs two homes is refused without an effect, and the error name
   assert.equal(root.query(`SELECT ${counts.map((from) => `(SELECT count(*) FROM ${from})`)}`), '0|2|0|0')
 })
 
+test('M14: a statement needs only the groups of its tables', () => {
+  const { ann, bob } = start()
+  for (const id of [0, groupOfOwner('bob', SHARDS)])
+    groupOf(ann, id).execute = (_command, _options, done) =>
+      done({ reply: errorCodeReply('NO_QUORUM'), error: 'NO_QUORUM' })
+  assert.equal(ann.request('INSERT INTO notes VALUES (1)', keyed('a')), 'OK 1')
+  succeed(ann, 'BEGIN', 'UPDATE notes SET tag = 1', 'SELECT * FROM notes a, notes b', 'COMMIT')
+  for (const answer of [ann.query(JOIN), bob.query('SELECT * FROM notes')]) assert.match(answer, /^ERROR/)
+})
+
 test('M15: a retained snapshot covers one group', () => {
   const { cluster, ann } = start()
   succeed(ann, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT * FROM notes')
-  succeed(cluster.client('ann'), 'INSERT INTO notes VALUES (1, 1)')
+  succeed(clientOf(cluster, 'ann'), 'INSERT INTO notes VALUES (1, 1)')
   assert.equal(ann.query('SELECT count(*) FROM notes'), '0')
   assert.match(ann.query('SELECT * FROM tags'), CROSS_GROUP)
   // This is what pg_dump does.
@@ -188,7 +200,7 @@ test('M15: a retained snapshot covers one group', () => {
 
 test('M15: a query sees every SHARED row that was written before a USER row that it sees', () => {
   const { cluster, ann } = start()
-  const writer = cluster.client('ann')
+  const writer = clientOf(cluster, 'ann')
   const waiting: (() => void)[] = []
   for (const group of [groupOf(ann, 0), groupOf(ann, groupOfOwner('ann', SHARDS))]) {
     const snapshot = group.snapshot.bind(group)
@@ -205,7 +217,7 @@ test('M15: a query sees every SHARED row that was written before a USER row that
 
 test('M8: a schema change fails the transactions of a shard with 40001, and their connections continue', () => {
   const { cluster, root, ann, bob } = start()
-  const waiter = cluster.client('ann')
+  const waiter = clientOf(cluster, 'ann')
   succeed(ann, 'INSERT INTO notes VALUES (1, 0)', 'BEGIN', 'UPDATE notes SET tag = 5', 'SAVEPOINT s')
   succeed(bob, 'BEGIN', 'INSERT INTO notes VALUES (1)')
   const update = waiter.start('UPDATE notes SET tag = tag + 1 WHERE id = 1 RETURNING tag')
@@ -239,7 +251,7 @@ test("M16: a shard's transaction draws after a transaction that alters the seque
   succeed(root, 'COMMIT')
   assert.equal(insert(), '70')
   assert.equal(locks.holders().length, 0)
-  assert.match(cluster.client('ann').query('SET lock_timeout = 50; INSERT INTO notes VALUES (1)'), /55P03/)
+  assert.match(clientOf(cluster, 'ann').query('SET lock_timeout = 50; INSERT INTO notes VALUES (1)'), /55P03/)
   succeed(ann, 'COMMIT')
 })
 
@@ -263,8 +275,8 @@ test('M16: a keyed step has one answer, even if its table has since gone or move
 
 test("M16: a minimum revision refers to the meta group, and a shard's messages reach topics and listeners", () => {
   const { cluster, root, ann } = start()
-  for (let n = 0; n < 20; n++) cluster.run(root.machine, ['SET', 'key', `${n}`])
-  const listener = cluster.client('ann')
+  for (let n = 0; n < 20; n++) cluster.run(root.machine, ['set', 'key', `${n}`])
+  const listener = clientOf(cluster, 'ann')
   succeed(listener, 'LISTEN news')
   succeed(root, 'CREATE TOPIC changes', 'ALTER TOPIC changes ADD SOURCE notes ON INSERT')
   succeed(ann, "BEGIN; NOTIFY news, 'hello'; INSERT INTO notes VALUES (1, 1); COMMIT")
@@ -276,7 +288,12 @@ test("M16: a minimum revision refers to the meta group, and a shard's messages r
   assert.match(root.request('CONSUME FROM changes FROM EARLIEST'), /\|ann\|insert$/i)
 })
 
-function subscribe(cluster: SqlCluster, client: ClusterSqlClient, table: string, from: number | null = null) {
+function subscribe(
+  cluster: SmallCluster,
+  client: ClusterSqlClient,
+  table: string,
+  from: number | null = null,
+) {
   const feed = { events: [] as string[], seq: 0 }
   const request = {
     id: table,
@@ -310,7 +327,7 @@ test("M16: a live query follows its rows' group, resumes on another node, and en
   succeed(root, 'ALTER TABLE notes ADD extra int')
   succeed(bob, 'INSERT INTO notes VALUES (9)', 'DELETE FROM tags WHERE id = 1')
   succeed(ann, 'INSERT INTO notes VALUES (2)', 'DELETE FROM notes WHERE id = 1')
-  feeds.push(subscribe(cluster, cluster.client('ann', 1), 'notes', own.seq))
+  feeds.push(subscribe(cluster, clientOf(cluster, 'ann', 1), 'notes', own.seq))
   succeed(root, `KILL LIVE QUERY '${root.request('SELECT live_id FROM system.live')}'`, 'DROP USER ann')
   cluster.until('all have ended', () => cluster.machines.every(({ node }) => node?.live.count === 0))
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** SQL fixture on a simulated cluster, with or without shards. Every answer is text, so that two can be compared. */
+/** SQL clients of a simulated cluster, with or without shards. Every answer is text, so that two can be compared. */
 
 import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
 import type { SqlRequest, SqlRunResult, StatementResult } from '../../api/sql.ts'
@@ -6,24 +6,22 @@ import type { CopyChannel, SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { reportOf } from '../../query/runtime/reports.ts'
 import type { Machine } from '../node-sim/machine.ts'
-import { optionsOf, SmallCluster } from '../node-sim/small-cluster.ts'
+import { optionsOf, type SmallCluster } from '../node-sim/small-cluster.ts'
 import { connectionOptions, RecordedOutput } from '../postgres/local-session.ts'
 import { RowList } from './sql-node.ts'
 
-export class SqlCluster extends SmallCluster {
-  /** A client of `user`, whose account must exist, on the machine with that index. */
-  client(user = 'root', at = 0): ClusterSqlClient {
-    const machine = must(this.machines[at], 'machine')
-    if (user === 'root') return new ClusterSqlClient(this, machine, ROOT)
-    const principal = this.ask<Principal>(machine, (node, answer) =>
-      node.accounts.find(user, optionsOf(machine, node), (found) => {
-        const account = must(found, `account of ${user}`)
-        account.hold(() => {})
-        answer({ name: user, account })
-      }),
-    )
-    return new ClusterSqlClient(this, machine, principal)
-  }
+/** A client of `user`, whose account must exist, on the machine with that index. */
+export function clientOf(cluster: SmallCluster, user = 'root', at = 0): ClusterSqlClient {
+  const machine = must(cluster.machines[at], 'machine')
+  if (user === 'root') return new ClusterSqlClient(cluster, machine, ROOT)
+  const principal = cluster.ask<Principal>(machine, (node, answer) =>
+    node.accounts.find(user, optionsOf(machine, node), (found) => {
+      const account = must(found, `account of ${user}`)
+      account.hold(() => {})
+      answer({ name: user, account })
+    }),
+  )
+  return new ClusterSqlClient(cluster, machine, principal)
 }
 
 /** An answer is the rows (`1|a, 2|b`) or the count of the last statement, or `ERROR`, its SQLSTATE and its message. */
