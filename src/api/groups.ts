@@ -13,7 +13,6 @@ export class Groups<Kind extends Group = Group> {
   readonly meta: Kind
   #shards: readonly Kind[] = []
   #all: readonly Kind[]
-  readonly #visitors: { visit(group: Kind): void }[] = []
 
   constructor(meta: Kind) {
     this.meta = meta
@@ -35,16 +34,9 @@ export class Groups<Kind extends Group = Group> {
     return must(this.#all[groupOfOwner(name, this.#shards.length)], 'group of an owner')
   }
 
-  /** Calls `visit` for every group: at once for those that exist, and for the others before they start. */
-  each(visit: (group: Kind) => void): void {
-    this.#visitors.push({ visit })
-    for (const group of this.#all) visit(group)
-  }
-
   addShards(shards: readonly Kind[]): void {
     assert(this.#shards.length === 0, 'The shards were already added')
     this.#shards = shards
     this.#all = [this.meta, ...shards]
-    for (const { visit } of [...this.#visitors]) for (const shard of shards) visit(shard)
   }
 }

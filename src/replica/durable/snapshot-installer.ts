@@ -47,6 +47,7 @@ export class SnapshotInstaller {
       transport,
       clock,
       request,
+      isLaneShared: options.engine.sharding.count > 0,
       leader: () => core.leader,
       complete: (snapshot) => this.#received(snapshot),
       abandoned: () => core.snapshotAbandoned(),

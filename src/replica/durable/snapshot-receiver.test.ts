@@ -8,7 +8,7 @@ import { type ReceivedSnapshot, SnapshotReceiver } from './snapshot-receiver.ts'
 const MANIFEST = Buffer.from('manifest')
 const NOTHING = Buffer.alloc(0)
 
-function fixture() {
+function fixture(isLaneShared = false) {
   const requests: string[] = []
   const asked: SnapshotRequest[] = []
   const completed: ReceivedSnapshot[] = []
@@ -36,6 +36,7 @@ function fixture() {
   } as unknown as Store
   const receiver = new SnapshotReceiver({
     store,
+    isLaneShared,
     request: (to, request: SnapshotRequest) => {
       requests.push(`${to} ${request.kind}`)
       asked.push(request)
@@ -140,6 +141,16 @@ test('a chunk that is on its way is not asked for again, however slowly it comes
   const last = requests.splice(2)
   assert.deepEqual([...new Set(last)], ['2 chunk'])
   assert.ok(last.length <= 6, `${last.length}`)
+})
+
+test('the traffic of other groups does not hide a dropped reply for long', () => {
+  const { receiver, requests, state } = fixture(true)
+  receiver.start(2, 100, 0)
+  for (let nowMs = 1_000; nowMs <= 15_000; nowMs += 1_000) {
+    state.bytesIn += 100_000
+    receiver.tick(nowMs, 0)
+  }
+  assert.deepEqual(requests, ['2 begin', '2 begin'])
 })
 
 test('a chunk that was lost with its connection is asked for again, whatever else comes', () => {

@@ -18,6 +18,8 @@ import type { SnapshotReply, SnapshotRequest } from './snapshot-frames.ts'
 const STALL_MS = 2_000
 /** This many bytes from the sender count as progress; pings alone do not. */
 const PROGRESS_BYTES = 1024
+/** Other groups can fill the sender's queue, so that it drops a reply. Their traffic hides that only for this long. */
+const SHARED_LANE_MS = 10_000
 /** After this many failed requests for one chunk, more than the chunk is lost and the transfer restarts. */
 const ATTEMPTS = 3
 /** The sender gives up after 30 s without a request, so during slow steps one byte is requested this often. */
@@ -39,6 +41,8 @@ export interface SnapshotReceiverOptions {
   readonly leader: () => PeerId
   /** Provides a peer's round-trip time, the bulk bytes received from it, and its reconnections. */
   readonly transport: Pick<Transport, 'rttMs' | 'bulkBytesIn' | 'connections'>
+  /** The node has shards, so the bulk bytes may belong to other groups. */
+  readonly isLaneShared: boolean
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly complete: (snapshot: ReceivedSnapshot) => void
   /** The transfer in progress has failed. The leader may offer another. */
@@ -138,7 +142,8 @@ export class SnapshotReceiver {
   }
 
   #isStalled(nowMs: number): boolean {
-    const { transport } = this.#options
+    const { transport, isLaneShared } = this.#options
+    if (isLaneShared && nowMs - this.#askedMs >= SHARED_LANE_MS) return true
     const bytes = transport.bulkBytesIn(this.#asked)
     if (Math.abs(bytes - this.#progressBytes) >= PROGRESS_BYTES) {
       this.#progressBytes = bytes

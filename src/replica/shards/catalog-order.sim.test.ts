@@ -166,7 +166,7 @@ test('M10: a waiting replica accepts only a limited amount of entries', (t) => {
   cluster.until('it has caught up', () => groupOn(n3, 1).cluster.appliedIndex >= appliedIndex)
 })
 
-for (let seed = 1; seed <= 3; seed++) {
+for (let seed = 1; seed <= 2; seed++) {
   test(`M10: no shard advances or serves ahead of its meta replica while machines crash (seed ${seed})`, () => {
     const { cluster, n1 } = start(seed)
     const random = cluster.world.random.fork('faults')

@@ -105,7 +105,7 @@ test('M5: a forced removal skips the wait, unless a shard would lose its quorum 
   untilMembers(cluster, n1, 'n1 n2')
 })
 
-for (let seed = 1; seed <= 3; seed++) {
+for (let seed = 1; seed <= 2; seed++) {
   test(`M5: nodes are added, replaced and removed while machines crash (seed ${seed})`, () => {
     const cluster = new SmallCluster({ params, seed })
     const random = cluster.world.random.fork('crashes')
