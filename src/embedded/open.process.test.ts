@@ -239,3 +239,14 @@ test('with TLS, the client trusts the node under any name and presents its certi
   assert.deepEqual(await node.client.get('b'), { ok: true })
   assert.deepEqual(await node.client.sql`SELECT 'x' AS one`, [{ one: 'x' }])
 })
+
+test('M1: a node with shards keeps them and their rows when it is opened without the option', async () => {
+  const data = join(root, 'sharded')
+  const first = await opened({ data, shards: 2 })
+  await first.client.sql`CREATE USER TABLE notes (id INT PRIMARY KEY)`
+  await first.client.sql`INSERT INTO notes VALUES (7)`
+  await first.close()
+  assert.deepEqual(readdirSync(join(data, 'shards')), ['1', '2'])
+  const { client } = await opened({ data })
+  assert.deepEqual([...(await client.sql`SELECT id FROM notes`)], [{ id: 7 }])
+})
