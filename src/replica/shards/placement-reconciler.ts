@@ -83,8 +83,8 @@ export class PlacementReconciler {
       return
     }
     if (this.#healthy?.peer !== peer) this.#healthy = { peer, sinceMs: nowMs }
-    // In a shard's first term the preferred replica has not failed, but only started late.
-    const isFirst = core.term === 1 && !this.#hasTransferred
+    // In a new cluster the preferred replica has not failed, but only started late.
+    const isFirst = core.term === 1 && this.#placement().version === 0 && !this.#hasTransferred
     if (!isFirst && nowMs - this.#healthy.sinceMs < HEALTHY_MS) return
     // Writes pause during a transfer, so one that fails is repeated only after the whole wait.
     this.#healthy = null
