@@ -8,6 +8,7 @@ import { groupName } from '../../api/group-summary.ts'
 import type { ResultColumn } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf } from '../call.ts'
@@ -102,22 +103,14 @@ function runInGroup(
       if (group.cluster.voters.length === 1) return answer(`${self} is the only voter`)
       return group.admin({ kind: 'transferLeader', to: null }, answer)
     case 'rebalance':
-      return rebalance(host, options, answer)
+      if (group.id !== META_GROUP) return group.admin({ kind: 'rebalance' }, answer)
+      // The meta group has no preferred leader (M5), so any will do.
+      return group.readBarrier({ ...options, consistency: 'linearizable' }, (code) =>
+        answer(code && errorMeaning(code)),
+      )
     case 'clear':
       return answer(null)
   }
-}
-
-/** M5: moves a shard's leadership to its preferred leader. Any leader will do for a group that has no preferred one. */
-function rebalance({ group, hosts }: QueryHost, options: ExecuteOptions, done: ActionDone): void {
-  group.readBarrier({ ...options, consistency: 'linearizable' }, (code) => {
-    if (code !== null) return done(errorMeaning(code))
-    const meta = hosts.meta.group
-    const placed = meta.state.sharding.placement.shards[group.id - 1]
-    const preferred = meta.cluster.members.find(({ peerId }) => peerId === placed?.preferredLeader)
-    if (preferred === undefined) return done(null)
-    group.admin({ kind: 'transferLeader', to: preferred.name }, done)
-  })
 }
 
 function snapshot({ group }: QueryHost, done: ActionDone): void {

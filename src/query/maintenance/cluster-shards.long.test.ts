@@ -36,6 +36,12 @@ describe('CLUSTER with shards', () => {
     )
   })
 
+  test('M5: REBALANCE spreads the leaders of the shards', () => {
+    succeedsInAll('TRANSFER LEADER 3')
+    succeedsInAll('REBALANCE')
+    assert.deepEqual([1, 2, 3].map((shard) => cluster.leaderOf(shard).name).sort(), ['n1', 'n2', 'n3'])
+  })
+
   test('M6: SNAPSHOT flushes every group, and the metrics of the node count all of them', () => {
     succeedsInAll('SNAPSHOT')
     assert.ok(Number(node.status().counters.flushes) >= GROUPS.length)
@@ -43,6 +49,16 @@ describe('CLUSTER with shards', () => {
     assert.equal(
       node.measurements().stages.applied?.count,
       applied.reduce((sum, count) => sum + count),
+    )
+  })
+
+  test('M6: a shard without a quorum is shown as such, and fails only its own row', () => {
+    for (const { deafGroups } of cluster.machines) deafGroups.add(2)
+    cluster.until('the loss of the leader', () => node.status().groups[2]?.leader === '')
+    assert.deepEqual(rowsOf('SELECT group_id FROM system.cluster_groups WHERE NOT has_quorum'), [['shard2']])
+    assert.deepEqual(
+      rowsOf('CLUSTER REBALANCE').map((row) => row[2]),
+      [true, true, false, true],
     )
   })
 })
