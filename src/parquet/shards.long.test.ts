@@ -123,3 +123,15 @@ test("M12: a flush to a bucket ends with a shard's failure, or when either of it
   assert.equal(cluster.outcomeOf(cluster.start('FLUSH TABLE far')), 'completed: Wrote 2 row(s) to 2 file(s)')
   assert.equal(bucket.namesIn('cold/default/far').length, 4)
 })
+
+test('a SHARED table avoids a directory that a shard would clear as that of a former owner', () => {
+  const cluster = new TaskCluster(ONE_NODE)
+  cluster.outcomeOf(cluster.start('FLUSH TABLE notes'))
+  cluster.rows(`DROP TABLE notes; CREATE NAMESPACE notes; CREATE STORAGE nested TYPE 'filesystem' PATH 'default';
+    CREATE TABLE notes.${ANN} (id INT PRIMARY KEY) WITH (STORAGE_ID = 'nested'); INSERT INTO notes.${ANN} VALUES (1)`)
+  cluster.outcomeOf(cluster.start(`FLUSH TABLE notes.${ANN}`))
+  assert.deepEqual(exportFilesIn(cluster.gateway, `${NOTES}/${ANN}`), [
+    '2/batch-0.parquet',
+    '2/manifest.json',
+  ])
+})

@@ -17,7 +17,7 @@ export type TaskOrder =
   | { readonly kind: 'purge'; readonly owner: string }
   | { readonly kind: 'directory'; readonly directory: ExportDirectory }
 
-export interface ShardTaskResult extends Pick<TableJob, 'message' | 'files' | 'rows' | 'holders'> {
+export interface ShardTaskResult extends Pick<TableJob, 'message' | 'files' | 'rows' | 'node' | 'holders'> {
   readonly kind: 'result'
   readonly task: ShardTaskId
   readonly state: EndState
@@ -36,7 +36,7 @@ const ORDERS = ['begin', 'end', 'purge', 'directory'] as const
 const ANSWERS = ['result', 'purged', 'directory'] as const
 
 export function taskResult(task: ShardTaskId, state: EndState, message = ''): ShardTaskResult {
-  return { kind: 'result', task, state, message, cause: NO_CAUSE, files: 0, rows: 0, holders: [] }
+  return { kind: 'result', task, state, message, cause: NO_CAUSE, files: 0, rows: 0, node: '', holders: [] }
 }
 
 export function sendOrder({ catalog }: CommandContext, order: TaskOrder): void {
@@ -79,6 +79,7 @@ export function encodeTaskAnswer(answer: TaskAnswer): Buffer {
       writer.bytes(answer.cause)
       writer.u64(answer.files)
       writer.u64(answer.rows)
+      writer.text(answer.node)
       writer.list(answer.holders, (holder) => writer.text(holder))
   }
   return writer.finish()
@@ -97,6 +98,7 @@ export function decodeTaskAnswer(bytes: Buffer): TaskAnswer {
     cause: Buffer.from(reader.bytes()),
     files: reader.u64(),
     rows: reader.u64(),
+    node: reader.text(),
     holders: reader.list(() => reader.text()),
   }
 }

@@ -112,7 +112,13 @@ function advanceJob(context: CommandContext, task: ShardTask, shard: number, res
   if (before === null) return endTask(context, task)
   const hasAll = (node: string): boolean => before.files === 0 || before.holders.includes(node)
   const holders = result.files === 0 ? before.holders : result.holders.filter(hasAll)
-  const job = { ...before, files: before.files + result.files, rows: before.rows + result.rows, holders }
+  const job = {
+    ...before,
+    files: before.files + result.files,
+    rows: before.rows + result.rows,
+    node: result.node || before.node,
+    holders,
+  }
   if (state === 'completed' && task.waiting.length > 0) return tables.parquet.putJob(job, stampMs)
   const success = job.kind === 'cleanup' ? FILES_REMOVED : successMessage(job, summary(job), engineLevel)
   const message = state === 'completed' ? success : `In shard ${shard}: ${result.message}`

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net'
 import { hasUserRole, type PoolClaim } from '../../api/account-pool.ts'
 import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../api/backends.ts'
+import { afterCatalogWait } from '../../api/catalog-wait.ts'
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
@@ -115,7 +116,10 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#unwatch = watchIdentity(
       identity,
       () => {},
-      () => this.#terminate('because its account or password is no longer valid'),
+      () =>
+        afterCatalogWait(this.#session, () =>
+          this.#terminate('because its account or password is no longer valid'),
+        ),
     )
     frontend.clients.add(this)
     frontend.stats.postgres.connections++

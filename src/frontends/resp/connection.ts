@@ -3,7 +3,9 @@
  * in the same order. It applies backpressure while too many commands are in flight or too many replies are unsent
  * (R20).
  */
+
 import type { Socket } from 'node:net'
+import { afterCatalogWait } from '../../api/catalog-wait.ts'
 import type { Consistency, Principal, Session } from '../../api/execute.ts'
 import { wrongArity } from '../../protocol/arguments.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
@@ -127,7 +129,9 @@ export class RespConnection implements RedisClient {
     if (this.#stage === 'closed') return
     const { principal } = who
     this.#unwatch()
-    this.#unwatch = watchIdentity(who, this.#reauthorize, () => this.destroy())
+    this.#unwatch = watchIdentity(who, this.#reauthorize, () =>
+      afterCatalogWait(this.session, () => this.destroy()),
+    )
     this.principal = principal
     this.#replies.principal = principal
     this.#parser.isTrusted = principal !== UNAUTHENTICATED

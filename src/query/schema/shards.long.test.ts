@@ -1,10 +1,13 @@
 /** Tests of catalog statements, schema changes, purges and the database check in a simulated sharded cluster. */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { accountKey } from '../../engine/accounts/account.ts'
+import { taskResult } from '../../engine/shards/task-messages.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { must } from '../../lib/assert.ts'
+import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { resultCommand } from '../../services/jobs/task-results.ts'
 import { indexAt, type StorageKeyRange, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
@@ -159,6 +162,23 @@ test('M12: KILL JOB and DROP TABLE end a task', () => {
   assert.equal(cluster.outcomeOf(dropped), 'cancelled: the table was dropped')
 })
 
+test('M12: the late result of a killed task does not decide the next one', () => {
+  const cluster = new TaskCluster()
+  const node = must(cluster.gateway.node, 'node')
+  const resume = cluster.stall(2)
+  const killed = cluster.start('ALTER TABLE notes ADD CHECK (id < 5)')
+  const [task] = node.engine.sharding.tasks.all
+  cluster.send(`KILL JOB '${killed}'`)
+  // Without its backfill job, shard 1 lists the next task for as long as the test needs.
+  const jobs = mock.method(IndexBackfill.prototype, 'run', function* () {})
+  const next = cluster.start('ALTER TABLE notes ADD CHECK (id > 0)')
+  const late = resultCommand(taskResult(must(task, 'task'), 'failed', 'too late'))
+  cluster.nodes.ask(cluster.gateway, ({ groups }, done) => groups.all[1]?.submit(late, done))
+  jobs.mock.restore()
+  resume()
+  assert.equal(cluster.outcomeOf(next), 'completed: ')
+})
+
 test("M12: an account outlives its rows, and a purge spares the name's next user", () => {
   const cluster = new TaskCluster()
   const accounts = (name: string): number[] =>
@@ -170,8 +190,8 @@ test("M12: an account outlives its rows, and a purge spares the name's next user
   assert.deepEqual([accounts(ANN), accounts(BOB), stored(cluster, 1)], [[0, 0, 1], [1, 1, 1], []])
   cluster.send(`CREATE USER ${BOB} WITH PASSWORD 'a long password'`)
   resume()
+  assert.equal(cluster.sendAs(BOB, "INSERT INTO notes VALUES (2, 'new')"), 'ok')
   cluster.logIn(BOB)
-  cluster.rows("INSERT INTO notes VALUES (2, 'new')")
   const { id } = notesOf(cluster)
   cluster.nodes.until('the purge', () => cluster.gateway.node?.engines[2]?.tables.rowsOf(id) === 1)
   assert.deepEqual(cluster.rows('SELECT text FROM notes'), [['new']])

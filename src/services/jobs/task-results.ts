@@ -34,7 +34,7 @@ function resultOf(task: ShardTask, job: TableJob | null): ShardTaskResult | null
   if (task.job === 0 && task.kind === 'compact')
     return taskResult(task, 'failed', 'other flushes of the table are queued; try again when they have ended')
   if (job === null) return taskResult(task, 'failed', 'the job left the history before its outcome was known')
-  const { state, message, files, rows, holders } = job
+  const { state, message, files, rows, node, holders } = job
   if (state === 'queued' || state === 'running') return null
-  return { ...taskResult(task, state, message), files, rows, holders }
+  return { ...taskResult(task, state, message), files, rows, node, holders }
 }
