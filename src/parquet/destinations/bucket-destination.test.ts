@@ -181,7 +181,7 @@ test('STORAGE COMPACT rewrites a directory whose only object is lost', () => {
     exporting.outcomeOf(exporting.start(`FLUSH TABLE ${table}`))
     assert.ok(bucket.objects.delete(`${folder}/batch-0.parquet`))
     const outcome = exporting.outcomeOf(exporting.start(`STORAGE COMPACT TABLE ${table}`))
-    assert.equal(outcome, 'completed: Wrote 1 row(s) to 1 file(s)')
+    assert.equal(outcome, 'completed: Compaction completed. Wrote 1 row(s) to 1 file(s)')
     assert.match(bucket.namesIn(folder).join(), /^batch-\d.parquet,manifest.json$/)
   }
 })

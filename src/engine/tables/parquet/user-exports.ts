@@ -110,8 +110,9 @@ function spaceOfOthers(
 ): { readonly freeBytes: number; readonly largest: TableJob | undefined } {
   const others = userExports.filter((job) => job.owner !== owner && job.archive !== null)
   const [largest] = others.toSorted((a, b) => bytesOf(b) - bytesOf(a))
+  const total = limits.clusterExportBytes
   // Shards divide the space equally, but each has room for one archive of the largest size.
-  const share = Math.max(Math.floor(limits.clusterExportBytes / Math.max(1, shards)), limits.userExportBytes)
+  const share = shards === 0 ? total : Math.max(Math.floor(total / shards), limits.userExportBytes)
   return { freeBytes: others.reduce((left, job) => left - bytesOf(job), share), largest }
 }
 
