@@ -247,7 +247,7 @@ export const limits = {
   sqlViewNesting: 32,
   /** Size of a comment on a table or another object. */
   sqlCommentBytes: 16 * KiB,
-  /** Total size of all schema definitions, including earlier versions. The role `user` can use half of this limit. */
+  /** Total size of all schema definitions, with earlier versions and each shard's copy. The role `user` gets half. */
   sqlSchemaBytes: 32 * MiB,
   /** Size of the definitions that one transaction replaces, and of the audit records of its schema changes. */
   sqlTransactionSchemaBytes: 4 * MiB,

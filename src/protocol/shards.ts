@@ -38,6 +38,8 @@ export interface GroupIdentity {
   readonly count: number
 }
 
+export const UNSHARDED: GroupIdentity = { group: META_GROUP, count: 0 }
+
 /** M16: the lowest number from `from` on that this group may issue. No two groups can issue the same one. */
 export function firstOwnNumber(from: number, { group, count }: GroupIdentity): number {
   const step = count + 1

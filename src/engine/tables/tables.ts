@@ -6,7 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { firstOwnNumber, type GroupIdentity, META_GROUP } from '../../protocol/shards.ts'
+import { firstOwnNumber, type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
 import type { Definitions, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
@@ -117,7 +117,7 @@ export class Tables {
   hasTime = true
   readonly #group: GroupIdentity
 
-  constructor(group: GroupIdentity = { group: META_GROUP, count: 0 }) {
+  constructor(group = UNSHARDED) {
     this.#group = group
     this.parquet = new ExportState(group)
   }
@@ -127,7 +127,7 @@ export class Tables {
    * that point, so this is called again for its first entry that has one.
    */
   begin(stampMs: number): void {
-    const schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [])
+    const schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [], undefined, this.#group)
     this.#schema = this.#schema.nextOid === 0 ? schema : schema.numbered()
     this.parquet.begin(stampMs)
     this.hasTime = stampMs > 0
@@ -338,6 +338,7 @@ export class Tables {
       namespaces,
       tables,
       hasObjects && reader !== null ? loadObjects(reader) : undefined,
+      this.#group,
     )
     this.hasTime = reader === null || this.#schema.namespace(DEFAULT_NAMESPACE.name)?.createdMs !== 0
     this.#committedSchema = this.#schema

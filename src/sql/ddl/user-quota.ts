@@ -14,7 +14,7 @@ import { writeValue } from '../types/value-codec.ts'
 
 /** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
 export function checkUserTable(
-  { bytes, objects }: Definitions,
+  { bytes, copies, objects }: Definitions,
   table: TableDefinition,
   sequences: number,
   at: number,
@@ -26,7 +26,7 @@ export function checkUserTable(
       at,
     )
   const most = limits.sqlSchemaBytes / 2
-  if (bytes + encodeTable(table).length <= most) return
+  if (bytes + copies * encodeTable(table).length <= most) return
   throw new SqlFailure(
     'SCHEMA_LIMIT',
     ['bytes in schema definitions for role user', `${most}`, 'sqlSchemaBytes / 2'],

@@ -219,6 +219,8 @@ export interface Definitions {
   readonly tableCount: number
   /** The encoded size of all definitions. */
   readonly bytes: number
+  /** M7: each group of a node keeps the schema in memory, and `bytes` counts all these copies. */
+  readonly copies: number
   /** Excludes the system namespaces, although lookups by name find them. */
   readonly namespaces: readonly NamespaceDefinition[]
   namespace(name: string, dialect?: Dialect): NamespaceDefinition | null

@@ -2,6 +2,7 @@
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
+import { type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
 import type { Dialect } from '../environment.ts'
 import { foldName, matchName, type Named, namedIn } from '../names/name-match.ts'
 import {
@@ -88,6 +89,7 @@ export class Schema implements Definitions, SavedObjects {
   #objectEpoch: number
   #nextOid: number
   #bytes: number
+  #group: GroupIdentity
   #namespaceCount: number
   readonly #namespaces: NameMap<NamespaceEntry>
   readonly #databases: SharedMap<string, DatabaseDefinition>
@@ -113,7 +115,8 @@ export class Schema implements Definitions, SavedObjects {
     this.epoch = epoch
     this.#objectEpoch = from?.objectEpoch ?? 0
     this.#nextOid = from?.nextOid ?? 0
-    this.#bytes = from?.bytes ?? 0
+    this.#bytes = from === null ? 0 : from.#bytes
+    this.#group = from === null ? UNSHARDED : from.#group
     this.#namespaceCount = from === null ? 0 : from.#namespaceCount
     this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
     this.#databases = new SharedMap(from === null ? null : from.#databases)
@@ -131,8 +134,10 @@ export class Schema implements Definitions, SavedObjects {
     namespaces: readonly NamespaceDefinition[],
     tables: readonly Versions[],
     { nextOid, objectEpoch, objects }: SavedObjects = NO_OBJECTS,
+    group = UNSHARDED,
   ): Schema {
     const schema = new Schema(epoch, null)
+    schema.#group = group
     schema.#nextOid = nextOid
     schema.#objectEpoch = objectEpoch
     for (const definition of namespaces) schema.#putNamespace(definition, null)
@@ -152,11 +157,15 @@ export class Schema implements Definitions, SavedObjects {
       ...this.versionsOf(table.id).slice(0, -1),
       withOids(table, null, take),
     ])
-    return Schema.of(this.epoch + 1, namespaces, tables, { ...NO_OBJECTS, nextOid: take(0) })
+    return Schema.of(this.epoch + 1, namespaces, tables, { ...NO_OBJECTS, nextOid: take(0) }, this.#group)
   }
 
   get bytes(): number {
-    return this.#bytes
+    return this.#bytes * this.copies
+  }
+
+  get copies(): number {
+    return this.#group.count + 1
   }
 
   get nextOid(): number {
@@ -424,7 +433,7 @@ export class Schema implements Definitions, SavedObjects {
   }
 
   #addVersion(old: Versions, table: TableDefinition): boolean {
-    const history = this.#bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
+    const history = this.bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
     return this.#addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
   }
 
