@@ -2,6 +2,7 @@
  * Dispatcher: admits a command and sends it on its path. Writes go to the write forwarder, linearizable reads to the
  * ReadIndex gate, and stale reads straight to the applied state. In a shard, the catalog hold comes first (M10).
  */
+
 import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
 import { rulesOf } from '../api/execute.ts'
 import type { OwnCommand } from '../api/group.ts'
@@ -25,6 +26,7 @@ import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, MetaReplica } from './replica-options.ts'
 import { CatalogHold } from './shards/catalog-hold.ts'
+import { DeliveryWait } from './shards/delivery-wait.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /** The relay's commands are never held, because they bring what the others wait for. */
@@ -33,12 +35,14 @@ const RELAYED = [shardCommands.applyRecord.code, shardCommands.trimOutbox.code]
 export class Dispatcher {
   /** Null in the meta group. */
   readonly hold: CatalogHold | null
+  readonly #deliveries: DeliveryWait | null
   readonly #supervisor: Supervisor
   readonly #replica: Replica
   readonly #options: Pick<GroupOptions, 'group' | 'clock' | 'engine' | 'engineLevelMax'>
 
   constructor(supervisor: Supervisor, options: GroupOptions, meta: MetaReplica | null) {
     this.hold = meta === null ? null : new CatalogHold(meta.sharding, options.engine.sharding, options.clock)
+    this.#deliveries = meta === null ? null : new DeliveryWait(meta.sharding, options.engine, options.clock)
     this.#supervisor = supervisor
     this.#replica = supervisor.replica
     this.#options = options
@@ -69,6 +73,12 @@ export class Dispatcher {
   tick(nowMs: number): void {
     const { clients, reachability } = this.#replica
     this.hold?.tick(clients.ranMs(nowMs), () => reachability.hasQuorum())
+    this.#deliveries?.tick(nowMs)
+  }
+
+  stop(): void {
+    this.hold?.stop()
+    this.#deliveries?.stop()
   }
 
   #dispatch(command: Command, options: ExecuteOptions, deadlineMs: number, done: ExecuteDone): void {
@@ -93,7 +103,7 @@ export class Dispatcher {
       encoded: encodeWrite(command, options, this.#options.engine.engineLevel),
       deadlineMs,
       awaitsOutcome: options.awaitsOutcome === true,
-      done: reportingAccountChange(options.principal, done),
+      done: reportingAccountChange(options.principal, this.#deliveries?.delaying(done) ?? done),
       sequence: 0,
       readsBefore: session.reads.length === 0 ? null : session.reads.slice(),
       readsAfter: null,

@@ -289,7 +289,7 @@ export class RaftGroup implements Group {
     this.#isStopped = true
     this.#early.close()
     this.#supervisor?.stop()
-    this.#dispatcher?.hold?.stop()
+    this.#dispatcher?.stop()
   }
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {

@@ -45,6 +45,15 @@ export class ReturnedRows {
     this.#rows = rows
   }
 
+  /** For a reply that is delayed (M13). The returned function brings the rows back, just before that reply. */
+  setAside(): () => void {
+    const planNumber = this.#planNumber
+    const rows = this.take(planNumber)
+    return () => {
+      if (rows !== null) this.keep(planNumber, rows)
+    }
+  }
+
   /** Returns the rows once. Null: they are gone, for example because a snapshot brought the reply. */
   take(planNumber: number): Returned | null {
     const rows = this.#planNumber === planNumber ? this.#rows : null

@@ -17,7 +17,7 @@ const STALLED_TICKS = 1_000 / TICK_MS
 
 /** A node's meta replica, as all its shards see it. */
 export interface MetaCatalog {
-  readonly sharding: Pick<ShardingView, 'version' | 'onChange'>
+  readonly sharding: Pick<ShardingView, 'version' | 'onChange' | 'reportOf'>
   /** For each replica that waits, the size of its unapplied entries. */
   readonly waiting: Set<() => number>
 }
