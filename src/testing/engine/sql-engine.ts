@@ -105,14 +105,14 @@ export class SqlEngine {
     return must(this.engine.tables.definitions.table(after.namespace, after.name), 'table')
   }
 
-  write(code: number, args: readonly Buffer[]): string {
+  write(code: number, args: readonly Buffer[], authStamp?: Buffer): string {
     this.nowMs++
     this.engine.beginEntry(this.nowMs)
     const sequence = this.log.push({ code, args, stampMs: this.nowMs })
     for (;;) {
       try {
         return this.engine
-          .executeWrite({ code, database: 0, args }, SESSION, sequence, true)
+          .executeWrite({ code, database: 0, args, ...(authStamp && { authStamp }) }, SESSION, sequence, true)
           .toString('latin1')
       } catch (error) {
         if (error !== MISS) throw error

@@ -39,7 +39,7 @@ export async function scriptsFor(session: ScriptSession): Promise<string[]> {
   return scriptNames().filter((name) => hasVectors || name !== 'vectors.sql')
 }
 
-function readScript(name: string): ScriptStatement[] {
+export function readScript(name: string): ScriptStatement[] {
   const steps: { text: string; answer: string[] }[] = []
   let lines: string[] = []
   for (const line of readFileSync(SCRIPTS + name, 'utf8').split('\n')) {
