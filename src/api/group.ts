@@ -12,6 +12,7 @@ import type { Engine } from '../engine/types.ts'
 import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import type { Command } from '../protocol/commands.ts'
+import type { Entry } from '../protocol/entry.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { Callback } from '../storage/disk.ts'
@@ -58,6 +59,8 @@ export interface Group {
   readRange(range: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void
   /** Writes everything applied so far to SSTables and retains them; null if the disk does not take them in time. */
   checkpoint(done: (checkpoint: Checkpoint | null) => void): void
+  /** Keeps the entries after those applied so far, as long as the node's log is within `limits.backupLogBytes`. */
+  retainLog(): RetainedLog
   /**
    * Discards this node's log up to `index`, as far as a checkpoint covers it and no Raft snapshot transfer or log
    * archive needs it (R9). Returns the index of the last entry that is gone.
@@ -91,7 +94,14 @@ export interface SnapshotOptions extends ExecuteOptions {
 export interface AppliedState
   extends Pick<
     Engine,
-    'revision' | 'engineLevel' | 'stampMs' | 'wallTime' | 'setting' | 'physicalDatabase' | 'sharding'
+    | 'revision'
+    | 'engineLevel'
+    | 'stampMs'
+    | 'wallTime'
+    | 'setting'
+    | 'physicalDatabase'
+    | 'keyspace'
+    | 'sharding'
   > {
   readonly tables: TablesView
   readonly locks: LocksView
@@ -128,6 +138,15 @@ export interface Checkpoint {
   /** The checksum of that entry; null if the log no longer has it. */
   readonly lastChecksum: number | null
   readonly read: Store['readFile']
+}
+
+export interface RetainedLog {
+  /** During a command, the index of its entry. Null while a Raft snapshot replaces the state. */
+  currentIndex(): number | null
+  /** Reads at least one of the committed entries [low, high). Fails with COMPACTED if they are gone. */
+  read(low: number, high: number, maxBytes: number, done: Callback<readonly Entry[]>): void
+  /** Idempotent. */
+  release(): void
 }
 
 /**

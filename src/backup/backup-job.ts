@@ -13,10 +13,10 @@ import type { Random } from '../lib/random.ts'
 import { checkedListing } from '../storage/backup/checked-listing.ts'
 import { backupName, parseBackupId } from '../storage/backup/names.ts'
 import { applyRetention } from '../storage/backup/retention.ts'
+import { backupParts } from '../storage/backup/sharded-manifest.ts'
 import { takeBackup } from '../storage/backup/take-backup.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import { decodeManifest, manifestSSTables } from '../storage/lsm/manifest.ts'
 import { type LeaderDestination, NOT_WANTED, notLeading } from './leader-destination.ts'
 import { type OwnBackup, ownBackups } from './own-backups.ts'
 import { RetryState } from './retry-state.ts'
@@ -264,7 +264,7 @@ export class BackupJob {
       clock: withWallTime(clock, wallTime.toWall(logMs() ?? atMs)),
       random,
       ...(newest === undefined ? {} : { newest }),
-      spare: source === null ? [] : manifestSSTables(decodeManifest(source.manifest)),
+      spare: source === null ? [] : backupParts(source),
     }
     applyRetention(options, (error, removed) => {
       this.#removals.ended(error ?? removed.unreadable?.error ?? null)

@@ -4,7 +4,7 @@
  */
 
 import { type BackupMetrics, NO_BACKUPS } from '../api/backup-metrics.ts'
-import type { BackupPlan } from '../api/backup-plan.ts'
+import { type BackupPlan, NO_ARCHIVE_WITH_SHARDS } from '../api/backup-plan.ts'
 import type { BackupApi } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
@@ -106,12 +106,20 @@ export class BackupSchedule {
 
   get metrics(): BackupMetrics {
     const metrics = this.#runner?.metrics ?? NO_BACKUPS
-    return { ...metrics, failures: this.#failures + metrics.failures }
+    // An archive that is configured but refused must look empty, so that its alert fires.
+    const logMs = metrics.logMs ?? (this.#plan?.log ? 0 : null)
+    return { ...metrics, logMs, failures: this.#failures + metrics.failures }
   }
 
   #makeRunner(plan: BackupPlan): BackupPlanRunner {
     const { group, clusterId, clock, random, logger, log, sources } = this.#options
-    const { wallTime } = group.state
+    const { wallTime, sharding } = group.state
+    // A node may learn of its shards only when it joins. Backups without the log are better than none.
+    const refusesLog = plan.log && sharding.hasShards
+    if (refusesLog)
+      logger.error(`${NO_ARCHIVE_WITH_SHARDS}. Backups continue without it`, {
+        event: 'log_archive_unsupported',
+      })
     return new BackupPlanRunner({
       clusterId,
       clock,
@@ -119,7 +127,7 @@ export class BackupSchedule {
       logger,
       log,
       group: group.id,
-      plan,
+      plan: refusesLog ? { ...plan, log: false } : plan,
       wallTime,
       logMs: () => (plan === this.#plan && !this.#isStopped ? group.leaderTimeMs() : null),
       wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),

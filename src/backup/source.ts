@@ -1,25 +1,22 @@
 /**
- * Backup sources of a running node: a linearizable read barrier, then a checkpoint, which is the first durable manifest
- * that covers it. Manifests and SSTables are immutable, so a backup only needs the node to retain the SSTables until it
- * ends. Any member can serve one.
+ * Backup sources of a running node, with their limit and their read rate. Manifests and SSTables are immutable, so a
+ * backup only needs the node to retain the SSTables until it ends. Any member can serve one.
  */
 
 import type { BackupApi, ExecuteOptions } from '../api/execute.ts'
-import type { Checkpoint, Group } from '../api/group.ts'
-import { summarizeState } from '../engine/state-summary.ts'
+import type { Groups } from '../api/groups.ts'
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
-import { type ErrorCode, errorMeaning } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
 import type { BackupHeader, BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 import { SnapshotGoneError } from '../storage/lsm/errors.ts'
-import type { StoreSnapshot } from '../storage/lsm/types.ts'
+import { backupRefusal, captureState } from './captured-state.ts'
 import { ReadThrottle } from './read-throttle.ts'
 
 export interface BackupSourcesOptions {
   readonly clock: Clock
-  readonly group: Group
+  readonly groups: Groups
   /** This node and its cluster, for the backup's header. */
   readonly identity: () => Pick<BackupHeader, 'clusterId' | 'node' | 'version'>
 }
@@ -42,19 +39,12 @@ export class BackupSources implements BackupApi {
 
   open(options: ExecuteOptions, done: Callback<BackupSource>): void {
     if (this.#open >= limits.openBackups)
-      return refuse('OVERLOADED', 'too many backups are in progress', done)
+      return done(backupRefusal('OVERLOADED', 'too many backups are in progress'), undefined as never)
     this.#open++
-    const refused = (code: ErrorCode, detail: string): void => {
+    captureState({ ...this.#options, barrier: options }, (error, captured) => {
+      if (error === null) return done(null, this.#hold(captured))
       this.#open--
-      refuse(code, detail, done)
-    }
-    const { group } = this.#options
-    group.readBarrier({ ...options, consistency: 'linearizable' }, (error) => {
-      if (error !== null) return refused(error, '')
-      group.checkpoint((checkpoint) => {
-        if (checkpoint !== null) done(null, this.#hold(checkpoint))
-        else refused('NOT_READY', 'its state could not be flushed to disk in time')
-      })
+      done(error, captured)
     })
   }
 
@@ -63,13 +53,10 @@ export class BackupSources implements BackupApi {
     for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is low on disk space'))
   }
 
-  #hold({ snapshot, engineState, lastChecksum, read }: Checkpoint): BackupSource {
-    const { index, term } = snapshot
+  #hold(captured: BackupSource): BackupSource {
     const held = new HeldSource({
-      head: { ...this.#options.identity(), index, term, lastChecksum, ...summarizeState(engineState) },
-      snapshot,
+      captured,
       pace: this.#throttle,
-      read,
       onRelease: () => {
         this.#held.delete(held)
         this.#open--
@@ -81,10 +68,8 @@ export class BackupSources implements BackupApi {
 }
 
 interface HeldOptions {
-  readonly head: BackupHeader
-  readonly snapshot: StoreSnapshot
+  readonly captured: BackupSource
   readonly pace: ReadThrottle
-  readonly read: BackupSource['read']
   readonly onRelease: () => void
 }
 
@@ -92,27 +77,24 @@ class HeldSource implements BackupSource {
   readonly head: BackupHeader
   readonly manifest: Buffer
   readonly #options: HeldOptions
-  readonly #tables: ReadonlySet<string>
   /** Why the source was closed; null while it is open. */
   #ended: Error | null = null
 
   constructor(options: HeldOptions) {
-    this.head = options.head
-    this.manifest = options.snapshot.manifest
+    this.head = options.captured.head
+    this.manifest = options.captured.manifest
     this.#options = options
-    this.#tables = new Set(options.snapshot.files.map(({ name }) => name))
   }
 
   read(table: string, offset: number, length: number, done: Callback<Buffer>): void {
-    const { pace, read } = this.#options
+    const { pace, captured } = this.#options
     pace.run((ended) => {
       const answer: Callback<Buffer> = (error, value) => {
         done(error, value)
         ended()
       }
       if (this.#ended !== null) answer(this.#ended, Buffer.alloc(0))
-      else if (this.#tables.has(table)) read(table, offset, length, answer)
-      else answer(withCode('NOT_FOUND', `the backup has no SSTable '${table}'`), Buffer.alloc(0))
+      else captured.read(table, offset, length, answer)
     })
   }
 
@@ -124,17 +106,7 @@ class HeldSource implements BackupSource {
   end(reason: Error): void {
     if (this.#ended !== null) return
     this.#ended = reason
-    this.#options.snapshot.release()
+    this.#options.captured.release()
     this.#options.onRelease()
   }
-}
-
-function refuse(code: ErrorCode, detail: string, done: Callback<BackupSource>): void {
-  const message = [errorMeaning(code), detail].filter(Boolean).join(': ')
-  done(withCode(code, message), null as unknown as BackupSource)
-}
-
-/** The message is shown to users unchanged. */
-function withCode(code: ErrorCode, message: string): Error {
-  return Object.assign(new Error(message), { code })
 }

@@ -1,6 +1,10 @@
 /** Summary of a saved engine state, for tools that display it without running commands. */
+
+import { must } from '../lib/assert.ts'
 import { KvEngine } from './engine.ts'
 import type { EngineStore } from './state/store.ts'
+import type { TablesView } from './tables/tables.ts'
+import type { Engine } from './types.ts'
 
 export interface StateSummary {
   readonly revision: number
@@ -19,6 +23,14 @@ const NO_STORE: EngineStore = { get: () => null, range: () => [], put: () => {},
 export function summarizeState(state: Buffer): StateSummary {
   const engine = new KvEngine(NO_STORE)
   engine.load(state)
+  return summarize(engine)
+}
+
+export function summarize(
+  engine: Pick<Engine, 'revision' | 'engineLevel' | 'stampMs' | 'wallTime' | 'keyspace'> & {
+    readonly tables: TablesView
+  },
+): StateSummary {
   const { revision, engineLevel, stampMs, wallTime, tables } = engine
   return {
     revision,
@@ -27,4 +39,9 @@ export function summarizeState(state: Buffer): StateSummary {
     keys: engine.keyspace().reduce((sum, { keys }) => sum + keys, 0),
     rows: tables.definitions.tables.reduce((sum, { id }) => sum + tables.rowsOf(id), 0),
   }
+}
+
+/** The summary of the meta group, which comes first, with the rows of all groups. */
+export function summarizeGroups(groups: readonly StateSummary[]): StateSummary {
+  return { ...must(groups[0], 'meta group'), rows: groups.reduce((sum, { rows }) => sum + rows, 0) }
 }

@@ -155,7 +155,7 @@ export class Node implements Executor {
     this.waiting = this.#services.waiting
     this.backups = new BackupSources({
       clock,
-      group: this.group,
+      groups: this.groups,
       identity: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
     })
     const { discovery = null } = settings

@@ -24,6 +24,7 @@ import type {
   Group,
   LeaderJob,
   OwnCommand,
+  RetainedLog,
   RowBounds,
   SnapshotOptions,
 } from '../api/group.ts'
@@ -209,6 +210,10 @@ export class RaftGroup implements Group {
         })
       },
     )
+  }
+
+  retainLog(): RetainedLog {
+    return this.#started.replica.retainLog()
   }
 
   discardLog(index: number): number {

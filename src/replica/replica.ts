@@ -9,8 +9,10 @@
  * machine (R1).
  */
 
+import type { RetainedLog } from '../api/group.ts'
 import { assert } from '../lib/assert.ts'
 import type { Timer } from '../lib/clock.ts'
+import { codedError } from '../lib/coded-error.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
@@ -128,6 +130,18 @@ export class Replica {
   /** Discards the log up to `index` if nothing needs it, without the trailing window for followers. */
   discardLog(index: number): void {
     this.#retention.compact(Math.min(index, this.#options.store.manifestIndex), 0)
+  }
+
+  retainLog(): RetainedLog {
+    const { log, group } = this.#options
+    return {
+      currentIndex: () => (this.installer.isInstalling ? null : this.applier.index + 1),
+      read: (low, high, maxBytes, done) => {
+        if (this.#stopped) done(codedError('SHUTTING_DOWN', 'the node is stopping'), [])
+        else log.group(group).read(low, high, maxBytes, done)
+      },
+      release: this.#retention.retainAfter(this.applier.index),
+    }
   }
 
   get #maySeal(): boolean {
@@ -468,6 +482,8 @@ export class Replica {
       if (this.#stopped) return
       if (this.#maySeal) this.#retention.afterEntry(this.applier.index)
       this.applier.resume()
+      // A checkpoint may have been unable to seal.
+      this.clients.waiters.applied()
     })
     store.onManifest((index) => {
       this.#retention.compact(index)

@@ -5,9 +5,9 @@
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, ReplyError } from '../../client/reply.ts'
 import { headOf } from '../../storage/backup/backup-file.ts'
+import { backupParts } from '../../storage/backup/sharded-manifest.ts'
 import type { BackupHeader, BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
-import { decodeManifest, manifestSSTables } from '../../storage/lsm/manifest.ts'
 
 interface ChunkRange {
   readonly table: string
@@ -28,7 +28,8 @@ export class RemoteSource implements BackupSource {
   static async begin(connection: Connection): Promise<RemoteSource> {
     const reply = await connection.command('KVORUM', 'BACKUP', 'BEGIN')
     const [id, head, manifest] = reply.kind === 'array' ? reply.items : []
-    const known = headOf(JSON.parse(bytesOf(head).toString()))
+    const fields = JSON.parse(bytesOf(head).toString())
+    const known = headOf(fields?.sharded ?? fields)
     if (id?.kind !== 'integer' || known === null)
       throw new Error('The node uses a backup format that this version of Kvorum does not support')
     return new RemoteSource(connection, Number(id.value), known, bytesOf(manifest))
@@ -39,7 +40,7 @@ export class RemoteSource implements BackupSource {
     this.#id = id
     this.head = head
     this.manifest = manifest
-    this.#sizes = new Map(manifestSSTables(decodeManifest(manifest)).map(({ name, size }) => [name, size]))
+    this.#sizes = new Map(backupParts({ head, manifest }).map(({ name, size }) => [name, size]))
   }
 
   /** The first error of a read from the node, or null. */

@@ -154,7 +154,7 @@ async function removeOthers(
 
 function summary(
   destination: string,
-  { revision, keys, rows }: BackupHeader,
+  { revision, keys, rows, shards }: BackupHeader,
   taken: TakenBackup,
   removed: RetentionResult | null,
 ): string {
@@ -162,6 +162,7 @@ function summary(
   const old = removed?.backups.length ?? 0
   return [
     `${destination}/${id}.backup: revision ${revision}, ${keys} keys, ${rows} rows`,
+    ...(shards === undefined ? [] : [counted(shards, 'shard')]),
     `${bytesText(bytes)} in total, ${bytesText(copiedBytes)} copied`,
     ...(old === 0 ? [] : [`${counted(old, 'older backup')} removed`]),
   ].join('; ')

@@ -5,6 +5,7 @@
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import { unsupportedWithShards } from '../../node/restore/restore.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { isS3Url } from '../../server/s3/s3-settings.ts'
@@ -120,9 +121,17 @@ async function chooseBackup({
 }: RestoreRequest): Promise<ChosenBackup> {
   const { target, id } = await openForReading(backup, keyFile)
   const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
+  // This comes first if it holds for every backup, because no other --until time would help.
+  if (
+    untilMs !== null &&
+    list.backups.length > 0 &&
+    list.backups.every(({ head }) => head.shards !== undefined)
+  )
+    throw untilWithShards(target)
   const chosen =
     id === null ? await newestOf(target, list, { untilMs, clusterId }) : namedOf(target, list, id)
   const { head } = chosen
+  if (untilMs !== null && head.shards !== undefined) throw untilWithShards(target)
   if (untilMs !== null && head.timeMs > untilMs)
     throw usageError(
       `${fileOf(target, chosen)} contains data as of ${exactTime(head.timeMs)}, which is after the --until time`,
@@ -146,6 +155,13 @@ async function chooseBackup({
     untilMs: untilMs ?? Number.POSITIVE_INFINITY,
     logEnd,
   }
+}
+
+function untilWithShards({ location }: BackupTarget): Error {
+  return usageError(
+    unsupportedWithShards('--until'),
+    `restore one of the backups that kvorum backup list ${shellQuote(location)} shows, by its file`,
+  )
 }
 
 async function newestOf(

@@ -1,6 +1,6 @@
 /** Definition of `kvorum restore`, which restores a backup into new data directories or into a running cluster. */
 
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
@@ -18,6 +18,7 @@ interface Options extends MissingOptions {
   readonly until?: string
   readonly skip?: readonly LogPosition[]
   readonly cluster?: boolean
+  readonly shards?: number
   readonly nodes?: number
   readonly peerPort?: number
 }
@@ -41,6 +42,7 @@ export function addRestoreCommand(program: Command): void {
       `Restore to a point in time, using the archived log. Takes ${TIMESTAMP_FORMATS}.`,
     )
     .addOption(skipOption())
+    .addOption(new Option('--shards <COUNT>').argParser(Number).hideHelp())
     .option(
       '--cluster',
       'Restore into a local cluster, which you start with kvorum cluster start --data DIR.',
@@ -63,6 +65,11 @@ export function addRestoreCommand(program: Command): void {
 
 async function restoreBackup(backup: string, options: Options, command: Command): Promise<void> {
   const { data = '', nodeId = '', keyFile = null, until, cluster = false, nodes, peerPort } = options
+  if (options.shards !== undefined)
+    throw usageError(
+      'restore --shards is not supported: a restored cluster has as many shards as the one that was backed up',
+      'restore without --shards',
+    )
   const missing = missingFilterOf(options)
   if (data === '' && missing === null)
     throw usageError(

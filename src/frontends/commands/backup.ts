@@ -54,7 +54,9 @@ function begin(client: RedisClient, frontend: FrontendContext): null {
   frontend.backups.begin(client, (error, begun) => {
     if (error !== null) return answer(refusal(error))
     const { id, head, manifest } = begun
-    answer(arrayReply([integerReply(id), textReply(JSON.stringify(head)), bulkReply(manifest)]))
+    // An older `kvorum backup` finds no header, and reports an unsupported format rather than a damaged manifest.
+    const fields = head.shards === undefined ? head : { sharded: head }
+    answer(arrayReply([integerReply(id), textReply(JSON.stringify(fields)), bulkReply(manifest)]))
   })
   return null
 }

@@ -62,6 +62,6 @@ function withSourceName(error: Error, from: StateSource, tables: readonly SSTabl
   return new CorruptError(fileOf(from, table.name), 0, 'the file does not match its checksum')
 }
 
-function fileOf(from: StateSource, table: string): string {
+export function fileOf(from: StateSource, table: string): string {
   return from.fileOf?.(table) ?? table
 }

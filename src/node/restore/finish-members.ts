@@ -2,7 +2,7 @@
  * Finishes an interrupted restore of several initial members. All their directories are complete before the first is
  * marked as finished, so if the restore ended between the first and the last mark, only the marks are missing.
  */
-import { summarizeState } from '../../engine/state-summary.ts'
+import { summarizeGroups, summarizeState } from '../../engine/state-summary.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
 import { readFileIfPresent } from '../../storage/atomic-file.ts'
 import {
@@ -13,9 +13,9 @@ import {
 } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import { decodeManifest } from '../../storage/lsm/manifest.ts'
-import { readManifestFile } from '../../storage/lsm/manifest-file.ts'
 import { eachInSeries } from '../../storage/steps.ts'
 import { bootstrappedClusterId, clusterIdOf, decodeBootstrapFile } from '../bootstrap/bootstrap-record.ts'
+import { readManifests } from '../missing-files.ts'
 
 interface InitialMember {
   readonly folder: string
@@ -67,13 +67,23 @@ export interface InitialState {
 }
 
 export function readInitialState(disk: Disk, folder: string, done: Callback<InitialState>): void {
-  readManifestFile(disk, `${folder}/store`, (error, bytes) => {
-    if (error !== null || bytes === null)
+  readManifests(disk, folder, (error, files) => {
+    const manifests = [...files.values()].flatMap((bytes) => (bytes === null ? [] : decodeManifest(bytes)))
+    const [first] = manifests
+    if (error !== null || first === undefined)
       return done(error ?? new Error(`${folder} has no manifest`), undefined as never)
-    const { index, meta } = decodeManifest(bytes)
-    const { members, engine } = decodeMeta(meta)
-    const { keys, rows, revision } = summarizeState(engine)
+    const { members } = decodeMeta(first.meta)
+    const { keys, rows, revision } = summarizeGroups(
+      manifests.map(({ meta }) => summarizeState(decodeMeta(meta).engine)),
+    )
     const names = members.map(({ name }) => name)
-    done(null, { clusterId: clusterIdOf(members), index: index - 1, revision, keys, rows, names })
+    done(null, {
+      clusterId: clusterIdOf(members, manifests.length - 1),
+      index: first.index - 1,
+      revision,
+      keys,
+      rows,
+      names,
+    })
   })
 }

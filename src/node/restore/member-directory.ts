@@ -3,18 +3,19 @@
  * the identity follow in an order that lets no node start before everything is durable.
  */
 
+import { FIRST_GENERATION } from '../../engine/shards/placement.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type { Member } from '../../protocol/members.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { NO_PEER } from '../../raft/types.ts'
 import type { ApplyTrace } from '../../replica/apply-trace.ts'
 import { writeFileAtomically } from '../../storage/atomic-file.ts'
 import type { Callback, DirectoryLock, Disk } from '../../storage/disk.ts'
 import type { Store } from '../../storage/lsm/types.ts'
-import { type CallbackStep, steps } from '../../storage/steps.ts'
+import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 import type { Log } from '../../storage/wal/types.ts'
-import { clusterIdOf, encodeBootstrapFile, sortedByName } from '../bootstrap/bootstrap-record.ts'
-import { DEFAULT_GROUP } from '../default-group.ts'
+import { clusterIdOf, encodeBootstrapFile, shardCount, sortedByName } from '../bootstrap/bootstrap-record.ts'
 import type { AbortableSteps } from './abortable-steps.ts'
 import type { OfflineState } from './offline-state.ts'
 
@@ -23,6 +24,8 @@ const POLL_MS = 1_000
 export const ADDRESS_UNKNOWN = '0.0.0.0:9090'
 
 export interface BeginLogOptions {
+  /** Default: the meta group. */
+  readonly group?: number
   readonly log: Log
   readonly store: Store
   readonly clock: Clock
@@ -30,8 +33,12 @@ export interface BeginLogOptions {
 }
 
 /** Starts the log after the store's state, as after a Raft snapshot install: earlier entries are void (R10). */
-export function beginLog({ log, store, clock, attempt }: BeginLogOptions, done: Callback): void {
-  const group = log.group(DEFAULT_GROUP)
+export function beginLog(
+  { group: id = META_GROUP, log, store, clock, attempt }: BeginLogOptions,
+  done: Callback,
+): void {
+  if (id !== META_GROUP) log.setReplica(id, { generation: FIRST_GENERATION, isDeleted: false }, () => {})
+  const group = log.group(id)
   const snapshot = store.snapshot()
   const { index, term, manifest } = snapshot
   snapshot.release()
@@ -57,7 +64,7 @@ export function beginLog({ log, store, clock, attempt }: BeginLogOptions, done: 
 
 /** The open resources of a directory that is being built. */
 export interface OpenDirectory {
-  readonly state: OfflineState | null
+  readonly states: readonly OfflineState[]
   readonly log: Log | null
   readonly lock: DirectoryLock | null
   readonly trace?: ApplyTrace | null
@@ -65,9 +72,9 @@ export interface OpenDirectory {
 
 /** Closes everything. Each directory stays locked until its files are closed, except a log that waits for space. */
 export function closeAll(folders: readonly OpenDirectory[], done: () => void): void {
-  const closing = folders.flatMap(({ state, log, lock, trace = null }): CallbackStep[] => [
+  const closing = folders.flatMap(({ states, log, lock, trace = null }): CallbackStep[] => [
     (next) => (trace === null ? next(null) : trace.close(() => next(null))),
-    (next) => (state === null ? next(null) : state.store.close(() => next(null))),
+    (next) => eachInSeries(states, ({ store }, then) => store.close(() => then(null)), next),
     (next) => (log === null || log.busy ? next(null) : log.close(() => next(null))),
     (next) => (lock === null ? next(null) : lock.release(() => next(null))),
   ])
@@ -99,8 +106,14 @@ export function writeBootstrapRecord(
   disk: Disk,
   folder: string,
   initialMembers: readonly Member[],
+  shards = 0,
 ): CallbackStep {
   const members = sortedByName(initialMembers)
-  const record = { state: 'formed', clusterId: clusterIdOf(members), members } as const
+  const record = {
+    state: 'formed',
+    clusterId: clusterIdOf(members, shards),
+    members,
+    ...shardCount(shards),
+  } as const
   return (next) => writeFileAtomically(disk, `${folder}/formation`, encodeBootstrapFile(record), next)
 }

@@ -6,17 +6,20 @@
 
 import { KvEngine } from '../../engine/engine.ts'
 import { CollectionIds, type CollectionShape } from '../../engine/keyspace/collections/collection-ids.ts'
+import { FIRST_GENERATION } from '../../engine/shards/placement.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { LogFields } from '../../lib/logger.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Member } from '../../protocol/members.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { confOfVoters } from '../../raft/membership.ts'
 import { type ReplicaState, tryLoadAppliedState } from '../../replica/applied-state.ts'
 import { Configuration } from '../../replica/members/configuration.ts'
-import { type DirectoryIdentity, filePrefix } from '../../storage/data-directory.ts'
+import { type DirectoryIdentity, filePrefix, groupFolder } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import type { Jobs } from '../../storage/jobs.ts'
 import { openStore } from '../../storage/lsm/lsm-tree.ts'
+import type { StoreResources } from '../../storage/lsm/store-resources.ts'
 
 /** System error codes for a full disk. */
 const NO_ROOM = new Set<unknown>(['ENOSPC', 'EDQUOT'])
@@ -38,6 +41,9 @@ export interface OfflineStateOptions extends CollectionShapeOptions {
   readonly seams: RestoreSeams
   /** The data directory. */
   readonly folder: string
+  /** Default: the meta group. */
+  readonly group?: number
+  readonly resources?: StoreResources
   readonly identity: DirectoryIdentity
   /** The configuration before the first entry. */
   readonly initialMembers: readonly Member[]
@@ -55,12 +61,14 @@ export interface OfflineState extends ReplicaState {
 
 /** The engine starts at the state in the store's manifest. tryLoadAppliedState() reloads it. */
 export function openOfflineState(options: OfflineStateOptions, done: Callback<OfflineState>): void {
-  const { seams, folder, identity, initialMembers, pendingInstall, fail } = options
+  const { seams, group = META_GROUP, resources, identity, initialMembers, pendingInstall, fail } = options
+  const folder = groupFolder(options.folder, group)
   const damage: string[] = []
   const storeOptions = {
     ...seams,
     folder: `${folder}/store`,
-    filePrefix: filePrefix(identity, 0, 0),
+    filePrefix: filePrefix(identity, group, FIRST_GENERATION),
+    resources,
     pendingInstall,
     // The caller decides when to give up, because a backup destination that hangs may recover.
     transferIdleMs: Number.POSITIVE_INFINITY,

@@ -57,6 +57,8 @@ export function reportEarlierFailure(trace: ApplyTrace, { skips = [], onEarlierF
 export interface ReplayOptions {
   readonly trace: ApplyTrace
   readonly skips: readonly LogPosition[]
+  /** M20: no command after the one that applies this catalog record is executed, even within its entry. */
+  readonly restorePoint?: number | undefined
   readonly state: OfflineState
   readonly log: Pick<LogGroup, 'entries' | 'read'>
   readonly clock: Clock
@@ -121,7 +123,8 @@ export class EntryReplay {
   }
 
   #substitute(cursor: CommandCursor): DecodedCommand | null {
-    const { skips, state } = this.#options
+    const { skips, state, restorePoint } = this.#options
+    if (state.engine.sharding.version === restorePoint) return NOOP
     if (!isSkipped(skips, cursor.index, cursor.number)) return null
     const last = this.skipped.at(-1)
     // After a miss the applier comes to the same command again.

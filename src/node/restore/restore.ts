@@ -2,20 +2,34 @@
  * Restore: builds data directories from a backup, for a new cluster of one node or of all initial members at once. Each
  * directory is marked as unfinished until the last step, so no node starts from an interrupted restore.
  */
+
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { summarizeState } from '../../engine/state-summary.ts'
+import { summarize, summarizeGroups, summarizeState } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { type Member, NODE_NAME } from '../../protocol/members.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { tryLoadAppliedState } from '../../replica/applied-state.ts'
-import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
+import { ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
 import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
+import {
+  type ShardedManifest,
+  shardedManifestOf,
+  storeManifests,
+} from '../../storage/backup/sharded-manifest.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
-import { type DirectoryIdentity, finished, newIdentity, writeIdentity } from '../../storage/data-directory.ts'
+import {
+  type DirectoryIdentity,
+  finished,
+  makeShardFolder,
+  newIdentity,
+  writeIdentity,
+} from '../../storage/data-directory.ts'
 import type { Callback, DirectoryLock } from '../../storage/disk.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { decodeManifest, manifestSSTables, totalSize } from '../../storage/lsm/manifest.ts'
+import { StoreResources } from '../../storage/lsm/store-resources.ts'
 import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 import type { Log } from '../../storage/wal/types.ts'
 import { openLog } from '../../storage/wal/write-ahead-log.ts'
@@ -25,6 +39,7 @@ import { selfMember } from '../node-storage.ts'
 import { AbortableSteps } from './abortable-steps.ts'
 import { copyState, type StateSource } from './copy-state.ts'
 import { finishInitialMembers, readInitialState } from './finish-members.ts'
+import { LogTailReader } from './log-tail-reader.ts'
 import { ADDRESS_UNKNOWN, beginLog, closeAll, writeBootstrapRecord } from './member-directory.ts'
 import { startNewCluster } from './new-cluster.ts'
 import {
@@ -114,10 +129,15 @@ export function restoreInto(options: RestoreOptions, done: Callback<RestoreResul
   })
 }
 
+/** The message that refuses a flag of `kvorum restore` for a backup with shards. */
+export function unsupportedWithShards(flag: string): string {
+  return `${flag} is not supported for a backup of a cluster with shards`
+}
+
 /** R7: the error for a backup of another draft, before anything is copied. */
-function unreadableState({ manifest }: Pick<BackupSource, 'manifest'>): Error | null {
+function unreadableState(manifests: readonly Buffer[]): Error | null {
   try {
-    summarizeState(decodeMeta(decodeManifest(manifest).meta).engine)
+    for (const manifest of manifests) summarizeState(decodeMeta(decodeManifest(manifest).meta).engine)
     return null
   } catch (error) {
     return error as Error
@@ -132,7 +152,8 @@ interface TargetDirectory {
   lock: DirectoryLock | null
   /** The directory's contents belong to this restore and may be deleted. */
   isOwn: boolean
-  state: OfflineState | null
+  /** Indexed by group. */
+  readonly states: OfflineState[]
   log: Log | null
   trace: ApplyTrace | null
 }
@@ -141,22 +162,26 @@ class Restore {
   readonly #options: RestoreOptions
   readonly #attempt = new AbortableSteps()
   readonly #targets: readonly TargetDirectory[]
+  readonly #sharded: ShardedManifest | null
+  /** Indexed by group. */
+  readonly #manifests: readonly Buffer[]
   readonly #bytes: number
   #replay: EntryReplay | null = null
+  /** The time and the index of the meta group's last restored entry. */
   #timeMs: number
   #index: number
-  #term: number
 
   constructor(options: RestoreOptions) {
     const { backup, nodes, seams } = options
-    const { head, manifest } = backup
+    const { head } = backup
     this.#options = options
     this.#timeMs = head.timeMs
     this.#index = head.index
-    this.#term = head.term
-    const stored = decodeManifest(manifest, 'manifest of the backup')
-    this.#bytes = totalSize(manifestSSTables(stored))
-    const { members } = decodeMeta(stored.meta)
+    this.#sharded = shardedManifestOf(backup)
+    this.#manifests = storeManifests(backup)
+    const stored = this.#manifests.map((manifest) => decodeManifest(manifest, 'manifest of the backup'))
+    this.#bytes = totalSize(stored.flatMap(manifestSSTables))
+    const { members } = decodeMeta(must(stored[META_GROUP], 'manifest').meta)
     if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it contains an invalid node name')
     this.#targets = nodes.map(({ name, folder, peerAddress }) => {
       const identity = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
@@ -164,7 +189,7 @@ class Restore {
       })
       const known = peerAddress || (members.find((one) => one.name === identity.node)?.peerAddress ?? '')
       const self = selfMember({ identity }, isConnectable(known) ? known : ADDRESS_UNKNOWN)
-      return { folder, identity, self, lock: null, isOwn: false, state: null, log: null, trace: null }
+      return { folder, identity, self, lock: null, isOwn: false, states: [], log: null, trace: null }
     })
   }
 
@@ -198,10 +223,10 @@ class Restore {
   }
 
   result(): RestoreResult {
-    const { engine } = must(this.#targets[0]?.state ?? null, 'state')
-    const { keys, rows, revision } = summarizeState(engine.save())
+    const { states } = must(this.#targets[0], 'target')
+    const { keys, rows, revision } = summarizeGroups(states.map(({ engine }) => summarize(engine)))
     return {
-      clusterId: clusterIdOf(this.#initialMembers),
+      clusterId: clusterIdOf(this.#initialMembers, states.length - 1),
       index: this.#index,
       timeMs: this.#timeMs,
       revision,
@@ -217,8 +242,11 @@ class Restore {
   }
 
   #refusal(): Error | null {
-    const { engineLevel, version } = this.#options.backup.head
-    if (engineLevel <= ENGINE_LEVEL) return unreadableState(this.#options.backup)
+    const { backup, entries, skips = [] } = this.#options
+    if (this.#sharded !== null && (entries !== null || skips.length > 0))
+      return codedError('UNSUPPORTED', unsupportedWithShards(entries === null ? '--skip' : '--until'))
+    const { engineLevel, version } = backup.head
+    if (engineLevel <= ENGINE_LEVEL) return unreadableState(this.#manifests)
     const what = `the backup was taken by Kvorum ${version} at cluster version ${engineLevel}`
     const known = `this binary supports cluster versions up to ${ENGINE_LEVEL}`
     return codedError('UNSUPPORTED', `${what}, but ${known}. Restore it with the Kvorum version that took it`)
@@ -268,6 +296,7 @@ class Restore {
       identity,
       initialMembers: [target.self],
       pendingInstall: null,
+      resources: new StoreResources(seams.clock, {}),
       fail,
     }
     const logOptions = {
@@ -277,9 +306,20 @@ class Restore {
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
     }
-    openOfflineState(state, (error, opened) => {
+    const openGroup = (group: number, next: Callback): void =>
+      steps(
+        [
+          (then) => (group === META_GROUP ? then(null) : makeShardFolder(seams.disk, folder, group, then)),
+          (then) =>
+            openOfflineState({ ...state, group }, (error, opened) => {
+              if (error === null) target.states.push(opened)
+              then(error)
+            }),
+        ],
+        next,
+      )
+    this.#eachGroup(openGroup, (error) => {
       if (error !== null) return done(error)
-      target.state = opened
       openLog(logOptions, (failure, log) => {
         if (failure === null) target.log = log
         done(failure)
@@ -287,101 +327,145 @@ class Restore {
     })
   }
 
-  /** Fills the first directory: the backup, then the archived log, then the switch to a new cluster. */
-  #fill(target: TargetDirectory, done: Callback): void {
-    const { backup, seams } = this.#options
-    const state = must(target.state, 'state')
-    const { store, engine } = state
-    steps(
-      [
-        (next) => copyState({ from: backup, to: store, onBytes: this.#counter('tables', this.#bytes) }, next),
-        (next) => next(tryLoadAppliedState(state)),
-        (next) => this.#openTrace(target, next),
-        (next) => this.#replayEntries(state, must(target.trace, 'trace'), next),
-        (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),
-        (next) => {
-          // Keys that have expired since, by this machine's clock, stay expired (docs/guides/ttl.md).
-          engine.beginEntry(engine.wallTime.toLog(seams.clock.wallMs()))
-          const { clock } = seams
-          startNewCluster(
-            {
-              state,
-              initialMembers: this.#initialMembers,
-              index: this.#index,
-              term: this.#term,
-              clock,
-              attempt: this.#attempt,
-            },
-            next,
-          )
-        },
-      ],
+  #eachGroup(work: (group: number, next: Callback) => void, done: Callback): void {
+    eachInSeries(
+      [...this.#manifests.keys()],
+      (group, next) => {
+        if (!this.#attempt.isOver) work(group, next)
+      },
       done,
     )
   }
 
-  /** An attempt that was killed has left its trace in the directory. */
+  /** Fills the first directory, one group at a time: the backup, then its log, then the switch to a new cluster. */
+  #fill(target: TargetDirectory, done: Callback): void {
+    const { backup, seams, skips = [] } = this.#options
+    const { clock } = seams
+    const onBytes = this.#counter('tables', this.#bytes)
+    const fillGroup = (group: number, filled: Callback): void => {
+      const state = must(target.states[group], 'state')
+      const { store, engine } = state
+      const manifest = must(this.#manifests[group], 'manifest')
+      const from = { ...backup, manifest, read: backup.read.bind(backup) }
+      const { index, term } = decodeManifest(manifest)
+      const last = { index, term }
+      steps(
+        [
+          (next) => copyState({ from, to: store, onBytes }, next),
+          (next) => next(tryLoadAppliedState(state)),
+          (next) => this.#openTrace(target, next),
+          (next) => this.#replayEntries(target, group, last, next),
+          (next) =>
+            next(unmatchedError(skips, this.#replay?.skipped ?? []) ?? this.#catalogMismatch(target, group)),
+          (next) => {
+            // Keys that have expired since, by this machine's clock, stay expired (docs/guides/ttl.md).
+            engine.beginEntry(engine.wallTime.toLog(clock.wallMs()))
+            startNewCluster(
+              { ...last, state, initialMembers: this.#initialMembers, clock, attempt: this.#attempt },
+              next,
+            )
+          },
+        ],
+        filled,
+      )
+    }
+    this.#eachGroup(fillGroup, done)
+  }
+
+  /** An attempt that was killed has left its trace in the directory. It serves --skip, which shards do not have. */
   #openTrace(target: TargetDirectory, done: Callback): void {
-    const range = { applied: this.#index, last: Number.POSITIVE_INFINITY }
-    openApplyTrace({ ...this.#options.seams, folder: target.folder, ...range }, (trace) => {
+    const options = {
+      ...this.#options.seams,
+      folder: target.folder,
+      applied: this.#index,
+      last: Number.POSITIVE_INFINITY,
+    }
+    const opened = (trace: ApplyTrace): void => {
       target.trace = trace
       reportEarlierFailure(trace, this.#options)
       done(null)
-    })
+    }
+    if (this.#sharded === null) openApplyTrace(options, opened)
+    else opened(new ApplyTrace(options, null, []))
   }
 
-  #replayEntries(state: OfflineState, trace: ApplyTrace, done: Callback): void {
-    const { entries: archive, untilMs, seams, onProgress, skips = [] } = this.#options
+  /** Replays the archived log or the group's log tail, and advances `last` to its end. */
+  #replayEntries(
+    target: TargetDirectory,
+    group: number,
+    last: { index: number; term: number },
+    done: Callback,
+  ): void {
+    const { backup, entries, seams, onProgress, skips = [] } = this.#options
+    const state = must(target.states[group], 'state')
+    const tail = this.#sharded?.groups[group]?.tail
+    const archive = tail === undefined ? entries : new LogTailReader(backup, tail, last.index + 1)
     if (archive === null) return done(null)
+    const untilMs = tail === undefined ? this.#options.untilMs : Number.POSITIVE_INFINITY
     const log = new PointInTimeRecovery({ state, archive, untilMs, timeMs: this.#timeMs })
-    const first = this.#index
     const replay = new EntryReplay({
       state,
       log,
-      trace,
       skips,
+      trace: must(target.trace, 'trace'),
+      restorePoint: this.#sharded?.restorePoint,
       clock: seams.clock,
       fail: this.#attempt.fail,
-      onApplied: (index) => onProgress?.({ what: 'log', done: index - first, total: 0 }),
+      onApplied: (index) => onProgress?.({ what: 'log', done: index - last.index, total: 0 }),
     })
+    this.#replay?.stop()
     this.#replay = replay
     log.run(replay, (error) => {
-      this.#index = replay.index
-      this.#term = Math.max(this.#term, log.term)
-      this.#timeMs = log.timeMs
+      last.index = replay.index
+      last.term = Math.max(last.term, log.term)
+      if (group === META_GROUP) {
+        this.#index = replay.index
+        this.#timeMs = log.timeMs
+      }
       done(error)
     })
+  }
+
+  /** M20: every group must have reached the same catalog record. */
+  #catalogMismatch({ states }: TargetDirectory, group: number): Error | null {
+    const { sharding } = must(states[group], 'state').engine
+    const { digest } = must(states[META_GROUP], 'state').engine.sharding.head
+    const point = this.#sharded?.restorePoint ?? 0
+    if (sharding.group === group && sharding.version === point && sharding.head.digest.equals(digest))
+      return null
+    return new CorruptError('backup', 0, `group ${group} does not reach restore point ${point}`)
   }
 
   /** Copies the state from the first directory to that of another initial member. */
   #copy(from: TargetDirectory, to: TargetDirectory, done: Callback): void {
-    const source = must(from.state, 'state').store
-    const state = must(to.state, 'state')
-    const snapshot = source.snapshot()
-    const read: BackupSource['read'] = (table, offset, length, answer) =>
-      source.readFile(table, offset, length, answer)
-    const onBytes = this.#counter('copies', totalSize(snapshot.files))
-    copyState({ from: { manifest: snapshot.manifest, read }, to: state.store, onBytes }, (error) => {
-      snapshot.release()
+    const snapshots = from.states.map(({ store }) => store.snapshot())
+    const onBytes = this.#counter('copies', totalSize(snapshots.flatMap(({ files }) => files)))
+    const copyGroup = (group: number, next: Callback): void => {
+      const { store } = must(from.states[group], 'state')
+      const source = {
+        manifest: must(snapshots[group], 'snapshot').manifest,
+        read: store.readFile.bind(store),
+      }
+      copyState({ from: source, to: must(to.states[group], 'state').store, onBytes }, next)
+    }
+    this.#eachGroup(copyGroup, (error) => {
+      for (const snapshot of snapshots) snapshot.release()
       done(error)
     })
   }
 
-  #initializeMember({ folder, state, log }: TargetDirectory, done: Callback): void {
+  #initializeMember({ folder, states, log }: TargetDirectory, done: Callback): void {
+    const { disk, clock } = this.#options.seams
+    const shared = { log: must(log, 'log'), clock, attempt: this.#attempt }
     steps(
       [
-        (next) =>
-          beginLog(
-            {
-              log: must(log, 'log'),
-              store: must(state, 'state').store,
-              clock: this.#options.seams.clock,
-              attempt: this.#attempt,
-            },
-            next,
-          ),
-        traceRemoved(this.#options.seams.disk, folder),
-        writeBootstrapRecord(this.#options.seams.disk, folder, this.#initialMembers),
+        ...states.map(
+          ({ store }, group): CallbackStep =>
+            (next) =>
+              beginLog({ ...shared, group, store }, next),
+        ),
+        traceRemoved(disk, folder),
+        writeBootstrapRecord(disk, folder, this.#initialMembers, states.length - 1),
       ],
       done,
     )
@@ -407,7 +491,7 @@ class Restore {
     const left = this.#targets.filter(({ isOwn }) => isFailed && isOwn)
     const clear = ({ folder }: TargetDirectory, next: Callback): void =>
       discardRestore(disk, folder, () => next(null))
-    const locks = this.#targets.map(({ lock }) => ({ state: null, log: null, lock }))
+    const locks = this.#targets.map(({ lock }) => ({ states: [], log: null, lock }))
     eachInSeries(left, clear, () => closeAll(locks, done))
   }
 }

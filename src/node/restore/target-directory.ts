@@ -2,11 +2,13 @@
  * The target directory of a restore. It must be empty or hold an unfinished restore; any other contents belong to
  * someone else and are never deleted.
  */
+
 import type { Clock } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { TRACE_FILE } from '../../replica/apply-trace.ts'
 import { readIdentity } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
+import { removeTree } from '../../storage/remove-tree.ts'
 import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 
 /** Leftovers of locks and of a write cut off by a power loss, and what file systems keep in their roots. */
@@ -78,7 +80,10 @@ export function requireSpace(
 /** Removes what an unfinished restore has written, but keeps the unfinished mark. */
 export function clearDirectory(disk: Disk, folder: string, done: Callback): void {
   const parts = RESTORED_PARTS.map((part) => clearPart(disk, `${folder}/${part}`))
-  steps([...parts, removed(disk, `${folder}/formation`)], done)
+  steps(
+    [...parts, (next) => removeTree(disk, `${folder}/shards`, next), removed(disk, `${folder}/formation`)],
+    done,
+  )
 }
 
 /** Like clearDirectory(), but removes the mark as well. */

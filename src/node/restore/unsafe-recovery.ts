@@ -367,7 +367,17 @@ class UnsafeRecovery {
 
   #close(done: () => void): void {
     this.#replay?.stop()
-    closeAll([{ state: this.#state, log: this.#log, lock: this.#lock, trace: this.#trace }], done)
+    closeAll(
+      [
+        {
+          states: this.#state === null ? [] : [this.#state],
+          log: this.#log,
+          lock: this.#lock,
+          trace: this.#trace,
+        },
+      ],
+      done,
+    )
   }
 }
 

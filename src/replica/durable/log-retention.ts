@@ -4,7 +4,9 @@
  * after a Raft snapshot in transfer and, up to a limit, those not yet archived. A group whose entries keep old segments
  * of the shared log in use flushes, truncates and relocates them (M3).
  */
+
 import { assert } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { Store } from '../../storage/lsm/types.ts'
 import type { Log } from '../../storage/wal/types.ts'
 
@@ -30,6 +32,7 @@ export class LogRetention {
   #sealedMs = 0
   /** M3: the entry that the manifest must cover before the log is relocated; null while no relocation is due. */
   #relocateAfter: number | null = null
+  readonly #backups = new Set<{ readonly index: number }>()
 
   constructor(options: LogRetentionOptions) {
     this.#options = options
@@ -79,6 +82,13 @@ export class LogRetention {
     if (log.blocksRetirement(group)) log.relocate(group)
   }
 
+  /** M21: keeps the entries after `index` for a backup, until the returned function is called. */
+  retainAfter(index: number): () => void {
+    const backup = { index }
+    this.#backups.add(backup)
+    return () => this.#backups.delete(backup)
+  }
+
   /** Discards log that nobody needs, after a manifest has become durable or a transfer has ended. */
   compact(
     manifestIndex: number,
@@ -90,7 +100,10 @@ export class LogRetention {
       () => `Cannot compact the log to ${manifestIndex}: the manifest is at ${store.manifestIndex}`,
     )
     const groupLog = log.group(group)
-    const limit = Math.min(manifestIndex, neededIndex())
+    let limit = Math.min(manifestIndex, neededIndex())
+    // A backup that has stalled must fail rather than fill the disk.
+    if (this.#backups.size > 0 && log.status().logBytes <= limits.backupLogBytes)
+      for (const { index } of this.#backups) limit = Math.min(limit, index)
     const first = groupLog.firstIndex()
     if (limit < first) return
     const total = log.bytesSince(group, first)

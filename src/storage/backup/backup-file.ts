@@ -2,25 +2,28 @@
  * Format of a backup's descriptor file. It is written last, so the SSTables that it lists exist. Little-endian.
  *
  *    0  8  magic 'KVORUMBK'
- *    8  4  format version
+ *    8  4  format version: 1, or 2 with shards
  *   12  4  length of the header
  *   16  -  header: JSON; unknown fields are ignored, for later versions
  *    -  4  CRC-32 of the preceding bytes; a listing reads no further
- *    -  -  the store's manifest (storage/lsm/manifest.ts)
+ *    -  -  the store's manifest (storage/lsm/manifest.ts), or in version 2 a sharded manifest (sharded-manifest.ts)
  *    -  4  CRC-32 of the preceding bytes
  */
+
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { parseJsonObject } from '../../lib/json.ts'
+import { SHARDS_MAX } from '../../protocol/shards.ts'
 import { CorruptError } from '../lsm/errors.ts'
-import { decodeManifest, type Manifest, manifestSSTables, totalSize } from '../lsm/manifest.ts'
-import type { SSTableInfo } from '../lsm/sstable-format.ts'
+import { totalSize } from '../lsm/manifest.ts'
 import { VarintWriter } from '../lsm/varint.ts'
 import { DestinationError } from './destination-error.ts'
 import { isEncrypted } from './encryption.ts'
-import type { BackupHeader } from './types.ts'
+import { backupParts } from './sharded-manifest.ts'
+import type { BackupHeader, BackupPart } from './types.ts'
 
-const FORMAT_VERSION = 1
+const UNSHARDED_VERSION = 1
+const SHARDED_VERSION = 2
 const MAGIC = Buffer.from('KVORUMBK', 'latin1')
 const HEAD_OFFSET = 16
 const HEAD_LENGTH_MAX = 16 * 1024 - HEAD_OFFSET - 4
@@ -42,16 +45,16 @@ export interface BackupContents {
   readonly head: BackupHeader
   /** Verbatim. */
   readonly manifest: Buffer
-  readonly tables: readonly SSTableInfo[]
+  readonly tables: readonly BackupPart[]
 }
 
 /** `tables` are the SSTables of the manifest. */
-export function encodeBackup(head: BackupHeader, manifest: Buffer, tables: readonly SSTableInfo[]): Buffer {
+export function encodeBackup(head: BackupHeader, manifest: Buffer, tables: readonly BackupPart[]): Buffer {
   const fields = { ...head, tables: tables.length, bytes: totalSize(tables) }
   const json = Buffer.from(JSON.stringify(fields))
   const writer = new VarintWriter(json.length + manifest.length + HEAD_OFFSET + 8)
   writer.bytes(MAGIC)
-  writer.u32(FORMAT_VERSION)
+  writer.u32(versionOf(head))
   writer.u32(json.length)
   writer.bytes(json)
   writer.u32(crc32(writer.view()))
@@ -72,11 +75,12 @@ export function decodeSummary(bytes: Buffer, file: string): BackupSummary {
   if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end))
     throw new CorruptError(file, 0, 'header checksum mismatch')
   const version = readU32(bytes, 8)
-  if (version !== FORMAT_VERSION)
+  if (version !== UNSHARDED_VERSION && version !== SHARDED_VERSION)
     throw new CorruptError(file, 8, `format version ${version} requires a newer version of Kvorum`)
   const fields = parseJsonObject<BackupSummary & BackupHeader>(bytes.toString('utf8', HEAD_OFFSET, end))
   const head = headOf(fields)
-  if (head === null) throw new CorruptError(file, HEAD_OFFSET, 'the header is malformed')
+  if (head === null || versionOf(head) !== version)
+    throw new CorruptError(file, HEAD_OFFSET, 'the header is malformed')
   const { tables, bytes: size } = fields as BackupSummary
   return { head, tables: countOr0(tables), bytes: countOr0(size) }
 }
@@ -94,7 +98,7 @@ export function decodeBackup(bytes: Buffer, file: string): BackupContents {
   if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end))
     throw new CorruptError(file, start, 'the manifest is damaged or truncated')
   const manifest = bytes.subarray(start, end)
-  return { head, manifest, tables: manifestSSTables(decoded(manifest, `${file}, manifest`)) }
+  return { head, manifest, tables: decodedParts(head, manifest, `${file}, manifest`) }
 }
 
 /** Validates an untrusted header. Returns null if a field is missing or invalid. */
@@ -105,13 +109,32 @@ export function headOf(fields: Partial<BackupHeader> | null): BackupHeader | nul
   if (fields.lastChecksum !== null && !isCount(fields.lastChecksum)) return null
   const { clusterId, node, revision, index, term, lastChecksum, timeMs, engineLevel, version, keys, rows } =
     fields as BackupHeader
-  return { clusterId, node, revision, index, term, lastChecksum, timeMs, engineLevel, version, keys, rows }
+  const head = {
+    clusterId,
+    node,
+    revision,
+    index,
+    term,
+    lastChecksum,
+    timeMs,
+    engineLevel,
+    version,
+    keys,
+    rows,
+  }
+  const { shards } = fields
+  if (shards === undefined) return head
+  return isCount(shards) && shards >= 1 && shards <= SHARDS_MAX ? { ...head, shards } : null
+}
+
+function versionOf({ shards }: BackupHeader): number {
+  return shards === undefined ? UNSHARDED_VERSION : SHARDED_VERSION
 }
 
 /** A crafted file can have a valid checksum, so any decoding failure counts as corruption. */
-function decoded(manifest: Buffer, file: string): Manifest {
+function decodedParts(head: BackupHeader, manifest: Buffer, file: string): readonly BackupPart[] {
   try {
-    return decodeManifest(manifest, file)
+    return backupParts({ head, manifest }, file)
   } catch (error) {
     if (error instanceof CorruptError) throw error
     throw new CorruptError(file, 0, error instanceof Error ? error.message : String(error))

@@ -5,15 +5,14 @@
 import { assert } from '../../lib/assert.ts'
 import { readU32 } from '../../lib/bytes.ts'
 import { dateOf, daysOf } from '../../lib/calendar.ts'
-import type { SSTableInfo } from '../lsm/sstable-format.ts'
-import type { BackupSource } from './types.ts'
+import type { BackupPart, BackupSource } from './types.ts'
 
 export const SSTABLES_PREFIX = 'tables/'
 const BACKUP = '.backup'
 const IN_PROGRESS = '.begun'
 const CLEANING = '.cleaning'
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-(\d{1,15})-([0-9a-f]{8})-[0-9a-f]{8}$/
-const TABLE = /^tables\/[A-Za-z0-9_][A-Za-z0-9_.-]{0,200}-[0-9a-f]{8}\.tbl$/
+const TABLE = /^tables\/[A-Za-z0-9_][A-Za-z0-9_.-]{0,200}-[0-9a-f]{8}\.(tbl|log)$/
 const CLEANUP_MARKER = /^[0-9a-f]{16}\.cleaning$/
 const OBJECT = /^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$/
 const NAME_LENGTH_MAX = 800
@@ -102,8 +101,18 @@ export function isCleanupMarker(name: string): boolean {
  * The name includes the checksum. A machine that was rolled back reuses SSTable names, and one backup must never refer
  * to another's different file.
  */
-export function sstableObjectName({ name, crc }: Pick<SSTableInfo, 'name' | 'crc'>): string {
-  return `${SSTABLES_PREFIX}${name.replace(/\.tbl$/, '')}-${digits(crc)}.tbl`
+export function sstableObjectName({ name, crc }: Pick<BackupPart, 'name' | 'crc'>): string {
+  return `${SSTABLES_PREFIX}${name.replace(/\.(tbl|log)$/, '')}-${digits(crc)}${isLogTail(name) ? '.log' : '.tbl'}`
+}
+
+/** M21: a log tail is stored among the SSTables, and is copied, retained and removed as they are. */
+export function logTailName(clusterId: string, restorePoint: number, group: number): string {
+  return `${clusterDigits(clusterId)}-${restorePoint}-${group}.log`
+}
+
+/** For the name of a part or of its object. */
+export function isLogTail(name: string): boolean {
+  return name.endsWith('.log')
 }
 
 export function isSSTableObject(name: string): boolean {

@@ -4,11 +4,10 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../lsm/errors.ts'
-import type { SSTableInfo } from '../lsm/sstable-format.ts'
 import { type BackupContents, decodeBackup } from './backup-file.ts'
 import { decodeInto } from './decode-into.ts'
 import { backupName, sstableObjectName } from './names.ts'
-import { type BackupSource, type BackupTarget, pathIn } from './types.ts'
+import { type BackupPart, type BackupSource, type BackupTarget, pathIn } from './types.ts'
 
 /** The bytes of an object that one request reads. */
 export const READ_BYTES = 1024 * 1024
@@ -26,7 +25,7 @@ export function readBackup(target: BackupTarget, id: string, done: Callback<Open
   readBackupFile(target, backupName(id), (error, contents) => {
     if (error !== null) return done(error, undefined as never)
     const tables = new Map(contents.tables.map((table) => [table.name, table]))
-    const tableOf = (name: string): SSTableInfo => must(tables.get(name), 'SSTable of the backup')
+    const tableOf = (name: string): BackupPart => must(tables.get(name), 'SSTable of the backup')
     done(null, {
       ...contents,
       fileOf: (name) => pathIn(target, sstableObjectName(tableOf(name))),
@@ -46,7 +45,7 @@ export function readBackupFile(target: BackupTarget, name: string, done: Callbac
 
 function readSSTable(
   target: BackupTarget,
-  table: SSTableInfo,
+  table: BackupPart,
   offset: number,
   length: number,
   done: Callback<Buffer>,

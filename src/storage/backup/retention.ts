@@ -14,7 +14,6 @@ import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../disk.ts'
-import type { SSTableInfo } from '../lsm/sstable-format.ts'
 import { type CallbackStep, eachInSeries, steps } from '../steps.ts'
 import { listArchiveSegments } from './archive-segments.ts'
 import { checkedListing } from './checked-listing.ts'
@@ -33,7 +32,7 @@ import {
 } from './names.ts'
 import { readBackupFile } from './read-backup.ts'
 import { CLEANUP_TTL_MS, IN_PROGRESS_TTL_MS } from './take-backup.ts'
-import type { BackupTarget } from './types.ts'
+import type { BackupPart, BackupTarget } from './types.ts'
 import { writeObject } from './write-object.ts'
 
 const MARKER = Buffer.from('Tables are being removed.\n')
@@ -50,7 +49,7 @@ export interface RetentionOptions {
    */
   readonly newest?: string | null
   /** SSTables to keep although no backup needs them. */
-  readonly spare?: readonly SSTableInfo[]
+  readonly spare?: readonly BackupPart[]
 }
 
 export interface RetentionResult {

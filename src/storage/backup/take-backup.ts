@@ -6,12 +6,12 @@
  * Cleanup (retention.ts) writes its own marker before it reads which SSTables are needed. So either it sees this
  * backup's marker, or this backup sees the cleanup marker and waits for it before the final check of the SSTables.
  */
+
 import type { Clock } from '../../lib/clock.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../lsm/errors.ts'
-import { decodeManifest, manifestSSTables, totalSize } from '../lsm/manifest.ts'
-import type { SSTableInfo } from '../lsm/sstable-format.ts'
+import { totalSize } from '../lsm/manifest.ts'
 import { eachInSeries } from '../steps.ts'
 import { encodeBackup } from './backup-file.ts'
 import { DestinationError } from './destination-error.ts'
@@ -25,7 +25,8 @@ import {
   sstableObjectName,
 } from './names.ts'
 import { READ_BYTES } from './read-backup.ts'
-import type { BackupSource, BackupTarget } from './types.ts'
+import { backupParts } from './sharded-manifest.ts'
+import type { BackupPart, BackupSource, BackupTarget } from './types.ts'
 import { writeObject } from './write-object.ts'
 
 /** How long, in wall-clock time, cleanup spares the files of a backup in progress. */
@@ -65,7 +66,7 @@ class BackupRun {
   readonly #options: TakeBackupOptions
   readonly #done: Callback<TakenBackup>
   readonly #file: Buffer
-  readonly #tables: readonly SSTableInfo[]
+  readonly #tables: readonly BackupPart[]
   /** This run's in-progress markers, oldest first. */
   readonly #ownMarkers: string[] = []
   #id = ''
@@ -87,7 +88,7 @@ class BackupRun {
     this.#damaged = new Set(options.damaged)
     this.#options = options
     this.#done = done
-    this.#tables = manifestSSTables(decodeManifest(manifest))
+    this.#tables = backupParts(options.source)
     this.#file = encodeBackup(head, manifest, this.#tables)
   }
 
@@ -122,7 +123,7 @@ class BackupRun {
       target.list(SSTABLES_PREFIX, (failure, tables) => {
         if (failure !== null) return this.#fail(failure)
         const sizes = new Map(tables.map(({ name, size }) => [name, size]))
-        const isMissing = (table: SSTableInfo): boolean => {
+        const isMissing = (table: BackupPart): boolean => {
           const name = sstableObjectName(table)
           return sizes.get(name) !== table.size || this.#damaged.has(name)
         }
@@ -136,13 +137,13 @@ class BackupRun {
     })
   }
 
-  #copy(missing: readonly SSTableInfo[]): void {
-    if (++this.#rounds > ROUNDS_MAX) return this.#lost(sstableObjectName(missing[0] as SSTableInfo))
+  #copy(missing: readonly BackupPart[]): void {
+    if (++this.#rounds > ROUNDS_MAX) return this.#lost(sstableObjectName(missing[0] as BackupPart))
     this.#totalBytes = this.#copiedBytes + totalSize(missing)
     this.#reportProgress()
-    const copyTable = (table: SSTableInfo, next: Callback): void => this.#copyTable(table, next)
+    const copyTable = (table: BackupPart, next: Callback): void => this.#copyTable(table, next)
     // Copying may take days, and the first SSTables must stay until the last one is copied.
-    const copy = (table: SSTableInfo, next: Callback): void => {
+    const copy = (table: BackupPart, next: Callback): void => {
       if (this.#isMarkerFresh || this.#isWritten) return copyTable(table, next)
       this.#announce((error) => (error === null ? copyTable(table, next) : next(error)))
     }
@@ -154,7 +155,7 @@ class BackupRun {
     })
   }
 
-  #copyTable(table: SSTableInfo, done: Callback): void {
+  #copyTable(table: BackupPart, done: Callback): void {
     const { source, target } = this.#options
     target.write(sstableObjectName(table), (error, writer) => {
       if (error !== null) return done(error)

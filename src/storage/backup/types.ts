@@ -25,14 +25,24 @@ export interface BackupHeader {
   readonly keys: number
   /** The number of rows in all SQL tables. */
   readonly rows: number
+  /** Absent without shards. With shards, the revision and the entry are those of the meta group. */
+  readonly shards?: number
+}
+
+/** An SSTable or a log tail that a backup needs. */
+export interface BackupPart {
+  readonly name: string
+  readonly size: number
+  /** The CRC-32 of all its bytes. */
+  readonly crc: number
 }
 
 /** A snapshot of a node's state. Its SSTables are retained until release(). */
 export interface BackupSource {
   readonly head: BackupHeader
-  /** The store's manifest (storage/lsm/manifest.ts), verbatim. It lists the SSTables with their sizes and checksums. */
+  /** The store's manifest (storage/lsm/manifest.ts), verbatim, or a sharded manifest. It lists the parts. */
   readonly manifest: Buffer
-  /** Reads and verifies bytes of one of the SSTables. */
+  /** Reads and verifies bytes of one of the parts. */
   read(table: string, offset: number, length: number, done: Callback<Buffer>): void
   /** Idempotent. */
   release(): void

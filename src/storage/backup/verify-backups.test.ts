@@ -1,12 +1,14 @@
 /** Tests of backup verification: all damage is reported by file and offset, with no false positives. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { openedStore } from '../../testing/storage/store-fixture.ts'
-import { decodeFooter, FOOTER_SIZE, SSTableIndex, type SSTableInfo } from '../lsm/sstable-format.ts'
+import { decodeFooter, FOOTER_SIZE, SSTableIndex } from '../lsm/sstable-format.ts'
 import { decodeBackup } from './backup-file.ts'
 import { sstableObjectName } from './names.ts'
+import type { BackupPart } from './types.ts'
 import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
 interface Scenario {
@@ -14,7 +16,7 @@ interface Scenario {
   /** Two backups. The second includes all SSTables of the first. */
   readonly ids: readonly string[]
   /** The largest SSTable that both have, and its path in the destination. */
-  readonly table: SSTableInfo
+  readonly table: BackupPart
   readonly path: string
 }
 
@@ -31,7 +33,7 @@ function setting(): Scenario {
   })
   const file = `${DESTINATION_PATH}/${ids[0]}.backup`
   const { tables } = decodeBackup(destination.disk.peek(file) ?? Buffer.alloc(0), file)
-  const [table] = tables.toSorted((a, b) => b.size - a.size) as [SSTableInfo]
+  const [table] = tables.toSorted((a, b) => b.size - a.size) as [BackupPart]
   return { destination, ids, table, path: `${DESTINATION_PATH}/${sstableObjectName(table)}` }
 }
 

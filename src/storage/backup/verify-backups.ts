@@ -7,14 +7,13 @@ import type { OnDamage } from '../damage.ts'
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../lsm/errors.ts'
 import { totalSize } from '../lsm/manifest.ts'
-import type { SSTableInfo } from '../lsm/sstable-format.ts'
 import { type CallbackStep, eachInSeries, steps } from '../steps.ts'
 import { type ArchiveSegment, listArchiveSegments } from './archive-segments.ts'
 import { verifyArchiveSegment } from './archive-verify.ts'
 import { checkedListing } from './checked-listing.ts'
 import { backupName, compareIds, idOfBackup, sstableObjectName } from './names.ts'
 import { readBackupFile } from './read-backup.ts'
-import { type BackupTarget, pathIn } from './types.ts'
+import { type BackupPart, type BackupTarget, pathIn } from './types.ts'
 import { isDamage, verifyStoredSSTable } from './verify-sstable.ts'
 
 /** Further damage is only counted, because a failed disk has thousands of damaged locations. */
@@ -56,7 +55,7 @@ export function verifyBackups(options: VerifyBackupsOptions, done: Callback<Back
 
 /** An SSTable and the backups that need it. */
 interface NeededSSTable {
-  readonly table: SSTableInfo
+  readonly table: BackupPart
   readonly backups: string[]
 }
 

@@ -1,8 +1,12 @@
-/** Verification of one SSTable at a backup destination. */
+/** Verification of one SSTable or log tail at a backup destination. */
+
 import { errorCode } from '../../lib/coded-error.ts'
+import { crc32 } from '../../lib/crc32.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback } from '../disk.ts'
 import { type SSTableToVerify, verifySSTable } from '../lsm/sstable-verify.ts'
+import { isLogTail } from './names.ts'
+import { READ_BYTES } from './read-backup.ts'
 import type { ReadableTarget } from './types.ts'
 
 const DAMAGE_CODES: ReadonlySet<string> = new Set([
@@ -35,7 +39,7 @@ export function verifyStoredSSTable(
   done: Callback,
 ): void {
   const { name, path, onRead } = table
-  const check = verifySSTable(table, onDamage)
+  const check = isLogTail(name) ? verifyLogTail(table, onDamage) : verifySSTable(table, onDamage)
   const go = (step: ReturnType<typeof check.next>): void => {
     if (step.done) return done(null)
     const { offset, length, isNew } = step.value
@@ -51,4 +55,19 @@ export function verifyStoredSSTable(
     })
   }
   go(check.next())
+}
+
+function* verifyLogTail(
+  { path, size, crc }: SSTableToVerify,
+  onDamage: OnDamage,
+): ReturnType<typeof verifySSTable> {
+  let sum = 0
+  for (let offset = 0; offset < size; offset += READ_BYTES) {
+    const length = Math.min(READ_BYTES, size - offset)
+    const bytes = yield { offset, length, isNew: true }
+    if (bytes instanceof Error) return onDamage(path, offset, bytes.message)
+    if (bytes.length < length) return onDamage(path, offset + bytes.length, 'the file is truncated')
+    sum = crc32(bytes, sum)
+  }
+  if (sum !== crc) onDamage(path, 0, 'the file does not match its checksum')
 }

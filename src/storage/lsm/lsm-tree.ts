@@ -66,7 +66,7 @@ const RANGE_MAX = 20_000
 
 /** Opens or creates the store in `folder`. The stores of a node share `resources`, whose sizes then apply. */
 export function openStore(
-  options: StoreOptions & { readonly resources?: StoreResources },
+  options: StoreOptions & { readonly resources?: StoreResources | undefined },
   done: Callback<Store>,
 ): void {
   const { resources = new StoreResources(options.clock, options) } = options

@@ -54,6 +54,15 @@ test('M3: only the group with the oldest entry blocks retirement, until it is re
   assert.deepEqual(fixture.texts(), TEXTS)
 })
 
+test('M3: a compaction does not restart a relocation, or a slow writer could prevent it forever', () => {
+  const fixture = sparseLog()
+  fixture.log.relocate(1)
+  for (let i = 0; i < 3; i++) fixture.world.step()
+  fixture.group.compact(1)
+  fixture.world.runFor(1_000)
+  assert.equal(fixture.log.status().relocations, 1)
+})
+
 test('M3: a crash at any stage of a relocation loses nothing', () => {
   atEveryStage(crashAndCheck)
 })

@@ -24,8 +24,7 @@ export interface RelocationOptions {
 
 export class Relocation {
   readonly #options: RelocationOptions
-  readonly #first: Index
-  /** The frames of the entries [#first, #next). */
+  /** The frames read so far, which end before entry #next. */
   readonly #chunks: Buffer[] = []
   #next: Index
   #replacedFrom = Number.POSITIVE_INFINITY
@@ -33,8 +32,7 @@ export class Relocation {
 
   constructor(options: RelocationOptions) {
     this.#options = options
-    this.#first = options.state.entries.first
-    this.#next = this.#first
+    this.#next = options.state.entries.first
   }
 
   /** The entries from `index` on were replaced or discarded, so their copies are obsolete. */
@@ -48,11 +46,11 @@ export class Relocation {
     this.#isAbandoned = true
   }
 
-  /** Reads the entries and then writes them. It gives up if anything but an append changes the log while it reads. */
+  /** Reads the entries and then writes them. It gives up if entries are replaced while it reads. */
   advance(): void {
     const { state, log, cachedFrom, done } = this.#options
     const { first, last, bytes } = state.entries
-    const hasChanged = first !== this.#first || this.#isAbandoned
+    const hasChanged = first > this.#next || this.#isAbandoned
     if (hasChanged || state.install !== null || bytes === 0 || bytes > limits.logRelocationBytes)
       return done(false)
     const rest = this.#next > last ? [] : cachedFrom(this.#next)
@@ -68,11 +66,16 @@ export class Relocation {
   #write(chunks: readonly Buffer[]): void {
     const { state, batchFor, flush, done } = this.#options
     const { entries } = state
-    const first = this.#first
+    const { first } = entries
     const sizes = new Uint32Array(entries.last + 1 - first).map((_, at) => entries.size(first + at))
     const batch = batchFor(entries.bytes)
     const position = batch.bytes
-    for (const chunk of chunks) batch.records.frames.add(chunk)
+    // The first entries may have been compacted since they were read.
+    let skipped = chunks.reduce((sum, { length }) => sum + length, -entries.bytes)
+    for (const chunk of chunks) {
+      if (skipped < chunk.length) batch.records.frames.add(chunk.subarray(Math.max(0, skipped)))
+      skipped -= chunk.length
+    }
     batch.dones.push(() => {
       const current = sizes.subarray(0, Math.max(0, this.#replacedFrom - first))
       entries.relocate(first, current, batch.segment, batch.offset + position)

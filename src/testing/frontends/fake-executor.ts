@@ -175,6 +175,9 @@ export class FakeExecutor implements Executor {
         this.execute(options.barrier ?? stateCommand(0), options, ({ error }) => done(error ?? store.pin())),
       readRange: ({ from, to }, limit, done) => done(null, store.range(from, to, limit)),
       checkpoint: (done) => done(null),
+      retainLog: () => {
+        throw new Error('A fake group has no log')
+      },
       discardLog: () => 0,
       admin: (request, done) => this.admin(request, done),
       listen: (listener) => this.listen(listener),

@@ -1,0 +1,46 @@
+/** End-to-end test of the commands that back up, restore and inspect a cluster with shards. */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { withCluster } from '../../testing/processes/cluster.ts'
+import { runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
+
+async function output(...words: string[]): Promise<string> {
+  const { status, stdout, stderr } = await runKvorum(words)
+  assert.equal(status, 0, stderr)
+  return stdout
+}
+
+test('M21: a cluster with shards is backed up, restored and inspected, and the rest is refused by name', () =>
+  withCluster({ size: 1, flags: { shards: 2 } }, async (cluster) => {
+    const old = cluster.node(0)
+    const backups = join(cluster.folder, 'backups')
+    await output(
+      '-u',
+      urlOf(old),
+      'sql',
+      '-c',
+      "CREATE USER TABLE t (id TEXT PRIMARY KEY); INSERT INTO t VALUES ('kept')",
+    )
+    assert.match(await output('-u', urlOf(old), 'backup', '--to', backups), /1 rows; 2 shards/)
+    await output('backup', 'verify', backups)
+    const node = await cluster.addProcess('new', '')
+    const { data } = node.options
+    const restore = ['restore', backups, '--data', data, '--node-id', 'new']
+    for (const [flag, words] of [
+      ['--until', [...restore, '--until', '2020-01-01 00:00']],
+      ['--shards', [...restore, '--shards', '4']],
+      ['--missing', ['-u', urlOf(old), 'restore', backups, '--missing']],
+      ['--backup-log', ['start', '--data', data, '--shards', '2', '--backup-to', backups, '--backup-log']],
+    ] as const) {
+      const { status, stderr } = await runKvorum(words)
+      assert.match(stderr, new RegExp(`${flag}\\)? is not supported`))
+      assert.deepEqual([status, existsSync(data)], [2, false])
+    }
+    await old.kill()
+    assert.match(await output(...restore), /Restored 0 keys and 1 rows/)
+    assert.match(await output('inspect', data), /shard 2 .*catalog version.*\n.*No problems found/)
+    await node.restart()
+    assert.match(await output('-u', urlOf(node), 'sql', '-c', 'SELECT id FROM t'), /kept/)
+  }))
