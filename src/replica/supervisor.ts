@@ -81,10 +81,10 @@ export class Supervisor {
 
   #makeMembership(): Membership {
     const { replica } = this
-    const { hasShards, isShard } = this.#options.engine.sharding
+    const { hasShards } = this.#options.engine.sharding
     return new Membership({
       ...this.#options,
-      isShard,
+      replacedInShard: (learner) => this.#reconciler?.replacedBy(learner),
       placer: hasShards ? new Placer({ ...this.#options, configuration: replica.configuration }) : null,
       core: replica.core,
       configuration: replica.configuration,

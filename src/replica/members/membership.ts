@@ -38,7 +38,8 @@ export interface MembershipOptions
   readonly configuration: Configuration
   /** Only the meta group of a sharded cluster has one. */
   readonly placer?: Placer | null
-  readonly isShard?: boolean
+  /** In a shard: the voters to remove together with a learner's promotion. */
+  readonly replacedInShard?: (learner: PeerId) => readonly PeerId[] | undefined
   readonly leads: () => boolean
   /** The highest cluster version that is applied or proposed (R7). */
   readonly level: () => number
@@ -360,14 +361,14 @@ export class Membership {
   }
 
   #promoteLearners(): void {
-    const { core, configuration, placer = null, isShard = false } = this.#options
+    const { core, configuration, placer, replacedInShard } = this.#options
     if (configuration.confState.votersOutgoing.length > 0) return
     for (const learner of configuration.confState.learners) {
       const progress = core.status().progress.find(({ peer }) => peer === learner)
       if (progress === undefined || !progress.recentActive) continue
       if (progress.match === 0 || progress.match + CAUGHT_UP_ENTRIES < this.#commits[0]) continue
-      const replaced = isShard ? [] : this.#replacedBy(learner)
-      if (placer !== null && !(placer.place(learner) && replaced.every((old) => placer.evict(old)))) continue
+      const replaced = replacedInShard?.(learner) ?? this.#replacedBy(learner)
+      if (placer?.place(learner, replaced) === false) continue
       const steps: ConfChangeStep[] = [{ kind: 'addVoter', peer: learner }]
       for (const old of replaced) steps.push({ kind: 'remove', peer: old })
       this.propose(steps, [])

@@ -7,7 +7,13 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { command } from '../../testing/node-sim/commands.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
-import { administer, appendRecord, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
+import {
+  administer,
+  appendRecord,
+  compact,
+  groupOn,
+  shardLeaders,
+} from '../../testing/node-sim/shard-helpers.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { pick } from '../../testing/random-choice.ts'
 
@@ -41,16 +47,6 @@ function write(cluster: SmallCluster, machine: Machine, bytes = 1): string {
       ({ error }) => answer(error ?? 'ok'),
     ),
   )
-}
-
-/** Flushes the shard and discards its log. */
-function compact(machine: Machine, done: (isDone: true) => void): void {
-  const shard = groupOn(machine, 1)
-  shard.checkpoint((checkpoint) => {
-    checkpoint?.snapshot.release()
-    if (checkpoint !== null) shard.discardLog(checkpoint.snapshot.index)
-    done(true)
-  })
 }
 
 test('M10: a replica waits for its meta replica, and after a second gives up leading and all but stale reads', () => {
@@ -186,16 +182,19 @@ for (let seed = 1; seed <= 2; seed++) {
     for (let round = 0; round < 120; round++) {
       const machine = pick(random, cluster.machines)
       const group = random.below(2)
-      const fault = random.below(8)
-      if (fault === 0) machine.crash()
-      else if (fault === 1) machine.deafGroups.add(group)
-      else if (fault < 5) machine.deafGroups.delete(group)
+      if (random.below(8) === 0) machine.crash()
+      // One machine at a time falls behind in both groups, and then hears one of them first.
+      if (round % 20 === 0) for (const id of [0, 1]) machine.deafGroups.add(id)
+      for (const { deafGroups } of cluster.machines) {
+        if (round % 20 === 8) deafGroups.delete(group)
+        if (round % 20 === 16) deafGroups.clear()
+      }
       machine.start()
       cluster.until('it has started', () => machine.isUp)
       machine.sim.process.schedule(0, 'work', () => {
         watch(machine)
         groupOn(machine, 0).submit(emptyRecordCommand(), () => {})
-        if (fault > 3) compact(machine, () => {})
+        compact(machine, () => {})
       })
       cluster.pass(random.below(200))
     }

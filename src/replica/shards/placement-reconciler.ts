@@ -1,6 +1,7 @@
 /**
  * Placement reconciler (M5): makes a shard's members and its leader match the placement in the shard's own catalog.
- * It adds replicas as learners, which Membership promotes, and removes voters only when all placed replicas vote.
+ * It adds replicas as learners, which Membership promotes. A voter goes together with a promotion, or when all placed
+ * replicas vote.
  */
 import type { Placement, ShardPlacement } from '../../engine/shards/placement.ts'
 import { must } from '../../lib/assert.ts'
@@ -44,6 +45,12 @@ export class PlacementReconciler {
     return this.#wanted.preferredLeader
   }
 
+  /** The voter, if any, whose place a learner takes. */
+  replacedBy(learner: PeerId): PeerId[] {
+    const { voters } = this.#options.replica.configuration.confState
+    return this.#isPlaced(learner) ? this.#surplusAmong(voters).slice(0, 1) : []
+  }
+
   tick(nowMs: number): void {
     const { replica, self } = this.#options
     if (nowMs < this.#headStartMs && this.preferredLeader === self.peerId)
@@ -59,6 +66,16 @@ export class PlacementReconciler {
     return must(this.#placement().shards[this.#options.group - 1], 'placement of a shard')
   }
 
+  #isPlaced(peer: PeerId): boolean {
+    return this.#wanted.replicas.some(({ node }) => node === peer)
+  }
+
+  /** Silent replicas come first, because removing a running one before them could cost the quorum. */
+  #surplusAmong(peers: readonly PeerId[]): PeerId[] {
+    const surplus = peers.filter((peer) => !this.#isPlaced(peer))
+    return surplus.sort((a, b) => Number(this.#isHeard(a)) - Number(this.#isHeard(b)))
+  }
+
   #changeMembers(): void {
     const { replica, membership, meta } = this.#options
     const { configuration } = replica
@@ -68,9 +85,7 @@ export class PlacementReconciler {
       configuration.contains(node) ? [] : (meta.configuration.member(node) ?? []),
     )
     const removable = wanted.every((node) => voters.includes(node)) ? [...learners, ...voters] : learners
-    // Silent replicas go first, because removing a running one before them could cost the quorum.
-    const surplus = removable.filter((node) => !wanted.includes(node))
-    const peer = surplus.find((node) => !this.#isHeard(node)) ?? surplus[0]
+    const [peer] = this.#surplusAmong(removable)
     if (missing !== undefined) membership.propose([{ kind: 'addLearner', peer: missing.peerId }], [missing])
     else if (peer !== undefined) membership.propose([{ kind: 'remove', peer }], [])
   }

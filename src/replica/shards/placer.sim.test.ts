@@ -5,7 +5,7 @@ import type { AdminRequest } from '../../api/execute.ts'
 import { placementCommand } from '../../engine/shards/set-placement.ts'
 import { must } from '../../lib/assert.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
-import { administer, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
+import { administer, compact, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { pick } from '../../testing/random-choice.ts'
 
@@ -67,6 +67,24 @@ test('M5: the only node is replaced by another', () => {
   untilMembers(cluster, n2, 'n2')
   n1.kill()
   cluster.until('n2 leads', () => shardLeaders(n2) === 'n2 n2')
+})
+
+test('M5: no shard loses its quorum if a replacement is itself lost halfway', () => {
+  const cluster = new SmallCluster({ params })
+  const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
+  const request = { kind: 'replaceNode', old: 'n3', name: 'n3', peerAddress: addressOf('n3') } as const
+  n3.wipe()
+  n3.deafGroups.add(2)
+  n3.start()
+  assert.match(administer(cluster, n1, { ...request, waitMs: 3_000 }) ?? '', /1 of 2 shards/)
+  n3.wipe()
+  n3.deafGroups.clear()
+  const leader = cluster.leaderOf(1)
+  cluster.ask(leader, (_node, answer) => compact(leader, answer))
+  n3.start()
+  assert.equal(administer(cluster, n1, request), null)
+  untilMembers(cluster, n3, 'n1 n2 n3')
+  assert.ok(cluster.notes.some((note) => /^n3: Installed a snapshot.*"shard":1/.test(note)))
 })
 
 test('M5: a removal waits for the shards, and completes without its request after all nodes have crashed', () => {

@@ -31,12 +31,21 @@ export class Placer {
     return this.#placement().leaving
   }
 
-  /** Gives the node a replica of every shard. Returns true once all of them vote. */
-  place(node: PeerId): boolean {
-    if (this.leaving.includes(node)) return false
+  /**
+   * Gives the node a replica of every shard. Returns true once all of them vote, and no shard has a replaced node. One
+   * placement makes both changes: a shard that kept a dead voter until the others had been copied would not survive the
+   * loss of the new node.
+   */
+  place(node: PeerId, replaced: readonly PeerId[]): boolean {
+    const { leaving } = this
+    if (leaving.includes(node)) return false
     const progress = this.progressOf(node)
-    if (progress === null) this.#propose([...this.#nodes, node], this.leaving)
-    return progress !== null && progress.done === progress.total
+    const unmarked = replaced.filter((old) => !leaving.includes(old))
+    if (progress !== null && unmarked.length === 0)
+      return progress.done === progress.total && replaced.every((old) => this.#holding(old).length === 0)
+    const others = this.#nodes.filter((other) => other !== node && !replaced.includes(other))
+    this.#propose([...others, node], [...leaving, ...unmarked])
+    return false
   }
 
   /** The number of shards in which the node votes; null if it is not in the placement. */
