@@ -194,8 +194,8 @@ export class RaftGroup implements Group {
     const { clock, log, store } = this.#options
     const { replica } = this.#started
     const { applier, clients } = replica
-    // The caller may have read the effects of an entry that is only partly applied.
-    const index = applier.atBoundary ? applier.index : applier.index + 1
+    // The caller may have read the effects of an entry that is only partly applied. Index 0 has no manifest.
+    const index = Math.max(1, applier.atBoundary ? applier.index : applier.index + 1)
     const deadlineMs = clients.ranMs(clock.monotonicMs()) + CHECKPOINT_MS
     clients.waiters.wait(
       () => replica.isPersisted(index),

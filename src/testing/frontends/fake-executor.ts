@@ -388,7 +388,7 @@ function baseStatus(): NodeStatus {
       {
         ...{ id: 0, role: 'leader', term: 3, leader: 'node1', voters: ['node1'], learners: [], quorum: true },
         ...{ firstIndex: 1, lastIndex: 42, commitIndex: 42, appliedIndex: 42, lagEntries: 0, lagMs: 0 },
-        ...{ catalogVersion: 0, storeBytes: 0, logBytes: 0, isCaughtUp: true },
+        ...{ catalogVersion: 0, storeBytes: 0, logBytes: 0, preferredLeader: '', isCaughtUp: true },
       },
     ],
     libraryTotals: { libraries: 0, functions: 0 },
