@@ -192,7 +192,8 @@ function readTables(
         )
       }, writer)
     }
-    return reads.pinnedTables(call, stored, begin, end)
+    // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
+    return reads.pinnedTables(call, call.transaction?.snapshot ? stored : tables, begin, end)
   }
   const begin = (): void =>
     reads.run(

@@ -14,7 +14,7 @@ import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { mayWrite } from '../authorization.ts'
 import type { ExecutableStatement, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
+import { linearizableInShard, type QueryHost } from '../host.ts'
 import { storedAnswerOf } from '../results/stored-answer.ts'
 import { rolledBack, transactionMessages } from '../results/transaction-results.ts'
 import {
@@ -60,7 +60,9 @@ export class RequestTransaction {
     const { session, step } = executor
     const { host, reads } = executor.services
     // A write must not miss rows, whatever the request has chosen for its reads.
-    executor.options = { ...executor.options, consistency: 'linearizable' }
+    executor.options = host.hosts.hasShards
+      ? linearizableInShard(executor.options)
+      : { ...executor.options, consistency: 'linearizable' }
     this.#host = host
     this.#executor = executor
     this.#record = record

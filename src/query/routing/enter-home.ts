@@ -60,7 +60,8 @@ export function enterHome(
   }
   const { host, reads } = depsOf(deps, call, anchor)
   if (record !== null && anchor !== null) record.home = host
-  return { host, reads, call, readsBothGroups: foreign !== null }
+  const readsSystem = isInShard(anchor) && uses.relations.some(({ relation }) => relation.kind === 'system')
+  return { host, reads, call, readsBothGroups: foreign !== null || readsSystem }
 }
 
 /** For whatever writes, locks or keeps a snapshot. Throws SqlFailure if the session is tied to the other group. */

@@ -5,6 +5,7 @@ import type { SqlRequest } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
+import type { RaftGroup } from '../../replica/raft-group.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 
@@ -61,6 +62,7 @@ const EVERYWHERE = [
   'BEGIN; DELETE FROM notes; SELECT count(*) FROM notes; ROLLBACK; UPDATE tags SET name = name WHERE id = 0',
   'DO $$ BEGIN FOR i IN 30..32 LOOP INSERT INTO notes VALUES (i); END LOOP; END $$',
   "SELECT count(*) FROM notes, pg_class WHERE relname = 'notes'",
+  "INSERT INTO notes SELECT 60 FROM pg_class WHERE relname = 'notes'",
   'SELECT count(*) FROM notes, pg_roles WHERE rolname = current_user',
   'SELECT id FROM notes WHERE id < 3 ORDER BY 1 FOR UPDATE',
   "INSERT INTO events VALUES (1, '[1,0]'), (2, '[0,1]')",
@@ -178,6 +180,25 @@ test('M14: a statement needs only the groups of its tables', () => {
   assert.equal(ann.request('INSERT INTO notes VALUES (1)', keyed('a')), 'OK 1')
   succeed(ann, 'BEGIN', 'UPDATE notes SET tag = 1', 'SELECT * FROM notes a, notes b', 'COMMIT')
   for (const answer of [ann.query(JOIN), bob.query('SELECT * FROM notes')]) assert.match(answer, /^ERROR/)
+})
+
+test('M14: a stale read does not use an index that its replica of the shard lacks', () => {
+  const { cluster } = start(SHARDS, ['n1', 'n2', 'n3'])
+  const shard = groupOfOwner('ann', SHARDS)
+  const leader = cluster.machines.indexOf(cluster.leaderOf(shard))
+  const reader = clientOf(cluster, 'ann', (leader + 1) % 3)
+  const read = (): string =>
+    reader.request('SELECT id FROM notes WHERE tag = 7', {}, { consistency: 'stale' })
+  succeed(reader, 'INSERT INTO notes SELECT n, n FROM generate_series(1, 300) n')
+  const replica = groupOf(reader, shard) as RaftGroup
+  const { onFrame } = replica
+  replica.onFrame = () => {}
+  assert.equal(read(), '7')
+  succeed(clientOf(cluster, 'root', leader), 'CREATE INDEX ON notes (tag)')
+  succeed(reader, 'SELECT * FROM tags')
+  assert.match(read(), /^ERROR/)
+  replica.onFrame = onFrame
+  assert.equal(read(), '7')
 })
 
 test('M15: a retained snapshot covers one group', () => {
