@@ -21,7 +21,7 @@ import { CATALOG_LOG, decodeItem } from './numbered-log.ts'
 import { DIGEST_SIZE } from './sharding.ts'
 
 /** Meter charge for encoding and hashing a record. */
-const RECORD_BYTE_COST = 40
+const RECORD_BYTE_COST = 50
 
 const NOT_IN_SHARD = errorCodeReply('CROSS_GROUP', 'only the meta group changes the catalog')
 
