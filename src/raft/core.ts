@@ -128,6 +128,18 @@ export class RaftCore {
     return this.#state.isLeader ? leader.ticksAhead(this.#state) : followerTicksAhead(this.#state)
   }
 
+  /** How many tick() calls until the next periodic heartbeats; Infinity unless this node leads. */
+  get ticksToHeartbeat(): number {
+    const state = this.#state
+    return state.isLeader ? state.heartbeatTicks - state.heartbeatElapsed : Number.POSITIVE_INFINITY
+  }
+
+  /** Leader: brings the next periodic heartbeats forward, so that they are sent within `ticks` (>= 1) ticks. */
+  heartbeatWithin(ticks: number): void {
+    if (this.#state.isLeader && ticks < this.ticksToHeartbeat)
+      leader.advanceHeartbeat(this.#state, this.ticksToHeartbeat - ticks)
+  }
+
   /** Advances time by 10 ms. After a process pause, call it once or twice, not once for each missed tick. */
   tick(): void {
     if (this.#state.isLeader) leader.tickLeader(this.#state)

@@ -48,6 +48,12 @@ export function tickLeader(state: CoreState): void {
   }
 }
 
+/** The quorum check stays on the tick of a heartbeat. It is postponed for that, since an early one could fail. */
+export function advanceHeartbeat(state: CoreState, ticks: number): void {
+  state.heartbeatElapsed += ticks
+  state.electionElapsed -= state.heartbeatTicks - ticks
+}
+
 /** See RaftCore.ticksAhead. */
 export function ticksAhead(state: CoreState): number {
   if (state.transferTarget !== NO_PEER || state.reads.isAwaited) return 1

@@ -24,13 +24,15 @@ import { CommandCursor, commandsOf } from './command-cursor.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import { decodeLevel } from './leader/cluster-version.ts'
 import { keysToPrefetch } from './prefetcher.ts'
-import { TimeSlice, type TimeSliceOptions } from './time-slice.ts'
+import { ApplySlice, type TimeSliceOptions } from './time-slice.ts'
 
 /** The most keys to prefetch when a command misses. */
 const PREFETCH_KEYS = 1_024
 const READ_BYTES = 4 * 1024 * 1024
 
 export interface ApplierOptions extends TimeSliceOptions {
+  /** Given if other appliers share the event loop. */
+  readonly slice?: ApplySlice
   readonly engine: Engine
   readonly store: Store
   readonly log: Pick<LogGroup, 'entries' | 'read'>
@@ -61,7 +63,7 @@ export interface ApplierOptions extends TimeSliceOptions {
 
 export class Applier {
   readonly #options: ApplierOptions
-  readonly #slice: TimeSlice
+  readonly #slice: ApplySlice
   #index = 0
   #target = 0
   #entries: readonly Entry[] = []
@@ -82,15 +84,12 @@ export class Applier {
   /** The number of times that applying had to wait for a memtable flush or a Raft snapshot install. */
   stalls = 0
   #isStalled = false
+  /** The time spent applying entries. */
+  busyMs = 0
 
   constructor(options: ApplierOptions) {
     this.#options = options
-    this.#slice = new TimeSlice(options, () => this.resume())
-  }
-
-  /** The time spent applying entries. */
-  get busyMs(): number {
-    return this.#slice.totalMs
+    this.#slice = options.slice ?? new ApplySlice(options.clock)
   }
 
   get index(): number {
@@ -142,9 +141,9 @@ export class Applier {
 
   /** Continues after mustWait() has turned false, or after any other change that may allow progress. */
   resume(): void {
-    if (this.#running || this.#blocked || this.#slice.isPaused) return
+    if (this.#running || this.#blocked) return
+    if (!this.#slice.begin()) return this.#yield()
     this.#running = true
-    this.#slice.begin()
     try {
       this.#run()
       if (this.atBoundary) this.#options.trace.leave(this.#index)
@@ -155,8 +154,8 @@ export class Applier {
       this.#options.onCrash(error as Error, position)
     } finally {
       this.#running = false
+      this.busyMs += this.#slice.end(this.#options.onOverrun)
     }
-    this.#slice.end()
   }
 
   #run(): void {
@@ -377,9 +376,13 @@ export class Applier {
 
   #yieldIfDue(): boolean {
     if (!this.#slice.isOver) return false
-    const resume = this.#block()
-    this.#options.clock.defer(() => resume(() => {}))
+    this.#yield()
     return true
+  }
+
+  #yield(): void {
+    const resume = this.#block()
+    this.#slice.wait(() => resume(() => {}))
   }
 
   /** Blocks until the returned function is called; a reset in between makes that call void. */

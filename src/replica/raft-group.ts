@@ -52,6 +52,7 @@ import { LeaderJobRunner } from './leader/job-runner.ts'
 import { AdminService } from './members/admin-service.ts'
 import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
+import { ReplicaLoop } from './replica-loop.ts'
 import type { GroupOptions, GroupStart } from './replica-options.ts'
 import { rebalance } from './shards/rebalance.ts'
 import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
@@ -246,10 +247,7 @@ export class RaftGroup implements Group {
         meta,
         effects: this.#effects,
         submit: (command, done) => this.submit(command, done),
-        onOverrun: (appliedMs) => {
-          const first = this.#meta ?? this
-          for (const { replica } of [first, ...first.#shards]) replica?.afterOverrun(appliedMs)
-        },
+        loop: meta?.loop ?? new ReplicaLoop(this.#options),
         reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
           this.#checkReplay?.()

@@ -15,6 +15,7 @@ import type { EffectsHub } from './effects-hub.ts'
 import type { SpaceMonitor } from './guards/space-monitor.ts'
 import type { AddressBookOptions } from './members/address-book.ts'
 import type { Configuration } from './members/configuration.ts'
+import type { ReplicaLoop } from './replica-loop.ts'
 import type { MetaCatalog } from './shards/catalog-order.ts'
 import type { Timing } from './timing.ts'
 
@@ -73,14 +74,16 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
 export interface MetaReplica extends MetaCatalog {
   readonly configuration: Configuration
   readonly space: SpaceMonitor
+  readonly loop: ReplicaLoop
+  /** R4: the disk of the shared log is not responding. */
+  readonly isDiskStalled: () => boolean
 }
 
 export interface ReplicaOptions extends GroupOptions, GroupStart {
   /** Null in the meta group. */
   readonly meta: MetaReplica | null
   readonly effects: EffectsHub
-  /** Work of this group has blocked the event loop. Every replica of the node must get afterOverrun(). */
-  readonly onOverrun: (appliedMs: number) => void
+  readonly loop: ReplicaLoop
   /** The configuration or the leader has changed. */
   readonly onChange: () => void
 }

@@ -1,17 +1,11 @@
 /**
  * Replica: one Raft group on this node. It drives the pure Raft core with ticks and messages and performs what the core
  * asks for (send, persist, apply, confirm reads, install), once per event-loop iteration. The parts own their state;
- * this class connects them and fixes their order.
- *
- * In each drain the client side forwards writes and requests reads, the leader side cuts entries, and then every Ready
- * is taken. Messages are sent before the disk write starts, so that the followers' disks work in parallel with ours
- * (Raft thesis 10.2.1). Committed entries are applied last: the leader waits for a follower's disk, not for its state
- * machine (R1).
+ * this class connects them. The node's ReplicaLoop calls the phases of a drain: forward(), replicate() and apply().
  */
 
 import type { RetainedLog } from '../api/group.ts'
 import { assert } from '../lib/assert.ts'
-import type { Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { RaftCore } from '../raft/core.ts'
@@ -36,7 +30,6 @@ import { RecordPrefetcher } from './prefetcher.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { CatalogOrder } from './shards/catalog-order.ts'
 import { LogTime } from './time/log-time.ts'
-import { SlicedQueue } from './time-slice.ts'
 import { coreTicks } from './timing.ts'
 import { Wire, type WireHandlers } from './wire.ts'
 
@@ -69,8 +62,6 @@ export class Replica {
   #role = 'follower'
   #leader: PeerId = 0
   #term = 0
-  #waitTimer: Timer | null = null
-  #waitUntilMs = 0
 
   constructor(options: ReplicaOptions) {
     const { group, self, clock, log, store, engine, logger, transport, initialMembers, timing } = options
@@ -112,7 +103,7 @@ export class Replica {
   schedule(): void {
     if (this.#scheduled || this.#stopped) return
     this.#scheduled = true
-    this.#options.clock.defer(() => this.#drain())
+    this.#options.loop.schedule(this)
   }
 
   /** R6: space is short, so deleted data must leave the disk. */
@@ -148,10 +139,9 @@ export class Replica {
     return this.applier.atBoundary && !this.installer.isInstalling
   }
 
-  /** Ticks the core `ticks` times, then the parts and `others`, and drains within this call. */
-  tick(ticks: number, others: () => void): void {
-    this.#scheduled = true
-    const nowMs = this.#options.clock.monotonicMs()
+  /** Ticks the core `ticks` times, and the parts once. */
+  tick(ticks: number, nowMs: number): void {
+    this.schedule()
     this.reachability.tick(nowMs)
     for (let i = 0; i < ticks; i++) this.core.tick()
     this.order?.tick(ticks)
@@ -162,14 +152,11 @@ export class Replica {
     this.leaderSide.upgrader.tick(nowMs)
     this.installer.receiver.tick(nowMs, this.applier.index)
     this.#retention.freeSegments(this.applier.index, this.#maySeal)
-    others()
-    this.#drain()
   }
 
   stop(): void {
     this.#stopped = true
     this.leaderSide.commitNotifier.stop()
-    this.#waitTimer?.cancel()
     this.applier.stop()
     this.clients.stop()
   }
@@ -196,21 +183,29 @@ export class Replica {
     this.schedule()
   }
 
-  #drain(): void {
+  /** Forwards writes and requests reads. */
+  forward(nowMs: number): void {
     this.#scheduled = false
     if (this.#stopped) return
-    const nowMs = this.#options.clock.monotonicMs()
     this.stages.onIteration(nowMs)
-    this.#wait(this.clients.flush(nowMs), nowMs)
-    if (this.order?.isFull !== true) this.#wait(this.leaderSide.cut(nowMs), nowMs)
+    this.#options.loop.scheduleWithin(this, this.clients.flush(nowMs), nowMs)
+  }
+
+  /** Cuts entries, and queues messages and log writes. */
+  replicate(nowMs: number): void {
+    if (this.#stopped) return
+    if (this.order?.isFull !== true)
+      this.#options.loop.scheduleWithin(this, this.leaderSide.cut(nowMs), nowMs)
     this.#pump(nowMs)
     this.leaderSide.commitNotifier.beforeApplying(!this.leading, nowMs)
-    this.#options.transport.flush()
-    this.#options.log.flush()
+  }
+
+  /** Applies committed entries, and queues the commit index for followers. */
+  apply(): void {
+    if (this.#stopped) return
     this.applier.advance(this.#applyTo)
     this.leaderSide.commitNotifier.notifyWaiting()
     this.leaderSide.commitNotifier.notifyIfDue()
-    this.#options.transport.flush()
     // An applied configuration change may have ended this node's leadership.
     this.#noteRole()
   }
@@ -218,17 +213,6 @@ export class Replica {
   /** The core has a Ready, or its role has changed. */
   get #isDue(): boolean {
     return this.core.hasReady() || this.#hasNewRole
-  }
-
-  /** Schedules a drain in `ms` for commands that wait for group commit. 0 schedules none. */
-  #wait(ms: number, nowMs: number): void {
-    if (ms === 0 || (this.#waitTimer !== null && this.#waitUntilMs <= nowMs + ms)) return
-    this.#waitTimer?.cancel()
-    this.#waitUntilMs = nowMs + ms
-    this.#waitTimer = this.#options.clock.setTimer(ms, () => {
-      this.#waitTimer = null
-      this.schedule()
-    })
   }
 
   /** Takes every Ready: sends its messages and queues its entries for the log. */
@@ -338,6 +322,7 @@ export class Replica {
       logger,
       engine,
       confirmOutageUntil,
+      elapsed: this.#options.loop.elapsed,
       self: self.peerId,
       core: this.core,
       configuration: this.configuration,
@@ -358,7 +343,7 @@ export class Replica {
       slicedReplyBytes,
       self: self.peerId,
       link: this.#leaderLink(),
-      readQueue: new SlicedQueue({ clock, onOverrun: () => this.#options.onOverrun(0) }),
+      readQueue: this.#options.loop.readQueue,
       hasQuorum: () => this.reachability.hasQuorum(),
       nowMs: clock.monotonicMs(),
       holdMs: timing.holdMs,
@@ -420,6 +405,7 @@ export class Replica {
       trace,
       onFatal,
       log: log.group(group),
+      slice: this.#options.loop.applySlice,
       ownSession: () => gateway.session,
       authorOf: (sequence) => gateway.authorOf(sequence),
       readsBefore: (sequence) => gateway.readsBefore(sequence),
@@ -442,7 +428,7 @@ export class Replica {
       },
       onOverrun: (ms) => {
         this.leaderSide.commitNotifier.expectSlowCommands()
-        this.#options.onOverrun(ms)
+        this.#options.loop.afterOverrun(ms)
       },
     })
     applier.reset(store.manifestIndex)

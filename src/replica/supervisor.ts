@@ -1,5 +1,5 @@
 /**
- * Supervisor: runs a replica under one 10 ms tick, together with membership changes and the guards that watch its disk,
+ * Supervisor: runs a replica under the node's tick, together with membership changes and the guards that watch its disk,
  * its data and its peers. It decides whether this node may lead, and hands leadership over when it may not.
  */
 import type { AdminRequest, ExecuteDone } from '../api/execute.ts'
@@ -17,7 +17,6 @@ import { Replica } from './replica.ts'
 import type { MetaReplica, ReplicaOptions } from './replica-options.ts'
 import { PlacementReconciler } from './shards/placement-reconciler.ts'
 import { Placer } from './shards/placer.ts'
-import { Ticker } from './ticker.ts'
 
 type Unfitness = 'stalled' | 'leaving' | 'damaged' | 'behind'
 
@@ -39,7 +38,6 @@ export class Supervisor {
   /** M5: null in a shard, because only the meta group tracks addresses. */
   readonly #addressBook: AddressBook | null
   readonly #clock: Clock
-  readonly #ticker: Ticker
   readonly #stallGuard = new DiskStallGuard()
   readonly #electionTimeout: AdaptiveElectionTimeout
   readonly #damageGuard = new DamageGuard()
@@ -53,14 +51,9 @@ export class Supervisor {
   readonly #unfit = new Set<Unfitness>()
 
   constructor(options: SupervisorOptions) {
-    const { clock, transport, timing, engine, meta } = options
+    const { clock, transport, timing, engine, meta, loop } = options
     this.#options = options
     this.#clock = clock
-    this.#ticker = new Ticker({
-      clock,
-      ticksAhead: () => (this.replica.clients.isIdle ? this.replica.core.ticksAhead : 1),
-      tick: (ticks) => this.#tick(ticks),
-    })
     this.replica = new Replica({
       ...options,
       // R9: the archive may hold the log back only while there is disk space.
@@ -76,7 +69,8 @@ export class Supervisor {
     const { replica, membership, space } = this
     this.#reconciler =
       meta === null ? null : new PlacementReconciler({ ...options, meta, replica, membership })
-    this.asMeta = { space, configuration, sharding: engine.sharding, waiting: new Set() }
+    const isDiskStalled = (): boolean => this.#unfit.has('stalled')
+    this.asMeta = { loop, isDiskStalled, space, configuration, sharding: engine.sharding, waiting: new Set() }
   }
 
   #makeMembership(): Membership {
@@ -112,13 +106,13 @@ export class Supervisor {
     this.#peersChanged()
     // A cluster of one has nobody to wait for.
     if (configuration.confState.voters.length === 1) core.campaignSoon(1)
-    this.#ticker.start()
+    this.#options.loop.add(this.replica, (ticks, nowMs) => this.#tick(ticks, nowMs))
   }
 
   /** A command was queued: the replica must run in this iteration, and tick at the full rate. */
   wake(): void {
     this.replica.schedule()
-    this.#ticker.wake()
+    this.#options.loop.wake()
   }
 
   get leaving(): boolean {
@@ -141,7 +135,7 @@ export class Supervisor {
   }
 
   stop(): void {
-    this.#ticker.stop()
+    this.#options.loop.remove(this.replica)
     this.replica.stop()
   }
 
@@ -171,19 +165,19 @@ export class Supervisor {
     step()
   }
 
-  #tick(ticks: number): void {
-    const nowMs = this.#clock.monotonicMs()
-    this.#guardStall()
-    this.replica.tick(ticks, () => {
-      this.#electionTimeout.tick(nowMs)
-      this.membership.tick(nowMs)
-      this.#reconciler?.tick(nowMs)
-      if (this.#addressBook?.tick(nowMs)) this.#peersChanged()
-      this.#options.onTick(nowMs)
-      this.#spaceGuard.tick(nowMs)
-      this.#watchDamage(nowMs)
-      this.#watchCatalog(nowMs)
-    })
+  #tick(ticks: number, nowMs: number): void {
+    const { meta } = this.#options
+    if (meta === null) this.#guardStall()
+    else if (meta.isDiskStalled() !== this.#unfit.has('stalled')) this.#setStalled(meta.isDiskStalled())
+    this.replica.tick(ticks, nowMs)
+    this.#electionTimeout.tick(nowMs)
+    this.membership.tick(nowMs)
+    this.#reconciler?.tick(nowMs)
+    if (this.#addressBook?.tick(nowMs)) this.#peersChanged()
+    this.#options.onTick(nowMs)
+    this.#spaceGuard.tick(nowMs)
+    this.#watchDamage(nowMs)
+    this.#watchCatalog(nowMs)
   }
 
   #guardStall(): void {
@@ -204,7 +198,11 @@ export class Supervisor {
         syncAgeMs: Math.round(status.syncAgeMs),
       },
     )
-    core.setHeartbeatsWithheld(stalled)
+    this.#setStalled(stalled)
+  }
+
+  #setStalled(stalled: boolean): void {
+    this.replica.core.setHeartbeatsWithheld(stalled)
     this.#setUnfit('stalled', stalled)
     if (stalled) this.#transferLeadership()
   }
@@ -257,7 +255,7 @@ export class Supervisor {
   }
 
   #changed(): void {
-    this.#ticker.wake()
+    this.#options.loop.wake()
     this.#peersChanged()
   }
 

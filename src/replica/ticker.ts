@@ -1,14 +1,14 @@
 /**
- * Ticker: drives a replica's ticks. While a request waits or the core is about to act, it fires every TICK_MS.
- * Otherwise it sleeps until the core has work, for IDLE_TICKS_MAX at most, because wake-ups are the main cost of an
- * idle node. Each call reports how many ticks have passed, so the core still counts time correctly.
+ * Ticker: drives a node's ticks. While a request waits or a Raft core is about to act, it fires every TICK_MS.
+ * Otherwise it sleeps until a core has work, for IDLE_TICKS_MAX at most, because wake-ups are the main cost of an
+ * idle node. Each call reports how many ticks have passed, so the cores still count time correctly.
  */
 import { assert } from '../lib/assert.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { TICK_MS } from './timing.ts'
 
 /** Short enough not to affect any deadline or failure detection. */
-const IDLE_TICKS_MAX = 5
+export const IDLE_TICKS_MAX = 5
 /** After a process stall, at most this many missed ticks are added to those that were scheduled. */
 const LATE_TICKS_MAX = 1
 

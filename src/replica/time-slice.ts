@@ -19,22 +19,21 @@ export interface TimeSliceOptions {
   readonly onOverrun: (ms: number) => void
 }
 
-export class TimeSlice {
-  readonly #options: TimeSliceOptions
+class TimeSlice {
+  readonly #clock: Clock
   readonly #resume: () => void
   #startMs = 0
+  #lengthMs = SLICE_MS
   #isPaused = false
-  /** The duration of all slices together. */
-  totalMs = 0
 
   /** `resume` is called at the end of a pause. */
-  constructor(options: TimeSliceOptions, resume: () => void) {
-    this.#options = options
+  constructor(clock: Clock, resume: () => void) {
+    this.#clock = clock
     this.#resume = resume
   }
 
   get isOver(): boolean {
-    return this.#options.clock.monotonicMs() - this.#startMs >= SLICE_MS
+    return this.#clock.monotonicMs() - this.#startMs >= this.#lengthMs
   }
 
   /** After an overrun, no slice may begin until timers and sockets have been served. */
@@ -42,34 +41,99 @@ export class TimeSlice {
     return this.#isPaused
   }
 
-  begin(): void {
-    this.#startMs = this.#options.clock.monotonicMs()
+  begin(lengthMs = SLICE_MS): void {
+    this.#startMs = this.#clock.monotonicMs()
+    this.#lengthMs = lengthMs
   }
 
-  end(): void {
-    const { clock, onOverrun } = this.#options
-    const ms = clock.monotonicMs() - this.#startMs
-    this.totalMs += ms
-    if (ms < OVERRUN_MS) return
+  /** Returns the time since begin(). */
+  end(onOverrun: TimeSliceOptions['onOverrun']): number {
+    const ms = this.#clock.monotonicMs() - this.#startMs
+    if (ms < OVERRUN_MS) return ms
     this.#isPaused = true
-    clock.setTimer(PAUSE_MS, () => {
+    this.#clock.setTimer(PAUSE_MS, () => {
       this.#isPaused = false
       this.#resume()
     })
     onOverrun(ms)
+    return ms
+  }
+}
+
+/** The time slice that the appliers of a node share (M4). Once it is used up, they continue round-robin. */
+export class ApplySlice {
+  readonly #clock: Clock
+  readonly #slice: TimeSlice
+  readonly #waiting: (() => void)[] = []
+  #leftMs = SLICE_MS
+  #isRunning = false
+  #isScheduled = false
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#slice = new TimeSlice(clock, this.#continue)
+  }
+
+  /** Valid between begin() and end(). */
+  get isOver(): boolean {
+    return this.#slice.isOver
+  }
+
+  /** A new event-loop iteration has begun. If appliers are waiting, its time is theirs. */
+  renew(): void {
+    if (this.#waiting.length === 0) this.#leftMs = SLICE_MS
+  }
+
+  /** Returns false if the caller must wait(). */
+  begin(): boolean {
+    if (this.#isRunning || !this.#hasTime) return false
+    this.#isRunning = true
+    this.#slice.begin(this.#leftMs)
+    return true
+  }
+
+  /** Returns the time since begin(). */
+  end(onOverrun: TimeSliceOptions['onOverrun']): number {
+    const ms = this.#slice.end(onOverrun)
+    this.#leftMs -= ms
+    this.#isRunning = false
+    return ms
+  }
+
+  /** Calls `resume` in a later slice, after the appliers that are already waiting. */
+  wait(resume: () => void): void {
+    this.#waiting.push(resume)
+    this.#schedule()
+  }
+
+  get #hasTime(): boolean {
+    return this.#leftMs > 0 && !this.#slice.isPaused
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#slice.isPaused) return
+    this.#isScheduled = true
+    this.#clock.defer(this.#continue)
+  }
+
+  readonly #continue = (): void => {
+    this.#isScheduled = false
+    this.#leftMs = SLICE_MS
+    while (this.#waiting.length > 0 && this.#hasTime) this.#waiting.shift()?.()
+    if (this.#waiting.length > 0) this.#schedule()
   }
 }
 
 /** Runs independent jobs in their order of arrival, one time slice per event-loop iteration. */
 export class SlicedQueue {
-  readonly #clock: Clock
+  readonly #options: TimeSliceOptions
   readonly #slice: TimeSlice
   #jobs: (() => void)[] = []
   #isOpen = false
 
   constructor(options: TimeSliceOptions) {
-    this.#clock = options.clock
-    this.#slice = new TimeSlice(options, () => this.#runJobs())
+    this.#options = options
+    this.#slice = new TimeSlice(options.clock, () => this.#runJobs())
   }
 
   /** Whether a job may run at once. If not, pass it to push(). */
@@ -77,7 +141,7 @@ export class SlicedQueue {
     if (this.#isOpen) return !this.#slice.isOver
     this.#isOpen = true
     this.#slice.begin()
-    this.#clock.defer(this.#endSlice)
+    this.#options.clock.defer(this.#endSlice)
     return true
   }
 
@@ -86,7 +150,7 @@ export class SlicedQueue {
   }
 
   readonly #endSlice = (): void => {
-    this.#slice.end()
+    this.#slice.end(this.#options.onOverrun)
     if (!this.#slice.isPaused) this.#runJobs()
   }
 

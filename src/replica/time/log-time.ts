@@ -39,6 +39,8 @@ const FREEZE_MAX_MS = 10_000
 export interface LogTimeOptions {
   readonly self: PeerId
   readonly clock: Clock
+  /** Given if several groups share it. */
+  readonly elapsed?: ElapsedTime
   readonly logger: Logger
   readonly engine: Pick<Engine, 'stampMs' | 'wallTime'>
   /** The wall time at which the date of --confirm-outage-until starts in UTC; 0 or absent without that flag. */
@@ -75,7 +77,7 @@ export class LogTime {
 
   constructor(options: LogTimeOptions) {
     this.#options = options
-    this.#elapsed = new ElapsedTime(options.clock)
+    this.#elapsed = options.elapsed ?? new ElapsedTime(options.clock)
     this.#clock = new LogClock(this.#elapsed)
     this.#carried = new CarriedTime(this.#elapsed)
   }
