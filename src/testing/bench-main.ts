@@ -20,6 +20,7 @@
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --vectors          exact vector search, compared with pgvector (vector-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
+ *   npm run bench -- --shards           a USER table with and without shards, failover, idle shards (shards-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
@@ -29,6 +30,7 @@
  * list,set,hash,zset and --seconds N, the length of one run.
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
+ * --shards takes --rounds N, and --turns OTHER to add another build without shards.
  */
 
 import assert from 'node:assert/strict'
@@ -50,6 +52,7 @@ import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
 import { pgbenchBench } from './bench/pgbench-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
+import { shardsBench } from './bench/shards-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
 import { tpcbBench } from './bench/tpcb-bench.ts'
 import { tpchBench } from './bench/tpch/tpch-bench.ts'
@@ -88,6 +91,7 @@ const { values } = parseArgs({
     scale: { type: 'string' },
     queries: { type: 'string' },
     live: { type: 'boolean', default: false },
+    shards: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
   },
@@ -105,6 +109,7 @@ function bench(): Promise<readonly object[]> {
   const print = console.log
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
+  if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)

@@ -8,29 +8,32 @@ import { cpuUs } from '../processes/statistics.ts'
 import { type LoopStats, loopStats } from './closed-loop.ts'
 
 export interface HttpLoadOptions {
-  readonly port: number
+  /** Several ports are given the connections in rotation. */
+  readonly port: number | readonly number[]
   readonly connections: number
   readonly requests: number
+  /** No request is sent after this time. */
+  readonly ms?: number
   /** The bytes of the n-th request. */
-  readonly request: (n: number) => Buffer
+  readonly request: (n: number, connection: number) => Buffer
 }
 
 const CHUNKS_END = '\r\n0\r\n\r\n'
 
 export async function httpLoad(options: HttpLoadOptions): Promise<LoopStats> {
-  const { port, connections } = options
-  const sockets = Array.from({ length: connections }, () =>
-    connect({ port, host: '127.0.0.1', noDelay: true }),
+  const { connections, requests, request, ms = Number.POSITIVE_INFINITY } = options
+  const ports = [options.port].flat()
+  const sockets = Array.from({ length: connections }, (_, at) =>
+    connect({ port: ports[at % ports.length] ?? 0, host: '127.0.0.1', noDelay: true }),
   )
   await Promise.all(sockets.map((socket) => once(socket, 'connect')))
   const latencies: number[] = []
   let next = 0
   const start = performance.now()
+  const hasMore = (): boolean => next < requests && performance.now() - start < ms
   try {
     await Promise.all(
-      sockets.map((socket) =>
-        loop(socket, () => (next < options.requests ? options.request(next++) : null), latencies),
-      ),
+      sockets.map((socket, at) => loop(socket, () => (hasMore() ? request(next++, at) : null), latencies)),
     )
   } finally {
     for (const socket of sockets) socket.destroy()
@@ -72,14 +75,17 @@ function isComplete(text: string): boolean {
 }
 
 /** The bytes of a request. `body` must be ASCII, and `type` is its media type. */
-export function encodeHttp(method: string, path: string, body = '', type = ''): Buffer {
+export function encodeHttp(method: string, path: string, body = '', type = '', token = ''): Buffer {
+  const login = token === '' ? '' : `Authorization: Bearer ${token}\r\n`
   const typeLine = type === '' ? '' : `Content-Type: ${type}\r\n`
   const length = body === '' ? '' : `Content-Length: ${body.length}\r\n`
-  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: localhost\r\n${typeLine}${length}\r\n${body}`)
+  return Buffer.from(
+    `${method} ${path} HTTP/1.1\r\nHost: localhost\r\n${login}${typeLine}${length}\r\n${body}`,
+  )
 }
 
-export function encodeJsonPost(path: string, body: object): Buffer {
-  return encodeHttp('POST', path, JSON.stringify(body), 'application/json')
+export function encodeJsonPost(path: string, body: object, token = ''): Buffer {
+  return encodeHttp('POST', path, JSON.stringify(body), 'application/json', token)
 }
 
 /** Runs the load, and also returns the CPU time of the server's processes per request. */

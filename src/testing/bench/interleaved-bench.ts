@@ -105,9 +105,14 @@ async function competitor(name: string): Promise<Competitor> {
     assert.ok(findRedisServer() !== null, 'redis-server is not installed')
     return redis()
   }
-  const entry = join(resolve(name), 'dist', 'testing', 'processes', 'node-main.js')
-  assert.ok(existsSync(entry), `${name} is not a built checkout: ${entry} does not exist`)
-  return kvorum(name, entry)
+  return kvorum(name, entryOf(name))
+}
+
+/** The entry point of the nodes of another built checkout. */
+export function entryOf(checkout: string): string {
+  const entry = join(resolve(checkout), 'dist', 'testing', 'processes', 'node-main.js')
+  assert.ok(existsSync(entry), `${checkout} is not a built checkout: ${entry} does not exist`)
+  return entry
 }
 
 async function kvorum(name: string, entry: string): Promise<Competitor> {
