@@ -6,6 +6,7 @@ import { KvEngine } from '../engine/engine.ts'
 import { ENGINE_LEVEL } from '../engine/level.ts'
 import { isTooNew } from '../engine/too-new.ts'
 import { must } from '../lib/assert.ts'
+import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { SeededRandom } from '../lib/random.ts'
 import { encodeCommand } from '../protocol/commands.ts'
@@ -14,9 +15,10 @@ import { encodeRun, encodeStamp } from '../protocol/runs.ts'
 import type { Store } from '../storage/lsm/types.ts'
 import type { LogGroup } from '../storage/wal/types.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
-import { Applier } from './applier.ts'
+import { Applier, type ApplierOptions } from './applier.ts'
 import type { PendingRead } from './clients/pending.ts'
 import { EffectsHub } from './effects-hub.ts'
+import { ApplySlice } from './time-slice.ts'
 
 const SESSION = 1
 const STAMP_MS = 1_000
@@ -40,7 +42,7 @@ function commandOf(name: string, ...args: (string | number)[]): Buffer {
   )
 }
 
-function fixture(missShare = 0) {
+function fixture(missShare = 0, shared: Pick<ApplierOptions, 'slice'> = {}) {
   const rows = new MapStore({ random: new SeededRandom(7), missShare })
   const engine = new KvEngine(rows)
   engine.raiseLevel(ENGINE_LEVEL)
@@ -91,6 +93,7 @@ function fixture(missShare = 0) {
       }),
   } as unknown as LogGroup
   const applier = new Applier({
+    ...shared,
     clock: {
       monotonicMs: () => state.nowMs,
       wallMs: () => 0,
@@ -353,4 +356,27 @@ test('R7: a command that only a later version knows ends applying for good', () 
   applier.resume()
   assert.deepEqual(happened, ['1 :1', 'fatal'])
   assert.equal(applier.index, 0)
+})
+
+test('M4: the appliers of a node share one time slice, round-robin', () => {
+  const deferred: (() => void)[] = []
+  const clock: Pick<Clock, 'monotonicMs' | 'defer'> = {
+    monotonicMs: () => groups.reduce((sum, { state }) => sum + state.nowMs, 0),
+    defer: (fn) => deferred.push(fn),
+  }
+  const slice: ApplySlice = new ApplySlice(clock as Clock)
+  const groups = [12, 1, 8].map((commands) => {
+    const group = fixture(0, { slice })
+    group.state.writeMs = 1
+    group.append(...new Array(commands).fill(increment('a')))
+    return group
+  })
+  const applied = (): string => groups.map(({ applier }) => applier.commandsApplied).join(' ')
+  for (const { applier } of groups) applier.advance(1)
+  const iterations = [applied()]
+  while (deferred.length > 0) {
+    for (const fn of deferred.splice(0)) fn()
+    iterations.push(applied())
+  }
+  assert.deepEqual(iterations, ['4 0 0', '8 0 0', '8 1 3', '12 1 3', '12 1 7', '12 1 8'])
 })

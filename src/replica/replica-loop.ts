@@ -9,6 +9,8 @@
  */
 import type { Clock, Timer } from '../lib/clock.ts'
 import { ElapsedTime } from '../lib/elapsed-time.ts'
+import { RunningTime } from '../lib/running-time.ts'
+import { CommitRounds } from './group-commit.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions } from './replica-options.ts'
 import { IDLE_TICKS_MAX, Ticker } from './ticker.ts'
@@ -23,10 +25,18 @@ interface LoopMember {
   ticks: number
 }
 
+type BatchPhase = (replica: Replica, nowMs: number) => number
+
+const forward: BatchPhase = (replica, nowMs) => replica.forward(nowMs)
+const cut: BatchPhase = (replica, nowMs) => replica.cut(nowMs)
+
 export class ReplicaLoop {
   readonly applySlice: ApplySlice
   readonly readQueue: SlicedQueue
   readonly elapsed: ElapsedTime
+  readonly running: RunningTime
+  readonly forwards = new CommitRounds()
+  readonly proposals = new CommitRounds()
   readonly #options: ReplicaLoopOptions
   readonly #clock: Clock
   readonly #ticker: Ticker
@@ -34,8 +44,8 @@ export class ReplicaLoop {
   /** The replicas of the next drain. */
   #due: Replica[] = []
   #isScheduled = false
-  /** The replicas that the timer drains. */
-  readonly #waiting = new Set<Replica>()
+  /** The replicas whose commands wait for group commit. Every drain includes them, since any group may end the wait. */
+  readonly #waiting: Replica[] = []
   #waitTimer: Timer | null = null
   #waitUntilMs = 0
 
@@ -51,6 +61,7 @@ export class ReplicaLoop {
     this.applySlice = new ApplySlice(clock)
     this.readQueue = new SlicedQueue({ clock, onOverrun: () => this.afterOverrun(0) })
     this.elapsed = new ElapsedTime(clock)
+    this.running = new RunningTime(clock.monotonicMs())
   }
 
   /** The first tick comes at once. */
@@ -76,23 +87,7 @@ export class ReplicaLoop {
   /** Drains the replica at the end of this event-loop iteration. It must not be scheduled already. */
   schedule(replica: Replica): void {
     this.#due.push(replica)
-    if (this.#isScheduled) return
-    this.#isScheduled = true
-    this.#clock.defer(this.#drain)
-  }
-
-  /** Drains the replica within `ms`, for commands that wait for group commit. 0 schedules nothing. */
-  scheduleWithin(replica: Replica, ms: number, nowMs: number): void {
-    if (ms === 0) return
-    this.#waiting.add(replica)
-    if (this.#waitTimer !== null && this.#waitUntilMs <= nowMs + ms) return
-    this.#waitTimer?.cancel()
-    this.#waitUntilMs = nowMs + ms
-    this.#waitTimer = this.#clock.setTimer(ms, () => {
-      this.#waitTimer = null
-      for (const waiting of this.#waiting) waiting.schedule()
-      this.#waiting.clear()
-    })
+    this.#scheduleDrain()
   }
 
   /** The event loop was blocked: for `appliedMs` by a command that the other nodes run too, or (0) by a read. */
@@ -100,13 +95,23 @@ export class ReplicaLoop {
     for (const { replica } of this.#members) replica.afterOverrun(appliedMs)
   }
 
+  #scheduleDrain(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#clock.defer(this.#drain)
+  }
+
   readonly #drain = (): void => {
     const { transport, log } = this.#options
+    this.#isScheduled = true
+    while (this.#waiting.length > 0) this.#waiting.pop()?.schedule()
     const due = this.#due
     this.#due = []
     this.#isScheduled = false
     const nowMs = this.#clock.monotonicMs()
-    for (const replica of due) replica.forward(nowMs)
+    for (const replica of due) replica.begin(nowMs)
+    this.#sendBatches(due, this.forwards, forward, nowMs)
+    this.#sendBatches(due, this.proposals, cut, nowMs)
     for (const replica of due) replica.replicate(nowMs)
     if (this.#members.length === 0) return
     transport.flush()
@@ -114,6 +119,32 @@ export class ReplicaLoop {
     this.applySlice.renew()
     for (const replica of due) replica.apply()
     transport.flush()
+  }
+
+  /** When a group sends a batch, the groups that had just decided to wait send theirs too. */
+  #sendBatches(due: readonly Replica[], rounds: CommitRounds, send: BatchPhase, nowMs: number): void {
+    rounds.opener = null
+    let waitMs = this.#runPhase(due, send, nowMs)
+    if (waitMs > 0 && rounds.opener !== null && due.length > 1) waitMs = this.#runPhase(due, send, nowMs)
+    if (waitMs === 0 || (this.#waitTimer !== null && this.#waitUntilMs <= nowMs + waitMs)) return
+    this.#waitTimer?.cancel()
+    this.#waitUntilMs = nowMs + waitMs
+    this.#waitTimer = this.#clock.setTimer(waitMs, () => {
+      this.#waitTimer = null
+      this.#scheduleDrain()
+    })
+  }
+
+  /** Returns the shortest wait, or 0 if no replica waits. */
+  #runPhase(due: readonly Replica[], send: BatchPhase, nowMs: number): number {
+    let shortestMs = 0
+    for (const replica of due) {
+      const waitMs = send(replica, nowMs)
+      if (waitMs === 0) continue
+      this.#waiting.push(replica)
+      if (shortestMs === 0 || waitMs < shortestMs) shortestMs = waitMs
+    }
+    return shortestMs
   }
 
   /** Replicas without client requests tick together, when one of them must, however busy the others are. */

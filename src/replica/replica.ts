@@ -1,7 +1,7 @@
 /**
  * Replica: one Raft group on this node. It drives the pure Raft core with ticks and messages and performs what the core
  * asks for (send, persist, apply, confirm reads, install), once per event-loop iteration. The parts own their state;
- * this class connects them. The node's ReplicaLoop calls the phases of a drain: forward(), replicate() and apply().
+ * this class connects them. The node's ReplicaLoop calls the phases of a drain: begin() to apply().
  */
 
 import type { RetainedLog } from '../api/group.ts'
@@ -183,19 +183,25 @@ export class Replica {
     this.schedule()
   }
 
-  /** Forwards writes and requests reads. */
-  forward(nowMs: number): void {
+  /** A drain begins. Whatever is scheduled from now on gets another. */
+  begin(nowMs: number): void {
     this.#scheduled = false
-    if (this.#stopped) return
     this.stages.onIteration(nowMs)
-    this.#options.loop.scheduleWithin(this, this.clients.flush(nowMs), nowMs)
   }
 
-  /** Cuts entries, and queues messages and log writes. */
+  /** Forwards writes and requests reads. Returns the ms for which writes wait for group commit, or 0. */
+  forward(nowMs: number): number {
+    return this.#stopped ? 0 : this.clients.flush(nowMs)
+  }
+
+  /** Cuts entries. Returns the ms for which commands wait for group commit, or 0. */
+  cut(nowMs: number): number {
+    return this.#stopped || this.order?.isFull === true ? 0 : this.leaderSide.cut(nowMs)
+  }
+
+  /** Queues messages and log writes. */
   replicate(nowMs: number): void {
     if (this.#stopped) return
-    if (this.order?.isFull !== true)
-      this.#options.loop.scheduleWithin(this, this.leaderSide.cut(nowMs), nowMs)
     this.#pump(nowMs)
     this.leaderSide.commitNotifier.beforeApplying(!this.leading, nowMs)
   }
@@ -334,7 +340,7 @@ export class Replica {
   }
 
   #makeClientSide(): ClientSide {
-    const { self, bootId, clock, engine, store, transport, timing, slicedReplyBytes } = this.#options
+    const { self, bootId, loop, engine, store, transport, timing, slicedReplyBytes } = this.#options
     return new ClientSide({
       bootId,
       engine,
@@ -343,9 +349,10 @@ export class Replica {
       slicedReplyBytes,
       self: self.peerId,
       link: this.#leaderLink(),
-      readQueue: this.#options.loop.readQueue,
+      readQueue: loop.readQueue,
       hasQuorum: () => this.reachability.hasQuorum(),
-      nowMs: clock.monotonicMs(),
+      running: loop.running,
+      rounds: loop.forwards,
       holdMs: timing.holdMs,
       staleMs: () => this.time.staleMs(),
       schedule: () => this.schedule(),

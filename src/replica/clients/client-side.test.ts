@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { RunningTime } from '../../lib/running-time.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { MISS } from '../../storage/lsm/types.ts'
 import { command } from '../../testing/node-sim/commands.ts'
 import type { ReadIndexRequest } from '../frames.ts'
+import { CommitRounds } from '../group-commit.ts'
 import { ClientSide, type ClientSideOptions } from './client-side.ts'
 import { beginRead, type OrderedSession, type PendingWrite } from './pending.ts'
 
@@ -37,7 +39,8 @@ function fixture(options: { engine?: object; store?: object } = {}) {
     transport: { rttMs: () => Number.NaN },
     hasQuorum: () => true,
     readQueue: { hasTime: () => true },
-    nowMs: 0,
+    running: new RunningTime(0),
+    rounds: new CommitRounds(),
     staleMs: () => 0,
     holdMs: 1_000,
     schedule: () => {},

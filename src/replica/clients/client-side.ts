@@ -9,13 +9,14 @@ import { BUSY_PERIOD_LEVEL } from '../../engine/level.ts'
 import { ANNOUNCE_READ } from '../../engine/locks/command-builders.ts'
 import type { Engine } from '../../engine/types.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
-import { RunningTime } from '../../lib/running-time.ts'
+import type { RunningTime } from '../../lib/running-time.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { MISS, type Store } from '../../storage/lsm/types.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { Lane, Transport } from '../../transport/types.ts'
 import type { ReadIndexRequest } from '../frames.ts'
+import type { CommitRounds } from '../group-commit.ts'
 import { AppliedWaiters } from './applied-waiters.ts'
 import { answerRead, ownWrite, type PendingRead, waitsForWrite } from './pending.ts'
 import { ReadIndexGate } from './read-index-gate.ts'
@@ -47,8 +48,9 @@ export interface ClientSideOptions {
   readonly slicedReplyBytes: number
   readonly transport: Pick<Transport, 'rttMs'>
   readonly hasQuorum: () => boolean
-  /** The monotonic time at construction. `nowMs` is monotonic in every method too. */
-  readonly nowMs: number
+  /** Both are shared with the other groups of the node. `nowMs` is monotonic time in every method. */
+  readonly running: RunningTime
+  readonly rounds: CommitRounds
   /** R12: the log time for stale reads. */
   readonly staleMs: () => number
   /** R15: the longest that anything waits here. */
@@ -70,7 +72,7 @@ export class ClientSide {
 
   constructor(options: ClientSideOptions) {
     this.#options = options
-    this.#running = new RunningTime(options.nowMs)
+    this.#running = options.running
     const { engine, store, link, hasQuorum } = options
     const wantTick = (stampMs: number): void => {
       this.gate.wantTick(stampMs)
@@ -103,6 +105,7 @@ export class ClientSide {
       firstRequest: Number.parseInt(options.bootId.slice(0, 8), 16) >>> 0,
     })
     this.forwarder = new WriteForwarder({
+      rounds: options.rounds,
       send: (leader, chunks) => link.forward(leader, chunks),
       isRemote: (leader) => leader !== options.self,
       isCongested: (leader) => link.isCongested(leader),

@@ -19,7 +19,7 @@ import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { encodeRun } from '../../protocol/runs.ts'
 import { encodeForwardHeader } from '../frames.ts'
-import { GroupCommit } from '../group-commit.ts'
+import { type CommitRounds, GroupCommit } from '../group-commit.ts'
 import { HeldWrites } from './held-writes.ts'
 import { answerWrite, type OrderedSession, type PendingRead, type PendingWrite } from './pending.ts'
 import { SendWindow } from './send-window.ts'
@@ -32,6 +32,8 @@ const RUN_BYTES = 256 * 1024
 const PROBE_MS = 500
 
 export interface WriteForwarderOptions {
+  /** Shared with the other groups of the node. */
+  readonly rounds?: CommitRounds
   /** Sends one forward frame to the leader. Returns false if it was certainly not sent. */
   readonly send: (leader: PeerId, chunks: readonly Buffer[]) => boolean
   /** The leader is another node. */
@@ -48,7 +50,7 @@ export class WriteForwarder {
   readonly #options: WriteForwarderOptions
   readonly #window: (PendingWrite | null)[] = new Array(WINDOW).fill(null)
   readonly #held = new HeldWrites()
-  #groupCommit = new GroupCommit()
+  readonly #groupCommit: GroupCommit
   #windowBytes = 0
   #session = 0
   #nextSequence = 1
@@ -75,6 +77,7 @@ export class WriteForwarder {
 
   constructor(options: WriteForwarderOptions) {
     this.#options = options
+    this.#groupCommit = new GroupCommit(options.rounds)
   }
 
   /** The replicated session of this process, 0 until its opening entry is applied. */
@@ -289,7 +292,7 @@ export class WriteForwarder {
     this.#sentBefore = this.#sentBelow
     this.#unsentFrom = this.#floor
     this.#sendWindow.clear()
-    this.#groupCommit = new GroupCommit()
+    this.#groupCommit.clear()
     this.#progressMs = nowMs
     this.restarts++
   }

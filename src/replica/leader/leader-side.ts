@@ -29,7 +29,7 @@ export interface GatewayLink {
 }
 
 export interface LeaderSideOptions
-  extends Pick<ReplicaOptions, 'group' | 'clock' | 'random' | 'store' | 'engine'> {
+  extends Pick<ReplicaOptions, 'group' | 'clock' | 'random' | 'store' | 'engine' | 'loop'> {
   readonly self: PeerId
   readonly core: RaftCore
   readonly time: LogTime
@@ -83,6 +83,7 @@ export class LeaderSide {
     this.proposer = new Proposer({
       group,
       self,
+      rounds: options.loop.proposals,
       target: core,
       stampMs: () => time.nowMs(),
       isLeader: () => core.role === 'leader',

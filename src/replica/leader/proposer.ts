@@ -14,7 +14,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { encodeStamp, RUN_HEADER_SIZE, runCommands, runEnd } from '../../protocol/runs.ts'
 import { decodeForwardHeader, FORWARD_HEADER_SIZE, type ForwardHeader, type RefuseReason } from '../frames.ts'
-import { GroupCommit } from '../group-commit.ts'
+import { type CommitRounds, GroupCommit } from '../group-commit.ts'
 
 const NOBODY: readonly PeerId[] = []
 
@@ -26,6 +26,8 @@ export interface ProposalTarget {
 }
 
 export interface ProposerOptions {
+  /** Shared with the other groups of the node. */
+  readonly rounds?: CommitRounds
   readonly group: number
   readonly self: PeerId
   readonly target: ProposalTarget
@@ -62,7 +64,7 @@ export class Proposer {
   #queue: QueuedRun[] = []
   #bytes = 0
   #commands = 0
-  #groupCommit = new GroupCommit()
+  readonly #groupCommit: GroupCommit
   /** The entries that carry commands of other nodes, oldest first, until takeRemote() returns them. */
   #remote: RemoteCommands[] = []
   /** Counters for status and tests (entries per operation). */
@@ -73,6 +75,7 @@ export class Proposer {
 
   constructor(options: ProposerOptions) {
     this.#options = options
+    this.#groupCommit = new GroupCommit(options.rounds)
   }
 
   get queuedBytes(): number {
@@ -143,7 +146,7 @@ export class Proposer {
   /** Leadership is lost. Nothing in the queue was proposed, and the gateways resend it. */
   clear(): void {
     this.#streams.clear()
-    this.#groupCommit = new GroupCommit()
+    this.#groupCommit.clear()
     this.#remote = []
     this.#queue = []
     this.#bytes = 0
