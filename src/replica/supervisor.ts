@@ -1,5 +1,5 @@
 /**
- * Supervisor: runs a replica under the node's tick, together with membership changes and the guards that watch its disk,
+ * Supervisor: runs a replica at each tick, together with membership changes and the guards that watch its disk,
  * its data and its peers. It decides whether this node may lead, and hands leadership over when it may not.
  */
 import type { AdminRequest, ExecuteDone } from '../api/execute.ts'
