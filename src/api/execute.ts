@@ -268,7 +268,7 @@ export type AdminRequest =
       readonly waitMs?: number
     }
   | { readonly kind: 'transferLeader'; readonly to: string | null }
-  /** M5: gives a shard's leadership to its preferred replica now. The meta group does that for every shard. */
+  /** M5: gives a shard's leadership to its preferred replica now. The meta group has none, and does nothing. */
   | { readonly kind: 'rebalance' }
   /** Sent by a node that has reached the member at this address instead of the configured one. */
   | {

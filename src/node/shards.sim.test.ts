@@ -77,7 +77,7 @@ test('M5: leaders are spread from the start, and return 10 s after a failure or 
   n2.kill()
   cluster.pass(900)
   assert.doesNotMatch(shardLeaders(n1), /n2|-/)
-  assert.match(administer(cluster, n1, { kind: 'rebalance' }) ?? '', /^shards 1, 4: .* n2 must be up to date/)
+  assert.match(administer(cluster, n1, { kind: 'rebalance' }, 1) ?? '', /n2 must be up to date/)
   n2.start()
   cluster.pass(9_500)
   assert.doesNotMatch(shardLeaders(n1), /n2|-/)
@@ -88,7 +88,8 @@ test('M5: leaders are spread from the start, and return 10 s after a failure or 
   assert.ok(n2.node?.status().groups.every(({ role }) => role === 'follower'))
   n2.kill()
   cluster.startAll()
-  assert.equal(administer(cluster, n1, { kind: 'rebalance' }), null)
+  for (const group of [0, 1, 2, 3, 4])
+    assert.equal(administer(cluster, n1, { kind: 'rebalance' }, group), null)
   assert.equal(shardLeaders(n2), spread)
 
   const events = cluster.notes.flatMap((note) => /"event":"(\w+)".*"shard":\d/.exec(note)?.[1] ?? [])

@@ -54,7 +54,6 @@ import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import { ReplicaLoop } from './replica-loop.ts'
 import type { GroupOptions, GroupStart } from './replica-options.ts'
-import { rebalance } from './shards/rebalance.ts'
 import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
 import { Supervisor } from './supervisor.ts'
 
@@ -329,7 +328,7 @@ export class RaftGroup implements Group {
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
     if (!this.isStarted) done('this node is not a member of a cluster yet')
-    else if (request.kind === 'rebalance' && this.#meta === null) rebalance(this.#shards, done)
+    else if (request.kind === 'rebalance' && this.#meta === null) done(null)
     else this.#admin.request(request, done)
   }
 
