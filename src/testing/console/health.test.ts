@@ -1,0 +1,27 @@
+/** Tests of how the console combines the members' views of a sharded cluster. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { groupRows, healthOf, type PolledCluster } from '../../console/cluster/view.ts'
+import type { ConsoleGroupMetrics } from '../../console/wire.ts'
+
+/** A cluster with a healthy meta group, whose members report these replicas of its only shard. */
+function clusterWith(...replicas: readonly Partial<ConsoleGroupMetrics>[]): PolledCluster {
+  const meta = { name: 'meta', leader: 'n1', term: 1, lag: 0 }
+  const peers = replicas.map((_, at) => ({ name: `n${at + 1}`, isVoter: true, isUp: true }))
+  const common = { quorum: true, leader: 'n1', term: 1, peers, reasons: [], backups: {} }
+  const members = replicas.map((replica) => ({
+    figures: { ...common, groups: [meta, { ...meta, name: 'shard1', ...replica }] },
+  }))
+  return { members } as unknown as PolledCluster
+}
+
+test('M6: a shard shows the leader of its newest term, and its largest lag', () => {
+  const cluster = clusterWith({ lag: 9 }, { leader: 'n2', term: 2 }, { leader: '', term: 3 })
+  assert.deepEqual(groupRows(cluster)[1], { name: 'shard1', leader: 'n2', term: 2, lag: 9 })
+  assert.equal(healthOf(cluster).tone, 'good')
+})
+
+test('M6: a shard whose leader no member knows is a failure', () => {
+  const { tone, title } = healthOf(clusterWith({ leader: '' }, { leader: '' }))
+  assert.deepEqual([tone, title], ['bad', '1 shard without a leader'])
+})
