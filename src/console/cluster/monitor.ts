@@ -3,6 +3,7 @@
  * is ready. Behind a load balancer the page's own address recovers by itself, so no failover happens.
  */
 import { sleep } from '../../client/link/scope.ts'
+import type { MemberSample, PolledCluster } from '../model/cluster-view.ts'
 import { Observable } from '../ui/store.ts'
 import type { PollResponse } from '../wire.ts'
 import { boot, memberOrigins } from './boot.ts'
@@ -10,7 +11,6 @@ import { handOverTo } from './handover.ts'
 import { addPoint } from './points.ts'
 import { ratesOf } from './rates.ts'
 import { renewSession, session, ticketAgeMs } from './session.ts'
-import type { MemberSample, PolledCluster } from './view.ts'
 
 const ROUND_MS = 1_000
 /** How long a round waits for the slowest member. */

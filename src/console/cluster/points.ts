@@ -1,8 +1,9 @@
 /** Chart history: one point per second, kept in the page for ten minutes. */
+
+import { bestMetrics, type PolledCluster } from '../model/cluster-view.ts'
 import { Observable } from '../ui/store.ts'
 import { type ChartPoint, carried } from './boot.ts'
 import { mergeBuckets, quantile, sum } from './rates.ts'
-import { bestMetrics, type PolledCluster } from './view.ts'
 
 export const KEPT_MS = 600_000
 /** Lines are not drawn across a longer gap in the data. */

@@ -2,7 +2,7 @@
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
 import { session } from '../cluster/session.ts'
-import { bestMetrics } from '../cluster/view.ts'
+import { bestMetrics } from '../model/cluster-view.ts'
 import { count, counted, dateTime, NONE, size, span } from '../text/format.ts'
 import { useLoad } from '../ui/hooks.ts'
 import { Badge, Card, Empty, PageHead, Problem, Shown, Text, Tiles } from '../ui/parts.tsx'

@@ -1,5 +1,5 @@
 /** The table of a sharded cluster's Raft groups. */
-import { groupRows, type PolledCluster } from '../cluster/view.ts'
+import { groupRows, type PolledCluster } from '../model/cluster-view.ts'
 import { count, size } from '../text/format.ts'
 import { Badge, Text } from '../ui/parts.tsx'
 import { Table, type TableColumn } from '../ui/table.tsx'

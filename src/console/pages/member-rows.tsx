@@ -1,7 +1,7 @@
 /** Table rows for the members, which combine the leader's view of each with its own metrics. */
 import { memberOrigins } from '../cluster/boot.ts'
 import { sum } from '../cluster/rates.ts'
-import { bestMetrics, type MemberSample, type PolledCluster } from '../cluster/view.ts'
+import { bestMetrics, type MemberSample, type PolledCluster } from '../model/cluster-view.ts'
 import { count, latency, NONE, size, span } from '../text/format.ts'
 import { Badge, Text } from '../ui/parts.tsx'
 import type { TableColumn } from '../ui/table.tsx'

@@ -1,7 +1,7 @@
 /** Shared UI components. Data from the cluster is always rendered through Text, never as markup. */
 import type { ComponentChildren } from 'preact'
 import { KvorumError } from '../../client/link/error.ts'
-import type { Tone } from '../cluster/view.ts'
+import type { Tone } from '../model/cluster-view.ts'
 import { displayText, ESCAPES } from '../text/bytes.ts'
 import type { Loaded } from './hooks.ts'
 

@@ -1,7 +1,7 @@
 /** Tests of how the console combines the members' views of a sharded cluster. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { groupRows, healthOf, type PolledCluster } from '../../console/cluster/view.ts'
+import { groupRows, healthOf, type PolledCluster } from '../../console/model/cluster-view.ts'
 import type { ConsoleGroupMetrics } from '../../console/wire.ts'
 
 /** A cluster with a healthy meta group, whose members report these replicas of its only shard. */

@@ -2,7 +2,7 @@
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
 import { view } from '../../cluster/monitor.ts'
-import { bestMetrics } from '../../cluster/view.ts'
+import { bestMetrics } from '../../model/cluster-view.ts'
 import { bytesOf, editableText } from '../../text/bytes.ts'
 import { compact } from '../../text/format.ts'
 import { useDraft } from '../../ui/drafts.ts'

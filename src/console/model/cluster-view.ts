@@ -1,7 +1,8 @@
 /** The cluster's state as last polled by this browser, and a health summary of it. */
+
+import type { Rates } from '../cluster/rates.ts'
 import { counted } from '../text/format.ts'
 import type { ConsoleGroupMetrics, ConsoleMetrics, PollResponse } from '../wire.ts'
-import type { Rates } from './rates.ts'
 
 /** As in /readyz: a member that lags by more entries is not ready. */
 const LAG_MAX = 10_000
