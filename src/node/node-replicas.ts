@@ -61,7 +61,8 @@ export function openShards(storage: NodeStorage, count: number, done: Callback<G
 
 export class NodeReplicas {
   readonly groups: Groups<RaftGroup>
-  /** Both are indexed by group. */
+  /** All three are indexed by group. */
+  readonly stores: GroupStorage['store'][] = []
   readonly engines: KvEngine[] = []
   readonly exports: ParquetExport[] = []
   readonly #exportQueues = new ExportQueues()
@@ -138,6 +139,7 @@ export class NodeReplicas {
     const { clock, disk } = seams
     const ids = new CollectionIds(settings.collectionShape)
     const engine = new KvEngine(store, () => clock.monotonicMs(), settings.engineLevel, ids)
+    this.stores[group] = store
     this.engines[group] = engine
     const options = {
       group,

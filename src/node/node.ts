@@ -77,6 +77,7 @@ export class Node implements Executor {
   /** The engines and the storage are public for offline tools and the simulation's checkers. */
   readonly engine: KvEngine
   readonly engines: readonly KvEngine[]
+  readonly stores: Readonly<NodeReplicas['stores']>
   readonly storage: NodeStorage
   /** The Parquet export of each group that has started. */
   readonly exports: readonly ParquetExport[]
@@ -118,6 +119,7 @@ export class Node implements Executor {
     })
     this.groups = this.#replicas.groups
     this.engines = this.#replicas.engines
+    this.stores = this.#replicas.stores
     this.exports = this.#replicas.exports
     this.group = this.groups.meta
     this.engine = must(this.engines[META_GROUP], 'engine of the meta group')

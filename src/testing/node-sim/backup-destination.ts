@@ -4,9 +4,10 @@
  */
 import { must } from '../../lib/assert.ts'
 import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
-import { decodeSummary } from '../../storage/backup/backup-file.ts'
+import { decodeBackup, decodeSummary } from '../../storage/backup/backup-file.ts'
 import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import { backupName, compareIds, idOfBackup } from '../../storage/backup/names.ts'
+import { shardedManifestOf } from '../../storage/backup/sharded-manifest.ts'
 import type { BackupHeader, BackupTarget } from '../../storage/backup/types.ts'
 import type { SimNetwork } from '../sim/network.ts'
 import { SimNode, type SimSeams } from '../sim/node.ts'
@@ -47,6 +48,13 @@ export class SimBackupDestination {
   headOf(id: string): BackupHeader {
     const name = backupName(id)
     return decodeSummary(must(this.sim.disk.peek(`${FOLDER}/${name}`), name), name).head
+  }
+
+  /** The catalog record of a backup's restore point; undefined without shards. */
+  recordOf(id: string): number | undefined {
+    const name = backupName(id)
+    return shardedManifestOf(decodeBackup(must(this.sim.disk.peek(`${FOLDER}/${name}`), name), name))
+      ?.restorePoint
   }
 
   /** The last index up to which the log after entry `index` is archived without a gap. */

@@ -5,6 +5,7 @@
  */
 
 import type { BackupPlan } from '../../api/backup-plan.ts'
+import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { pickIfAny } from '../random-choice.ts'
 import { SimNetwork } from '../sim/network.ts'
@@ -61,7 +62,7 @@ export class BackupWorkload {
 
   /** The schedule of the backups that a node takes while it is leader. */
   planOf(seams: SimSeams): BackupPlan {
-    const { backupEveryMs: everyMs, backupsKept } = this.#simulation.params
+    const { backupEveryMs: everyMs, backupsKept, shards } = this.#simulation.params
     const target = this.destination.targetOf(seams)
     const open: BackupPlan['open'] = (done) => seams.process.defer(() => done(null, target))
     return {
@@ -70,19 +71,20 @@ export class BackupWorkload {
       open,
       everyMs,
       keep: backupsKept || KEPT_MAX,
-      log: true,
+      log: shards === 0,
     }
   }
 
   begin(): void {
-    const { backupMs, backupEveryMs } = this.#simulation.params
+    const { backupMs, backupEveryMs, shards } = this.#simulation.params
     const rareMs = backupMs * RARER
     this.#every(backupMs, 'backup', () => this.#take())
     // With scheduled backups, a power loss would also kill the nodes that use this disk.
     if (backupEveryMs === 0) this.#every(rareMs, 'place loses power', () => this.destination.sim.crash())
     this.#every(rareMs, 'place is full', (random) => this.#fill(random))
     this.#every(rareMs, 'restore', (random) => this.#restoreDuringFaults(random))
-    this.#every(rareMs, 'all others are lost', (random) => this.#captureSurvivor(random))
+    // Unsafe recovery refuses a cluster with shards.
+    if (shards === 0) this.#every(rareMs, 'all others are lost', (random) => this.#captureSurvivor(random))
   }
 
   /** Heals the destination and stops injecting faults. */
@@ -92,18 +94,23 @@ export class BackupWorkload {
   }
 
   afterEvent(): void {
-    for (const { invariants } of this.open) invariants.afterEvent()
+    for (const { invariants } of this.open) for (const group of invariants) group.afterEvent()
   }
 
   /** Calls `done` once the new cluster is verified. The cluster runs until it is ended. */
   restore({ id, names, restorePoint }: SimRestore, done: () => void): DerivedCluster {
-    const { network, bank } = this.#simulation
+    const { network, bank, owners } = this.#simulation
     const { clusterId, rows } = this.destination.headOf(id)
     this.#counts.restores++
     return this.#open(
       (common) =>
         restoreCluster({
-          ...{ ...common, network, destination: this.destination, bank: rows === 0 ? null : bank },
+          ...{
+            ...common,
+            network,
+            destination: this.destination,
+            bank: rows === 0 || owners !== null ? null : bank,
+          },
           ...{ id, names, clusterId, ...restorePoint },
         }),
       done,
@@ -122,7 +129,7 @@ export class BackupWorkload {
 
   /** Picks a point in the archived log to which the backup can be restored. `isLast`: archiving has stopped. */
   pickRestorePoint(id: string, random: Random, isLast = false): RestorePoint {
-    const { writtenRows } = this.#simulation
+    const writtenRows = must(this.#simulation.writtenRows[0], 'meta group')
     const { index } = this.destination.headOf(id)
     const end = this.destination.archivedFrom(index)
     const kind = random.below(3)

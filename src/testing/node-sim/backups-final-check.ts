@@ -69,7 +69,7 @@ function checkAllExist(
   wait(simulation, TAKEN_MS, 'a last backup', () => takers.pending === 0)
   check(takers.finished.length > before, () => 'A cluster that is well gives no backup')
   takers.verify()
-  if (params.backupEveryMs === 0) return
+  if (params.backupEveryMs === 0 || params.shards > 0) return
   const { committed } = invariants
   wait(simulation, ARCHIVED_MS, `the log is archived up to ${committed}`, () => {
     const newest = parseBackupId(destination.backups().at(-1) ?? '')

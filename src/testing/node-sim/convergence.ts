@@ -5,6 +5,7 @@
  */
 
 import type { Row } from '../../engine/state/store.ts'
+import { must } from '../../lib/assert.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { checkCollections } from '../engine/collection-invariants.ts'
@@ -12,9 +13,11 @@ import { verifyBackups } from './backups-final-check.ts'
 import { readAccounts } from './bank-client.ts'
 import { asValue, command, type ParsedReply } from './commands.ts'
 import type { SimRequest } from './connection.ts'
+import { replicaName } from './invariants.ts'
 import type { Machine } from './machine.ts'
 import { hasNoPendingChange } from './migrator.ts'
 import { RETRY_TIMEOUT_MS, retryUntilAnswered } from './retry-until-answered.ts'
+import { storeOf } from './shard-helpers.ts'
 import type { NodeSimulation } from './simulation.ts'
 import { readRowsOf } from './user-admin-client.ts'
 import { check } from './violation.ts'
@@ -74,6 +77,7 @@ export class Convergence {
       this.#members().every(({ node }) => node?.engine.engineLevel === params.engineLevel),
     )
     this.#simulation.transactions?.finish(this.#members())
+    this.#simulation.owners?.finish(this.#members())
     const finals = this.#readEverything()
     this.#checkQueueJobs()
     this.#checkScriptCache()
@@ -81,9 +85,10 @@ export class Convergence {
     this.#checkBankTotals()
     this.#checkUserRows()
     this.#checkMigrations()
-    this.#awaitEqualState()
+    for (let group = 0; group <= params.shards; group++) this.#awaitEqualState(group)
+    this.#await(EQUAL_MS, 'old log segments are retired', () => this.#simulation.logBound.holds)
     this.#await(RECEIVED_MS, 'what was received of snapshots and not installed is gone', () =>
-      this.#members().every(({ node }) => node?.storage.store.status().receivedFiles === 0),
+      this.#members().every(({ node }) => node?.stores.every((store) => store.status().receivedFiles === 0)),
     )
     this.#awaitWatchers()
     this.#awaitMirrors()
@@ -240,15 +245,17 @@ export class Convergence {
    * Waits until all members have the same engine state and records at the same applied index, and nothing is left of
    * deleted collections or of leases.
    */
-  #awaitEqualState(): void {
+  #awaitEqualState(group: number): void {
     const { world } = this.#simulation
     const deadlineMs = world.nowMs + EQUAL_MS
     for (;;) {
-      this.#await(EQUAL_MS, 'all members apply the same index', () => this.#sameIndex())
-      const contents = this.#contents()
+      this.#await(EQUAL_MS, `all members apply the same index in group ${group}`, () =>
+        this.#sameIndex(group),
+      )
+      const contents = this.#contents(group)
       if (
         contents !== null &&
-        this.#sameIndex() &&
+        this.#sameIndex(group) &&
         contents.every(({ index }) => index === contents[0]?.index)
       ) {
         for (const { name, state, rows } of contents) {
@@ -259,6 +266,7 @@ export class Convergence {
           check(rows === contents[0]?.rows, () => `${name} and ${contents[0]?.name} hold different records`)
         }
         this.#simulation.transactions?.checkRecords(this.#members(), contents[0]?.records ?? [])
+        this.#simulation.owners?.checkRecords(this.#members(), group, contents[0]?.records ?? [])
         const { faults, waiting } = checkCollections(contents[0]?.records ?? [])
         check(faults.length === 0, () => `Collections: ${faults.join('; ')}`)
         if (waiting === 0 && this.#simulation.leases.haveEnded(contents[0]?.records ?? [])) return
@@ -303,28 +311,28 @@ export class Convergence {
     )
   }
 
-  #sameIndex(): boolean {
+  #sameIndex(group = 0): boolean {
     const indexes = this.#members().map((machine) => {
-      const replica = machine.node?.group.replica
+      const replica = machine.node?.groups.all[group]?.replica
       return replica == null || replica.applier.index < replica.core.commitIndex ? -1 : replica.applier.index
     })
     return indexes.every((index) => index > 0 && index === indexes[0])
   }
 
   /** The stored state of every member, or null if one of them is down. */
-  #contents(): Content[] | null {
+  #contents(group: number): Content[] | null {
     const found: Content[] = []
     const members = this.#members()
     for (const machine of members) {
       const { node } = machine
-      if (node === null || node.group.replica === null) return null
-      const { applier } = node.group.replica
-      const { name } = machine
+      const applier = node?.groups.all[group]?.replica?.applier
+      if (node === null || applier === undefined) return null
+      const name = replicaName(machine.name, group)
       machine.sim.process.schedule(0, 'read all records', () => {
-        node.storage.store.fetchRange('', null, ROWS, (error, rows) => {
+        storeOf(node, group).fetchRange('', null, ROWS, (error, rows) => {
           check(error === null, () => `${name} cannot read its records: ${error?.message}`)
           const bytes = Buffer.concat(rows.flatMap(({ key, value }) => [fromByteString(key), value]))
-          const state = crc32(node.engine.save())
+          const state = crc32(must(node.engines[group], 'engine').save())
           found.push({ name, index: applier.index, state, rows: crc32(bytes), records: rows })
         })
       })

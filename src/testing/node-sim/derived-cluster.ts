@@ -14,12 +14,14 @@ import type { SimNetwork } from '../sim/network.ts'
 import { type Bank, readAccounts } from './bank-client.ts'
 import { command, type ParsedReply } from './commands.ts'
 import type { ExpectedState } from './expected-state.ts'
-import { Invariants } from './invariants.ts'
+import { exportRecordRanges } from './export-files.ts'
+import { Invariants, replicaName, shardInvariants } from './invariants.ts'
 import { Machine } from './machine.ts'
 import type { NodeSimParams } from './params.ts'
 import { QuorumChecker } from './quorum-checker.ts'
 import { HistoryRecorder } from './recorder.ts'
 import { retryUntilAnswered } from './retry-until-answered.ts'
+import { eachGroup, storeOf } from './shard-helpers.ts'
 import { check } from './violation.ts'
 import { WriteOracle } from './write-oracle.ts'
 
@@ -29,9 +31,9 @@ export interface DerivedClusterOptions {
   readonly names: readonly string[]
   /** The initial members of the old cluster, which --cluster still lists on its machines. */
   readonly founders: readonly string[]
-  /** The old cluster: its id, and what it wrote. */
+  /** The old cluster: its id, and what each group wrote. */
   readonly clusterId: string
-  readonly old: WriteOracle
+  readonly old: readonly WriteOracle[]
   /** Null if the state has no bank accounts. */
   readonly bank: Bank | null
   /** Called when all nodes are verified. */
@@ -46,13 +48,13 @@ const READ_KEYS = 20
 
 export class DerivedCluster {
   readonly machines: readonly Machine[]
-  readonly invariants: Invariants
+  readonly invariants: readonly Invariants[]
   readonly #options: DerivedClusterOptions
   readonly #recorder: HistoryRecorder
-  #written = new WriteOracle(false)
-  /** The entry after which the cluster continues, and the state at that entry (null if unknown). */
+  #written = [new WriteOracle(false)]
+  /** The entry after which the meta group continues, and each group's first state (none if unknown). */
   #index = 0
-  #initialState: ExpectedState | null = null
+  #initialStates: readonly ExpectedState[] = []
   /** Names of nodes that were opened before. */
   readonly #opens = new Set<string>()
 
@@ -69,18 +71,22 @@ export class DerivedCluster {
       const onNode = (node: Node): void => this.#opened(node, name)
       return new Machine({ network, name, params, cluster, onEnd() {}, onNode, note })
     })
-    this.invariants = new Invariants(this.machines, copies)
+    this.invariants = [
+      new Invariants(this.machines, copies),
+      ...shardInvariants(this.machines, network, params.shards),
+    ]
   }
 
   /**
    * Starts the nodes and verifies them once all are ready. `index` is the last entry of the old cluster that they must
-   * have, and `beginning` the state after it, or null if that is unknown.
+   * have, and `states` has the state of each group, or is empty if that is unknown.
    */
-  begin(index: number, beginning: ExpectedState | null): void {
+  begin(index: number, states: readonly ExpectedState[]): void {
     this.#index = index
-    this.#initialState = beginning
+    this.#initialStates = states
     // The change of cluster identity counts as one more entry.
-    if (beginning !== null) this.#written = new WriteOracle(true, beginning.copy(index + 1))
+    if (states.length > 0)
+      this.#written = states.map((state) => new WriteOracle(true, state.copy(state.index + 1)))
     this.#start()
   }
 
@@ -106,43 +112,50 @@ export class DerivedCluster {
       manifestIndex === this.#index + 1 || (manifestIndex > this.#index && this.#opens.has(name))
     check(isRight, () => `${name} begins behind entry ${manifestIndex - 1}, not ${this.#index}`)
     this.#opens.add(name)
-    this.#written.follow(node, name)
+    eachGroup(node, ({ id }) => this.#written[id]?.follow(node, name, id))
   }
 
   /** Verifies the machines one after another. */
   #verify([machine, ...others]: readonly Machine[]): void {
     if (machine === undefined) return void this.#world.schedule(0, 'judged', this.#options.done)
-    this.#compare(machine, () =>
+    this.#compare(machine, 0, () =>
       this.#read(machine, () =>
         this.#write(machine, () => this.#readAccounts(machine, () => this.#verify(others))),
       ),
     )
   }
 
-  #compare(machine: Machine, done: () => void): void {
-    const { old, clusterId: oldId } = this.#options
-    const { name } = machine
+  /** Compares the groups from `group` on. */
+  #compare(machine: Machine, group: number, done: () => void): void {
+    const { clusterId: oldId } = this.#options
+    const old = this.#options.old[group]
+    if (old === undefined) return done()
+    const name = replicaName(machine.name, group)
     const node = must(machine.node, 'node')
-    const { clusterId, revision } = node.status()
+    const { clusterId } = node.status()
+    const { revision, tables } = must(node.engines[group], 'engine')
     check(clusterId !== oldId, () => `${name} is of the old cluster`)
     check(
       revision > old.revision,
       () => `${name} is at revision ${revision}, the old cluster at ${old.revision}`,
     )
     machine.sim.process.schedule(0, 'read all records', () =>
-      node.storage.store.fetchRange('', null, ROWS, (error, rows) => {
+      storeOf(node, group).fetchRange('', null, ROWS, (error, rows) => {
         check(error === null, () => `${name} cannot read its records: ${error?.message}`)
-        const { index } = must(node.group.replica, 'replica').applier
+        const { index, atBoundary } = must(node.groups.all[group]?.replica, 'replica').applier
+        if (!atBoundary)
+          return void this.#world.schedule(1, 'again', () => this.#compare(machine, group, done))
         // The restore or recovery itself writes this row.
         const { key: beginning } = restoreFloorRow(0)
-        const difference =
-          this.#initialState === null
-            ? null
-            : this.#written.at(index).difference(rows.filter(({ key }) => key !== beginning))
-        check(difference === null, () => `${name}, which began behind entry ${this.#index}, ${difference}`)
+        const initial = this.#initialStates[group]
+        const expected = initial && this.#written[group]?.at(index)
+        // A restore forgets which rows have been exported.
+        for (const dropped of exportRecordRanges(tables)) expected?.change({ dropped })
+        const difference = expected?.difference(rows.filter(({ key }) => key !== beginning)) ?? null
+        check(difference === null, () => `${name}, which began behind entry ${initial?.index}, ${difference}`)
         const { faults } = checkCollections(rows)
         check(faults.length === 0, () => `Collections of ${name}: ${faults.join('; ')}`)
-        done()
+        this.#compare(machine, group + 1, done)
       }),
     )
   }
@@ -150,7 +163,7 @@ export class DerivedCluster {
   /** Checks that clients see what the records hold. */
   #read(machine: Machine, done: () => void): void {
     const prefix = recordPrefix(1)
-    const known = [...(this.#initialState?.rows ?? [])]
+    const known = [...(this.#initialStates[0]?.rows ?? [])]
       .filter(([key]) => key.startsWith(prefix))
       .map(([key, value]) => ({ key: key.slice(RECORD_PREFIX_SIZE), record: new KeyRecord(value) }))
       .filter(({ record }) => record.type === RecordType.string && record.expiresAt === 0)

@@ -1,5 +1,11 @@
 /** Parquet export helpers: read the exported files of simulated machines and wait for flushes to end. */
 import { parquetReadObjects } from 'hyparquet'
+import type { KvEngine } from '../../engine/engine.ts'
+import type { Row } from '../../engine/state/store.ts'
+import { decodeFile } from '../../engine/tables/parquet/job-steps.ts'
+import { OwnerRecords, ownerOfRecord } from '../../engine/tables/parquet/owner-records.ts'
+import { fileName, ownerDirectory } from '../../parquet/paths.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { Machine } from './machine.ts'
 import type { SmallCluster } from './small-cluster.ts'
 
@@ -11,6 +17,26 @@ export function exportFilesIn(machine: Machine, folder: string): string[] {
   const prefix = `${STORAGE}${folder}/`
   const paths = machine.sim.disk.folders.paths().filter((path) => path.startsWith(prefix))
   return paths.map((path) => path.slice(prefix.length)).sort()
+}
+
+/** The records that describe the exports of USER tables. */
+export function exportRecordRanges({ definitions }: KvEngine['tables']): StorageKeyRange[] {
+  const all = definitions.tables.filter(({ kind }) => kind === 'user').map(({ id }) => new OwnerRecords(id))
+  return all.map((records) => ({ from: records.range('file').from, to: records.range('due').to }))
+}
+
+/** The paths of the files that a group's records list for a USER table. */
+export function recordedExportFiles(
+  { tables, sharding }: KvEngine,
+  tableId: number,
+  range: (from: string, to: string) => Row[],
+): string[] {
+  const folder = tables.parquet.directoryOf(tableId)?.folder ?? ''
+  const { from, to } = new OwnerRecords(tableId).range('file')
+  return range(from, to).map(
+    ({ key, value }) =>
+      `${STORAGE}${ownerDirectory(folder, ownerOfRecord(key), sharding.count)}/${fileName(decodeFile(value).number)}`,
+  )
 }
 
 /** The contents of an exported file. */

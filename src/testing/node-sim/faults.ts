@@ -5,8 +5,10 @@
 
 import { FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import type { RaftGroup } from '../../replica/raft-group.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
 import type { SimNetwork } from '../sim/network.ts'
+import { disturbRelay, stallApply, stallFrames } from './group-faults.ts'
 import { DATA_DIRECTORY, LOW_SPACE_BYTES, type Machine } from './machine.ts'
 import type { MembershipChanges } from './membership.ts'
 import type { NodeSimParams } from './params.ts'
@@ -29,7 +31,10 @@ export class FaultInjector {
   readonly counts: Record<string, number> = {}
   readonly #cluster: FaultyCluster
   readonly #random: Random
+  #hasBegun = false
   #ended = false
+  /** Each ends the stall of a group. */
+  readonly #resumes = new Set<() => void>()
   /** The machine in an outage, which other faults spare so that its process sees the end of it. */
   #absent: Machine | null = null
 
@@ -40,14 +45,31 @@ export class FaultInjector {
 
   begin(): void {
     const { params, membership } = this.#cluster
+    this.#hasBegun = true
     this.#beginProcessFaults(params)
     this.#beginDiskFaults(params)
     this.#beginWorldFaults(params)
     this.#every('partition', params.partitionMs, (random) => this.#partition(random))
     this.#every('membership', params.membershipMs, (random) => membership.change(random))
     this.#every('spoil', params.spoilMs, (random) => membership.corruptMember(random))
+    this.#everyOnMachine('groupStall', params.groupStallMs, (machine, random) =>
+      this.#stallGroup(machine, random),
+    )
     this.#restartStopped()
     if (params.outageMs > 0) this.#scheduleOutage(this.#random.fork('outage'))
+  }
+
+  /** Call it for each group of a new process. */
+  disturbRelay(machine: Machine, group: RaftGroup): void {
+    const { relayFaultRate } = this.#cluster.params
+    if (relayFaultRate === 0) return
+    const random = this.#random.fork(`relay ${machine.name} ${group.id}`)
+    disturbRelay(
+      machine,
+      group,
+      random,
+      () => this.#hasBegun && !this.#ended && random.float() < relayFaultRate,
+    )
   }
 
   #beginProcessFaults(params: NodeSimParams): void {
@@ -96,6 +118,7 @@ export class FaultInjector {
       sim.disk.releaseSyncs()
       if (sim.running) sim.resume()
     }
+    for (const resume of this.#resumes) resume()
     // All machines are upgraded in the end.
     for (const machine of machines) if (machine.version < params.engineLevel) this.#changeVersion(machine)
   }
@@ -266,7 +289,37 @@ export class FaultInjector {
   /** A flush or a compaction fails. It must be retried without losing data. */
   #failJob(machine: Machine, random: Random): void {
     const operation = random.below(2) === 0 ? 'write' : 'sync'
-    this.#failDisk(machine, operation, `${DATA_DIRECTORY}/store/`)
+    const group = this.#pickGroup(random)
+    this.#failDisk(machine, operation, `${DATA_DIRECTORY}${group === 0 ? '' : `/shards/${group}`}/store/`)
+  }
+
+  /** Without shards it draws no number. */
+  #pickGroup(random: Random): number {
+    const { shards } = this.#cluster.params
+    return shards === 0 ? 0 : random.below(shards + 1)
+  }
+
+  /** Some stalls outlast the second after which a waiting replica gives up its clients (M10). */
+  #stallGroup(machine: Machine, random: Random): void {
+    const { machines, network, params } = this.#cluster
+    const group = params.laggingGroup ?? this.#pickGroup(random)
+    if (params.laggingGroup !== null) {
+      const follower = machines.find(({ node }) => node?.groups.all[group]?.replica?.core.role === 'follower')
+      return this.#resumeAfter(params.groupStallMs, stallApply(follower ?? machine, group))
+    }
+    const deaf = pick(random, [null, null, null, [machine], machines])
+    this.#resumeAfter(
+      random.below(pick(random, [100, 400, 400, 2_000])),
+      deaf === null ? stallApply(machine, group) : stallFrames(network, machines, deaf, group),
+    )
+  }
+
+  #resumeAfter(delayMs: number, resume: () => void): void {
+    this.#resumes.add(resume)
+    this.#later(delayMs, 'a group resumes', () => {
+      this.#resumes.delete(resume)
+      resume()
+    })
   }
 
   /** R6: little space is left, or none, for a while. */
@@ -292,7 +345,7 @@ export class FaultInjector {
   #transfer(machine: Machine, random: Random): void {
     const { machines } = this.#cluster
     const to = random.below(2) === 0 ? null : pick(random, machines).name
-    machine.ask({ kind: 'transferLeader', to }, () => {})
+    machine.ask({ kind: 'transferLeader', to }, () => {}, this.#pickGroup(random))
   }
 }
 

@@ -10,6 +10,7 @@ import { runMigrationSeed } from '../migration-sim/simulation.ts'
 import type { MigrationSchedule, MigrationTheme } from '../migration-sim/themes.ts'
 import type { InjectedBugCase } from './injected-bug-seeds.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
+import { SHARD_SCHEDULES } from './injected-shard-cases.ts'
 import {
   BUSY_TELLERS,
   MANY_SNAPSHOTS,
@@ -286,6 +287,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     },
     { grantsByEffects: /clients finish/ },
   ),
+  ...SHARD_SCHEDULES.flatMap(([params, findings]) => inNodes(params, findings)),
   ...inMigrations('indexes', {
     unbuiltEntriesKept: /Wrong result|Unexpected error 23505/,
   }),

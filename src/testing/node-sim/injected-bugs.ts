@@ -44,6 +44,7 @@ import { blockingBugs } from './injected-blocking-bugs.ts'
 import { collectionBugs } from './injected-collection-bugs.ts'
 import { liveBugs } from './injected-live-bugs.ts'
 import { lockBugs } from './injected-lock-bugs.ts'
+import { shardBugs } from './injected-shard-bugs.ts'
 import { userBugs } from './injected-user-bugs.ts'
 
 /** Changes what a write plan believes about the time of its search for rows. */
@@ -205,6 +206,7 @@ const BUGS = {
   ...backupBugs,
   ...blockingBugs,
   ...lockBugs,
+  ...shardBugs,
   ...migrationBugs,
   /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
   unknownCalledNone: () => {

@@ -1,20 +1,27 @@
 /**
- * Invariant checker of the node simulation, which sees all nodes at once: there is one leader per term, committed
+ * Invariant checker of one Raft group, which sees all nodes at once: there is one leader per term, committed
  * entries are the same everywhere and never change, a new leader has them all, indexes never decrease, a node applies
  * only what is durable locally, and queues are bounded.
  */
 
+import type { AppliedState } from '../../api/group.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import { DEFAULT_GROUP } from '../../node/default-group.ts'
-import type { Node } from '../../node/node.ts'
 import { limits } from '../../protocol/limits.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
+import type { Replica } from '../../replica/replica.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
+import type { SimNetwork } from '../sim/network.ts'
 import type { Machine } from './machine.ts'
-import type { QuorumChecker } from './quorum-checker.ts'
+import { QuorumChecker } from './quorum-checker.ts'
 import { check } from './violation.ts'
 
 /** The last observed state of one process, discarded on a restart. */
 interface ProcessHistory {
-  readonly node: Node
+  readonly replica: Replica
+  readonly log: LogGroup
+  readonly state: AppliedState
+  /** For messages. */
+  readonly name: string
   role: string
   term: number
   commitIndex: number
@@ -34,7 +41,24 @@ interface Committed {
 const EVENTS_PER_FULL_CHECK = 32
 const READ_BYTES = 1024 * 1024
 
+/** The checkers of the shards. */
+export function shardInvariants(
+  machines: readonly Machine[],
+  network: SimNetwork,
+  shards: number,
+): Invariants[] {
+  return Array.from(
+    { length: shards },
+    (_, at) => new Invariants(machines, new QuorumChecker(network), at + 1),
+  )
+}
+
+export function replicaName(machine: string, group: number): string {
+  return group === META_GROUP ? machine : `${machine} (shard ${group})`
+}
+
 export class Invariants {
+  readonly #group: number
   readonly #machines: readonly Machine[]
   readonly #copies: QuorumChecker
   readonly #seen = new Map<string, ProcessHistory>()
@@ -45,7 +69,8 @@ export class Invariants {
   /** Entries that were compared with another node's. */
   compared = 0
 
-  constructor(machines: readonly Machine[], copies: QuorumChecker) {
+  constructor(machines: readonly Machine[], copies: QuorumChecker, group = META_GROUP) {
+    this.#group = group
     this.#machines = machines
     this.#copies = copies
   }
@@ -67,28 +92,39 @@ export class Invariants {
   afterEvent(): void {
     const look = this.#events++ % EVENTS_PER_FULL_CHECK === 0
     for (const machine of this.#machines) {
-      const { node } = machine
-      if (node === null || node.group.replica === null) continue
-      const seen = this.#seenOf(machine.name, node)
-      this.#checkCore(machine.name, seen)
-      this.#copies.observe(machine.sim.process, node.group.replica, node.storage.log.group(DEFAULT_GROUP))
-      if (look) this.#checkLogAndQueues(machine.name, seen)
+      const seen = this.#seenOf(machine)
+      if (seen === null) continue
+      this.#checkCore(seen.name, seen)
+      this.#copies.observe(machine.sim.process, seen.replica, seen.log)
+      if (look) this.#checkLogAndQueues(seen.name, seen)
     }
   }
 
-  #seenOf(name: string, node: Node): ProcessHistory {
+  #seenOf({ name, node }: Machine): ProcessHistory | null {
+    const group = node?.groups.all[this.#group]
+    if (node === null || group?.replica == null) return null
+    const { replica, state, id } = group
     let seen = this.#seen.get(name)
-    if (seen === undefined || seen.node !== node) {
-      seen = { node, role: '', term: 0, commitIndex: 0, appliedIndex: 0, comparedIndex: 0, engineLevel: 0 }
+    if (seen === undefined || seen.replica !== replica) {
+      seen = {
+        replica,
+        state,
+        log: node.storage.log.group(id),
+        name: replicaName(name, id),
+        role: '',
+        term: 0,
+        commitIndex: 0,
+        appliedIndex: 0,
+        comparedIndex: 0,
+        engineLevel: 0,
+      }
       this.#seen.set(name, seen)
     }
     return seen
   }
 
   #checkCore(name: string, seen: ProcessHistory): void {
-    const replica = seen.node.group.replica
-    if (replica == null) return
-    const { core, applier } = replica
+    const { core, applier } = seen.replica
     if (core.role !== seen.role || core.term !== seen.term) this.#newRole(name, seen, core.role, core.term)
     const { commitIndex } = core
     check(commitIndex >= seen.commitIndex, () => `${name}: commit index fell to ${commitIndex}`)
@@ -109,11 +145,11 @@ export class Invariants {
 
   /** R7: the cluster version never decreases, and every member has run a binary that supports it. */
   #checkLevel(name: string, seen: ProcessHistory): void {
-    const { engineLevel } = seen.node.engine
+    const { engineLevel } = seen.state
     if (engineLevel === seen.engineLevel) return
     check(engineLevel > seen.engineLevel, () => `${name}: engine level fell from ${seen.engineLevel}`)
     seen.engineLevel = engineLevel
-    for (const member of seen.node.group.replica?.configuration.members ?? []) {
+    for (const member of seen.replica.configuration.members) {
       const machine = this.#machines.find((other) => other.name === member.name)
       const newest = machine?.newestVersion ?? 0
       check(
@@ -142,7 +178,7 @@ export class Invariants {
     let index = this.#highestCommitted
     while ((this.#committed.get(index)?.term ?? 0) > seen.term) index--
     const committed = this.#committed.get(index)
-    const log = seen.node.storage.log.group(DEFAULT_GROUP)
+    const { log } = seen
     if (committed === undefined || index < log.firstIndex()) return
     const term = log.term(index)
     const what = (): string =>
@@ -152,9 +188,7 @@ export class Invariants {
 
   #checkLogAndQueues(name: string, seen: ProcessHistory): void {
     this.#compareEntries(name, seen)
-    const replica = seen.node.group.replica
-    if (replica == null) return
-    const { forwarder, gate } = replica.clients
+    const { forwarder, gate } = seen.replica.clients
     check(
       forwarder.pendingBytes <= limits.originBytes,
       () => `${name}: ${forwarder.pendingBytes} bytes of writes wait`,
@@ -169,7 +203,7 @@ export class Invariants {
   /** State machine safety (Raft 5.4.3): what one node applied at an index, every other does too. */
   #compareEntries(name: string, seen: ProcessHistory): void {
     if (seen.comparedIndex >= seen.appliedIndex) return
-    const log = seen.node.storage.log.group(DEFAULT_GROUP)
+    const { log } = seen
     const low = Math.max(seen.comparedIndex + 1, log.firstIndex())
     const high = Math.min(seen.appliedIndex, log.lastIndex())
     if (low > high) return

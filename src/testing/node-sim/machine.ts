@@ -267,12 +267,12 @@ export class Machine {
     })
   }
 
-  /** Sends an admin request to the node, in an event of its own. */
-  ask(request: AdminRequest, done: (error: string | null) => void): void {
-    const { node } = this
-    if (node === null) return
+  /** Sends an admin request to the node or to one of its shards, in an event of its own. */
+  ask(request: AdminRequest, done: (error: string | null) => void, shard = 0): void {
+    const target = shard === 0 ? this.node : this.node?.groups.all[shard]
+    if (target == null) return
     this.sim.process.schedule(0, 'admin', () =>
-      node.admin(request, (error) => {
+      target.admin(request, (error) => {
         this.#options.note(`${this.name} answers ${JSON.stringify(request)}: ${error ?? 'done'}`)
         done(error)
       }),

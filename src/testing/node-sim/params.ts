@@ -7,12 +7,26 @@ import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { pick } from '../random-choice.ts'
+import { OWNER_MIXES } from './owners/mixes.ts'
 import { TRANSACTION_MIXES } from './transactions/mixes.ts'
 
 export interface NodeSimParams {
   readonly nodes: number
-  /** The --shards flag of every node. 0 unless requested. */
+  /** The --shards flag of every node. It is drawn only in seeds with owners. */
   readonly shards: number
+  /** Accounts with rows in a USER table. 0 unless requested; they then replace most other clients. */
+  readonly owners: number
+  /** The owners' connections. There is an administrator for every three. */
+  readonly ownerClients: number
+  readonly ownerMix: keyof typeof OWNER_MIXES
+  /** The faults begin only when the owners' tables and accounts exist. */
+  readonly warmsUp: boolean
+  /** Mean milliseconds between stalls of one group, on one machine or on all; 0 = never. */
+  readonly groupStallMs: number
+  /** Directs those stalls at one follower of this group, so that the other nodes get ahead of it. */
+  readonly laggingGroup: number | null
+  /** The share of the commands between groups that are delayed, lost or repeated. */
+  readonly relayFaultRate: number
   /** Virtual milliseconds with faults. */
   readonly faultyMs: number
   readonly clients: number
@@ -165,10 +179,16 @@ const DISRUPTIONS = [
   ...(['stallMs', 'sleepMs', 'fullDiskMs', 'resetOneMs', 'intruderMs'] as const),
 ]
 
+const WITHOUT_OTHER_CLIENTS: Partial<NodeSimParams> = {
+  ...{ watchers: 0, idempotentWriters: 0, scripters: 0, collectors: 0, tellers: 0, migrators: 0 },
+  ...{ leaseHolders: 0, callers: 0, mirrors: 0, people: 0, workers: 0, olderPrograms: 0, otherProgramMs: 0 },
+}
+
 /** Draws all parameters that `given` does not set. */
 export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {}): NodeSimParams {
   const params = { ...drawAll(random), ...given }
   if (params.transactors > 0) return { ...params, ...drawForTransactions(random, params), ...given }
+  if (params.owners > 0) return { ...params, ...drawForOwners(random, params), ...given }
   // The backup checks assume that all table rows are bank accounts.
   return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, migrators: 0, ...given } : params
 }
@@ -221,7 +241,8 @@ function drawAll(random: Random): NodeSimParams {
     transactorThinkMs: 0,
     transactionMix: 'all',
     outageMs: 0,
-    shards: 0,
+    ...{ shards: 0, groupStallMs: 0, laggingGroup: null, relayFaultRate: 0 },
+    ...{ owners: 0, ownerClients: 6, ownerMix: 'all', warmsUp: false },
 
     engineLevel: ENGINE_LEVEL,
     olderPrograms: pick(0, 0, 0, 1, 1, 5),
@@ -273,17 +294,8 @@ function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<Node
     ...Object.fromEntries(rarer),
     linkDelayMs: drawn.linkDelayMs / 10,
     linkBytesPerMs: drawn.linkBytesPerMs * 10,
-    ...{ watchers: 0, idempotentWriters: 0, scripters: 0, collectors: 0, tellers: 0, migrators: 0 },
-    ...{
-      leaseHolders: 0,
-      callers: 0,
-      mirrors: 0,
-      people: 0,
-      workers: 0,
-      backupMs: 0,
-      olderPrograms: 0,
-      otherProgramMs: 0,
-    },
+    ...WITHOUT_OTHER_CLIENTS,
+    backupMs: 0,
     ...(random.below(3) === 0 && outageMs <= 5_000 ? MANY_SNAPSHOTS : {}),
     clients: 1,
     thinkMs: outageMs > 5_000 ? 100 : 20,
@@ -291,6 +303,36 @@ function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<Node
     outageMs,
     transactorThinkMs: pick(5, 20, 60) * (outageMs > 5_000 ? 3 : 1),
     transactionMix: pick('all', 'all', ...mixes),
+  }
+}
+
+/** One key-value client remains. It fills the small segments, so that quiet shards must relocate their logs (M3). */
+function drawForOwners(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
+  const { between, sometimes, pick } = drawing(random)
+  const rarity = pick(0.5, 1, 2)
+  return {
+    ...Object.fromEntries(DISRUPTIONS.map((kind) => [kind, drawn[kind] * rarity])),
+    ...WITHOUT_OTHER_CLIENTS,
+    nodes: random.below(30) === 0 ? 5 : pick(1, 3, 3, 3),
+    shards: pick(0, 1, 1, 1, 2, 2, 2, 2, 3, 4),
+    ownerMix: pick('all', 'all', ...(Object.keys(OWNER_MIXES) as NodeSimParams['ownerMix'][])),
+    membershipMs: drawn.membershipMs / 2,
+    warmsUp: random.below(8) > 0,
+    groupStallMs: sometimes(0.6, 150, 800),
+    laggingGroup: pick(null, null, null, 0),
+    relayFaultRate: pick(0, 0, 0.05, 0.3),
+    faultyMs: between(600, 2_000),
+    linkDelayMs: drawn.linkDelayMs / 10,
+    linkBytesPerMs: drawn.linkBytesPerMs * 10,
+    clients: 1,
+    thinkMs: 80,
+    pipeline: pick(2, 4),
+    valueBytes: pick(200, 6_000, 20_000, 20_000),
+    segmentBytes: pick(16, 16, 64) * KiB,
+    memtableLogBytes: pick(8, 32, 128) * KiB,
+    trailingLogBytes: pick(0, 0, 4, 64) * KiB,
+    transactorThinkMs: pick(200, 400),
+    backupMs: random.below(2) * drawn.backupMs,
   }
 }
 
@@ -333,6 +375,9 @@ export const MANY_SNAPSHOTS: Partial<NodeSimParams> = {
   memtableLogBytes: 16 * KiB,
   trailingLogBytes: 0,
 }
+
+/** Selects the workload of USER tables, on zero to four shards. */
+export const OWNERS: Partial<NodeSimParams> = { owners: 4 }
 
 /** Selects the transaction workload. */
 export const TRANSACTORS: Partial<NodeSimParams> = { transactors: 6 }

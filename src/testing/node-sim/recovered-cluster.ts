@@ -77,7 +77,8 @@ export function recoverCluster(options: RecoveredOptions): DerivedCluster {
   const run = (seams: SimSeams, done: Callback<unknown>): void =>
     unsafeRecover({ folder: DATA_DIRECTORY, seams, collectionShape: SMALL_COLLECTIONS, confirm }, done)
   // If the old cluster committed other entries than the survivor's last, the expected state is unknown.
-  const done = (): void => cluster.begin(index, survivor.agrees(index, invariants) ? old.at(index) : null)
+  const done = (): void =>
+    cluster.begin(index, survivor.agrees(index, invariants) ? old.map((group) => group.at(index)) : [])
   new InterruptedRestore({ machine, run, folders: 1, doneCode: 'ALONE', random, onEnded, done })
   return cluster
 }

@@ -26,13 +26,17 @@ export interface RestoredOptions
 
 export function restoreCluster(options: RestoredOptions): DerivedCluster {
   const { names, random, onEnded, old, index } = options
+  const record = options.destination.recordOf(options.id)
   const cluster = new DerivedCluster(options)
   const home = cluster.machines[0] as Machine
   const folderOf = (name: string): string => (names.length === 1 ? DATA_DIRECTORY : `/restored/${name}`)
   const done = (): void => {
     if (names.length > 1)
       for (const { name, sim } of cluster.machines) copyFolder(home.sim.disk, folderOf(name), sim.disk)
-    cluster.begin(index, old.at(index))
+    cluster.begin(
+      index,
+      old.map((group) => (record === undefined ? group.at(index) : group.atRecord(record))),
+    )
   }
   const run = (seams: SimSeams, answer: Callback<unknown>): void => restore(options, folderOf, seams, answer)
   const folders = names.length

@@ -2,12 +2,28 @@
 import type { AdminRequest, ExecuteResult } from '../../api/execute.ts'
 import { emptyRecordCommand } from '../../engine/shards/commands.ts'
 import { must } from '../../lib/assert.ts'
+import type { Node } from '../../node/node.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
+import type { Store } from '../../storage/lsm/types.ts'
 import type { Machine } from './machine.ts'
 import type { SmallCluster } from './small-cluster.ts'
 
 export function groupOn(machine: Machine, group: number): RaftGroup {
   return must(machine.node?.groups.all[group], `group ${group} on ${machine.name}`)
+}
+
+/** Visits each group of a node that has just opened. A new node gets its shards only at bootstrap. */
+export function eachGroup({ groups }: Node, visit: (group: RaftGroup) => void): void {
+  const addShards = groups.addShards.bind(groups)
+  for (const group of groups.all) visit(group)
+  groups.addShards = (shards) => {
+    addShards(shards)
+    for (const shard of shards) visit(shard)
+  }
+}
+
+export function storeOf({ stores }: Node, group: number): Store {
+  return must(stores[group], `store of group ${group}`)
 }
 
 /** The leader of each shard, as the machine knows it. */

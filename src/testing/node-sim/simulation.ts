@@ -13,24 +13,28 @@ import { Bank, BankClient } from './bank-client.ts'
 import type { BatchSender } from './batch-sender.ts'
 import { CollectionClient, CollectionGroups } from './collection-client.ts'
 import { Convergence } from './convergence.ts'
+import { describeMachine } from './describe-machine.ts'
 import { FaultInjector } from './faults.ts'
 import { FunctionClient } from './function-client.ts'
 import { IdempotentWriter } from './idempotent-writer.ts'
-import { Invariants } from './invariants.ts'
+import { Invariants, shardInvariants } from './invariants.ts'
 import { KeyValueClient } from './key-value-client.ts'
 import { LeaseHolder, LeaseOracle } from './lease-holder.ts'
 import { LiveClient } from './live-client.ts'
 import { LiveOracle } from './live-oracle.ts'
 import { LiveWriter } from './live-writer.ts'
+import { LogBound } from './log-bound.ts'
 import { Machine, ProcessEnded } from './machine.ts'
 import { MembershipChanges } from './membership.ts'
 import { MigrationOracle, Migrator } from './migrator.ts'
+import { OwnerWorkload } from './owners/workload.ts'
 import { drawNodeParams, type NodeSimParams } from './params.ts'
 import { MessageOrder, SimPublisher } from './publisher.ts'
 import { QueueOracle, QueueWorker } from './queue-worker.ts'
 import { QuorumChecker } from './quorum-checker.ts'
 import { HistoryRecorder } from './recorder.ts'
 import { ScriptClient, ScriptRegistry } from './script-client.ts'
+import { eachGroup } from './shard-helpers.ts'
 import { Topology } from './topology.ts'
 import { TRANSACTION_MIXES } from './transactions/mixes.ts'
 import { lowerRowLimit } from './transactions/row-limit.ts'
@@ -84,7 +88,10 @@ class NodeSimulation {
   readonly shared: ClientWorld
   readonly #topology: Topology
   readonly faults: FaultInjector
+  /** That of the meta group. */
   readonly invariants: Invariants
+  readonly shardInvariants: readonly Invariants[]
+  readonly logBound = new LogBound()
   readonly membership: MembershipChanges
   readonly clients: KeyValueClient[] = []
   readonly watched = new WatchOracle()
@@ -111,7 +118,10 @@ class NodeSimulation {
   readonly collectionGroups = new CollectionGroups()
   readonly workshop = new QueueOracle()
   readonly workers: QueueWorker[] = []
-  readonly writtenRows: WriteOracle
+  /** Indexed by group. */
+  readonly writtenRows: readonly WriteOracle[]
+  /** Null in seeds without owners. */
+  readonly owners: OwnerWorkload | null
   /** Null in seeds without backups. */
   readonly backups: BackupWorkload | null
   /** Null in seeds without interactive transactions. */
@@ -127,7 +137,7 @@ class NodeSimulation {
     this.world = new SimWorld(seed, { traceEvents: REPORT_LINES })
     const { world } = this
     this.params = drawNodeParams(world.random.fork('params'), options.params)
-    const { latencyMs, resetRate, nodes } = this.params
+    const { latencyMs, resetRate, nodes, shards } = this.params
     this.network = new SimNetwork(world, { link: { latencyMs, jitterMs: latencyMs } })
     this.network.resetRate = resetRate
     const copies = new QuorumChecker(this.network)
@@ -141,6 +151,7 @@ class NodeSimulation {
       isStopped: false,
     }
     this.invariants = new Invariants(this.machines, copies)
+    this.shardInvariants = shardInvariants(this.machines, this.network, shards)
     this.membership = new MembershipChanges(
       { world, machines: this.machines, addMachine: () => this.#addMachine() },
       world.random.fork('membership'),
@@ -149,7 +160,8 @@ class NodeSimulation {
     this.faults = new FaultInjector(this, world.random.fork('faults'))
     this.#workloadRandom = new SeededRandom(seed).fork('watchers')
     const hasBackups = this.params.backupMs > 0
-    this.writtenRows = new WriteOracle(hasBackups)
+    this.writtenRows = Array.from({ length: shards + 1 }, () => new WriteOracle(hasBackups))
+    this.owners = this.params.owners > 0 ? new OwnerWorkload(this) : null
     this.backups = hasBackups ? new BackupWorkload(this, new SeededRandom(seed).fork('backups')) : null
     this.transactions = this.params.transactors > 0 ? new TransactionWorkload(this) : null
     this.founders = Array.from({ length: nodes }, (_, i) => `n${i + 1}`)
@@ -158,6 +170,7 @@ class NodeSimulation {
   run(): void {
     const { params, world, shared } = this
     for (let i = 0; i < params.nodes; i++) this.#addMachine().start()
+    this.owners?.begin(this.#workloadRandom.fork('owners'))
     for (let i = 0; i < params.clients; i++)
       this.clients.push(new KeyValueClient(shared, i, world.random.fork(`client ${i}`)))
     this.#addWatchers(shared)
@@ -189,7 +202,7 @@ class NodeSimulation {
     this.transactions?.begin(this.#workloadRandom.fork('transactions'))
     this.faults.begin()
     this.backups?.begin()
-    const endMs = params.faultyMs
+    const endMs = world.nowMs + params.faultyMs
     this.runUntil(
       () => world.nowMs >= endMs,
       () => 'the end of the faults',
@@ -252,6 +265,7 @@ class NodeSimulation {
       if (!(error instanceof ProcessEnded)) throw error
     }
     this.invariants.afterEvent()
+    for (const shard of this.shardInvariants) shard.afterEvent()
     this.backups?.afterEvent()
   }
 
@@ -259,7 +273,7 @@ class NodeSimulation {
     const { backups } = this
     const name = `n${this.machines.length + 1}`
     const known = this.machines.filter((machine) => !machine.removed).map((machine) => machine.name)
-    const machine = new Machine({
+    const machine: Machine = new Machine({
       network: this.network,
       name,
       params: this.params,
@@ -269,7 +283,12 @@ class NodeSimulation {
         this.ownEnds++
       },
       onNode: (node) => {
-        this.writtenRows.follow(node, name)
+        eachGroup(node, (group) => {
+          this.writtenRows[group.id]?.follow(node, name, group.id)
+          this.owners?.follow(node, name, group.id)
+          this.faults.disturbRelay(machine, group)
+        })
+        if (this.params.shards > 0) this.logBound.follow(machine, node, this.params.segmentBytes)
         if (this.params.messengers > 0) this.messageOrder.follow(node, name)
         if (this.params.mirrors > 0) this.liveTruth.follow(node)
         if (this.params.leaseHolders > 0) this.leases.follow(node)
@@ -281,6 +300,9 @@ class NodeSimulation {
         : { backups: (seams) => backups.planOf(seams) }),
       note: (text) => {
         if (text.includes('Installed a snapshot')) this.snapshots++
+        // A node survives an exception in a statement, which may also be a client's violation.
+        if (text.includes('sql_internal_error'))
+          this.world.schedule(0, 'fail', () => check(false, () => text))
         this.world.note(text)
       },
     })
@@ -339,6 +361,8 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...(simulation.params.workers === 0 ? {} : simulation.workshop.counts),
       ...(simulation.params.leaseHolders === 0 ? {} : simulation.leases.counts),
       ...simulation.backups?.counts,
+      ...simulation.owners?.counts,
+      ...(simulation.params.shards === 0 ? {} : simulation.logBound.counts),
       ...simulation.transactions?.oracle.counts,
     },
     violation,
@@ -351,30 +375,5 @@ function sumOf<T>(items: readonly T[], of: (item: T) => number): number {
 }
 
 function trace({ world, machines }: NodeSimulation): string[] {
-  return [...world.report(REPORT_LINES).split('\n'), ...machines.map(describe)]
-}
-
-/** The state of a machine in one line, for reports. */
-function describe(machine: Machine): string {
-  const { name, node, sim, removed, wiped, isPaused } = machine
-  const state = { running: sim.running, isPaused, removed, wiped }
-  const replica = node?.group.replica ?? null
-  if (node === null || replica === null)
-    return `${name} ${JSON.stringify({ ...state, status: node?.status().reasons })}`
-  const { log } = node.storage
-  const { forwarder, gate } = replica.clients
-  const clients = {
-    session: forwarder.session,
-    unresolved: forwarder.unresolvedCount,
-    held: forwarder.heldCount,
-    reads: gate.waiting,
-  }
-  const status = {
-    ...state,
-    core: replica.core.status(),
-    applier: replica.applier.index,
-    clients,
-    log: log.status(),
-  }
-  return `${name} first ${log.group(0).firstIndex()} ${JSON.stringify(status)}`
+  return [...world.report(REPORT_LINES).split('\n'), ...machines.flatMap(describeMachine)]
 }

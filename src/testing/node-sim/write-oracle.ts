@@ -3,12 +3,14 @@
  * entry. The writes up to an entry therefore give the cluster's state at that entry.
  */
 
+import { must } from '../../lib/assert.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Node } from '../../node/node.ts'
-import type { Store } from '../../storage/lsm/types.ts'
 import { observePuts } from '../storage/observe-puts.ts'
 import { ExpectedState, type StoreChange } from './expected-state.ts'
+import { replicaName } from './invariants.ts'
+import { storeOf } from './shard-helpers.ts'
 import { check } from './violation.ts'
 
 interface Written {
@@ -24,6 +26,8 @@ interface Written {
 
 export class WriteOracle {
   readonly #entries = new Map<number, Written>()
+  /** For each catalog record: its entry, and the entry's changes up to it. */
+  readonly #records = new Map<number, { readonly index: number; readonly changes: readonly StoreChange[] }>()
   readonly #isKept: boolean
   readonly #initialState: ExpectedState
   /** The highest revision that any node assigned. */
@@ -47,6 +51,14 @@ export class WriteOracle {
     return state
   }
 
+  /** M20: the state right after a catalog record, which may be in the middle of an entry. */
+  atRecord(record: number): ExpectedState {
+    const { index, changes } = must(this.#records.get(record), `entry of record ${record}`)
+    const state = this.at(index - 1).copy(index)
+    for (const change of changes) state.change(change)
+    return state
+  }
+
   /** The wall time of entry `index`, and the last entry in `first`..`end` before one with a later time. */
   restorePointOf(
     index: number,
@@ -60,8 +72,9 @@ export class WriteOracle {
   }
 
   /** Records the writes of a process. Call it before the process applies anything. */
-  follow({ storage, engine }: Node, name: string): void {
-    const store: Store = storage.store
+  follow(node: Node, machine: string, group: number): void {
+    const [store, engine] = [storeOf(node, group), must(node.engines[group], 'engine')]
+    const name = replicaName(machine, group)
     const dropRange = store.dropRange.bind(store)
     const endEntry = store.endEntry.bind(store)
     const install = store.install.bind(store)
@@ -74,6 +87,12 @@ export class WriteOracle {
     observePuts(store, (key, value) => {
       crc = crc32(value ?? fromByteString('deleted'), crc32(fromByteString(key), crc))
       if (this.#isKept) changes.push({ key, value: value === null ? null : Buffer.from(value) })
+    })
+    engine.sharding.onChange(() => {
+      const { version } = engine.sharding
+      const applied = node.groups.all[group]?.replica?.applier.index ?? 0
+      if (!this.#records.has(version))
+        this.#records.set(version, { index: applied + 1, changes: [...changes] })
     })
     store.dropRange = (from, to) => {
       if (this.#isKept) changes.push({ dropped: { from, to } })

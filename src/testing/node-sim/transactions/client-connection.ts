@@ -3,11 +3,12 @@
  * answers every statement, also if the process dies or closes the connection.
  */
 
-import { ROOT, type Session } from '../../../api/execute.ts'
+import { type ExecuteOptions, ROOT, type Session } from '../../../api/execute.ts'
 import type { SqlConnection } from '../../../api/sql-connection.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Node } from '../../../node/node.ts'
 import { reportOf, reportOfWrite } from '../../../query/runtime/reports.ts'
+import type { Dialect } from '../../../sql/environment.ts'
 import type { ErrorReport } from '../../../sql/printer/error-report.ts'
 import { connectionOptions, RecordedOutput } from '../../postgres/local-session.ts'
 import type { SimProcess } from '../../sim/process.ts'
@@ -22,6 +23,10 @@ export interface ClientAnswer {
   readonly error: ErrorReport | null
 }
 
+export interface RequestChoices extends Partial<Pick<ExecuteOptions, 'consistency' | 'principal'>> {
+  readonly dialect?: Dialect
+}
+
 type OnAnswer = (answer: ClientAnswer) => void
 
 const HTTP_TIMEOUT_MS = 10_000
@@ -33,7 +38,8 @@ export class ClientConnection {
   /** The payloads that have arrived. */
   readonly notifications: string[] = []
   isClosed = false
-  readonly #node: Node
+  principal = ROOT
+  readonly node: Node
   readonly #process: SimProcess
   readonly #session: Session
   #connection: SqlConnection | null = null
@@ -44,7 +50,7 @@ export class ClientConnection {
   constructor(machine: Machine, node: Node, processId: number) {
     this.processId = processId
     this.machine = machine
-    this.#node = node
+    this.node = node
     this.#process = machine.sim.process
     this.#session = node.openSession()
     this.#process.onExit(() => this.#lose(OUTCOME_UNKNOWN, 'the process has ended'))
@@ -54,9 +60,22 @@ export class ClientConnection {
     return this.#connection?.status ?? 'idle'
   }
 
+  /** Must precede open(). Without it, the connection belongs to root. */
+  logIn(name: string, password: string, done: OnAnswer): void {
+    this.#send(`log in as ${name}`, done, () =>
+      this.node.accounts.logIn(name, Buffer.from(password), optionsOf(this.machine, this.node), (login) => {
+        if (login.kind !== 'right') return this.#close('28P01', 'the login has failed')
+        // A held account stays cached and follows the log.
+        login.account.hold(() => {})
+        this.principal = { name, account: login.account }
+        this.#answer({ rows: [], tag: '', error: null })
+      }),
+    )
+  }
+
   open(settings: ReadonlyMap<string, string>, done: OnAnswer): void {
     const options = {
-      ...connectionOptions(this.#session, ROOT),
+      ...connectionOptions(this.#session, this.principal),
       processId: this.processId,
       settings,
       terminate: (reason: string) => {
@@ -65,7 +84,7 @@ export class ClientConnection {
       },
     }
     this.#send('connect', done, () =>
-      this.#node.sql.connect(options, (connection, error) => {
+      this.node.sql.connect(options, (connection, error) => {
         this.#connection = connection
         if (this.isClosed) connection?.close()
         this.#answer({ rows: [], tag: '', error })
@@ -102,21 +121,25 @@ export class ClientConnection {
   }
 
   /** Sends a request to the same node as the HTTP frontend would, outside the connection. */
-  request(text: string, done: OnAnswer): void {
+  request(text: string, done: OnAnswer, { dialect = 'postgres', ...given }: RequestChoices = {}): void {
     this.#isHttp = true
     this.#send(text, done, () => {
-      const options = optionsOf(this.machine, this.#node, HTTP_TIMEOUT_MS)
-      const onResult: SqlCallback = ({ error, effect }) => {
+      const options = {
+        ...optionsOf(this.machine, this.node, HTTP_TIMEOUT_MS),
+        principal: this.principal,
+        ...given,
+      }
+      const onResult: SqlCallback = ({ error, effect }, rows) => {
         // A request that is retried until it times out reports its last conflict.
         const isTimeout = effect === 'none' && this.machine.nowMs() >= options.deadlineMs
         const report = error && reportOfWrite(reportOf(error), effect)
         this.#answer({
-          rows: [],
+          rows: rows.map((row) => row.map((value) => (value === null ? null : String(value)))),
           tag: '',
           error: report && isTimeout ? { ...report, code: CANCELED } : report,
         })
       }
-      startSql(this.#node, 'default', text, options, onResult, 'postgres')
+      startSql(this.node, 'default', text, options, onResult, dialect)
     })
   }
 

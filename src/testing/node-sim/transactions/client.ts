@@ -6,9 +6,16 @@
 import type { Random } from '../../../lib/random.ts'
 import type { ErrorReport } from '../../../sql/printer/error-report.ts'
 import { pick } from '../../random-choice.ts'
+import { PASSWORD } from '../user-oracle.ts'
 import { check } from '../violation.ts'
 import { type ClientWorld, pickMachine } from '../workload.ts'
-import { CANCELED, type ClientAnswer, ClientConnection, OUTCOME_UNKNOWN } from './client-connection.ts'
+import {
+  CANCELED,
+  type ClientAnswer,
+  ClientConnection,
+  OUTCOME_UNKNOWN,
+  type RequestChoices,
+} from './client-connection.ts'
 import type { TransactionAttempt, TransactionOracle } from './oracle.ts'
 
 export interface ClientStatement {
@@ -18,6 +25,9 @@ export interface ClientStatement {
   /** The transaction that takes effect if it succeeds. */
   readonly commits?: TransactionAttempt
   readonly isHttp?: boolean
+  readonly request?: RequestChoices
+  /** Called with the answer, whereas the script continues only after a pause. */
+  readonly onSuccess?: () => void
 }
 
 /** Yields statements and gets their answers. A failure is thrown into it as StatementFailed. */
@@ -38,6 +48,8 @@ export class TransactionClient {
   readonly #shared: ClientWorld
   readonly #oracle: TransactionOracle
   readonly #random: Random
+  /** Null for root. */
+  readonly #user: string | null
   readonly #scriptOf: (connection: ClientConnection) => ClientScript
   /** The errors that the settings of the connection allow. */
   #timeouts: readonly string[] = []
@@ -48,7 +60,9 @@ export class TransactionClient {
     oracle: TransactionOracle,
     random: Random,
     scriptOf: (connection: ClientConnection) => ClientScript,
+    user: string | null = null,
   ) {
+    this.#user = user
     this.#shared = shared
     this.#oracle = oracle
     this.#random = random
@@ -72,6 +86,14 @@ export class TransactionClient {
     const machine = pickMachine(this.#shared, random)
     if (machine?.node == null) return this.#reconnect()
     const connection = new ClientConnection(machine, machine.node, this.#oracle.nextNumber())
+    if (this.#user === null) return this.#open(connection)
+    connection.logIn(this.#user, PASSWORD, ({ error }) =>
+      error === null ? this.#open(connection) : this.#leave(connection),
+    )
+  }
+
+  #open(connection: ClientConnection): void {
+    const random = this.#random
     const timeout = pick(random, ['', '', '', 'lock_timeout', 'statement_timeout'])
     this.#timeouts = timeout === '' ? [] : [timeout === 'lock_timeout' ? LOCK_TIMEOUT : CANCELED]
     const settings = new Map(timeout === '' ? [] : [[timeout, `${pick(random, [5, 50, 500])}`]])
@@ -120,6 +142,7 @@ export class TransactionClient {
       const { error } = answer
       this.#shared.world.note(`connection ${connection.processId} gets ${error?.message ?? answer.tag}`)
       if (commits !== undefined) this.#settle(commits, error)
+      if (error === null) statement.onSuccess?.()
       if (error === null) return this.#resume(connection, script, () => script.next(answer))
       const { code, constraint = '', message, detail = '' } = error
       check(
@@ -130,7 +153,7 @@ export class TransactionClient {
       if (error.severity === 'FATAL') this.#leave(connection)
       else this.#resume(connection, script, () => script.throw(new StatementFailed(code)))
     }
-    if (isHttp) connection.request(text, onAnswer)
+    if (isHttp) connection.request(text, onAnswer, statement.request)
     else if (text.includes(';') || this.#random.below(3) > 0) connection.query(text, onAnswer)
     else connection.execute(text, this.#random.below(2) === 0, onAnswer)
     if (interruption !== null) connection.interrupt(50 * this.#random.float() ** 3, interruption)

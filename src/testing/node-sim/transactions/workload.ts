@@ -6,6 +6,7 @@
 import type { Row } from '../../../engine/state/store.ts'
 import type { Random } from '../../../lib/random.ts'
 import type { QueryService } from '../../../query/query-service.ts'
+import type { Dialect } from '../../../sql/environment.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import { checkAllTables } from '../../engine/table-invariants.ts'
 import { SeededChoices } from '../../random-choice.ts'
@@ -97,52 +98,62 @@ export class TransactionWorkload {
   }
 
   #checkRows(machine: Machine): void {
-    const violations = this.#select(machine, FIND_VIOLATIONS)
+    const violations = finalRows(this.#simulation, machine, FIND_VIOLATIONS)
     check(violations.length === 0, () => `${machine.name} shows ${violations.join(', ')}`)
-    const lists = this.#select(machine, 'SELECT id, tokens FROM lists')
-    const tables = this.#select(machine, "SELECT tablename FROM pg_tables WHERE tablename LIKE 'made%'")
+    const lists = finalRows(this.#simulation, machine, 'SELECT id, tokens FROM lists')
+    const tables = finalRows(
+      this.#simulation,
+      machine,
+      "SELECT tablename FROM pg_tables WHERE tablename LIKE 'made%'",
+    )
     this.oracle.checkOutcomes(
       new Map(lists.map(([id, tokens]) => [Number(id), String(tokens)])),
       tables.map(String),
     )
   }
+}
 
-  #select(machine: Machine, text: string): readonly Value[][] {
-    const answers: Value[][][] = []
-    let problem = 'no answer'
-    const ask = (): void => {
-      if (answers.length > 0) return
-      this.#simulation.world.schedule(RENEW_MS, 'again', ask)
-      const { node, sim } = machine
-      if (node === null) return
-      const onResult: SqlCallback = ({ error }, rows) => {
-        if (error === null) answers.push(rows)
-        else problem = error.kind === 'sql' ? error.failure.message : error.code
-      }
-      sim.process.schedule(0, text, () =>
-        startSql(node, 'default', text, optionsOf(machine, node), onResult, 'postgres'),
-      )
+/** Repeats a statement on a healed cluster until it succeeds. */
+export function finalRows(
+  simulation: NodeSimulation,
+  machine: Machine,
+  text: string,
+  dialect: Dialect = 'postgres',
+): readonly Value[][] {
+  const answers: Value[][][] = []
+  let problem = 'no answer'
+  const ask = (): void => {
+    if (answers.length > 0) return
+    simulation.world.schedule(RENEW_MS, 'again', ask)
+    const { node, sim } = machine
+    if (node === null) return
+    const onResult: SqlCallback = ({ error }, rows) => {
+      if (error === null) answers.push(rows)
+      else problem = error.kind === 'sql' ? error.failure.message : error.code
     }
-    ask()
-    const what = (): string => `${machine.name} answers ${text}: ${problem}`
-    this.#simulation.runUntil(() => answers.length > 0, what, CLEAN_UP_MS)
-    return answers[0] ?? []
+    sim.process.schedule(0, text, () =>
+      startSql(node, 'default', text, optionsOf(machine, node), onResult, dialect),
+    )
   }
+  ask()
+  const what = (): string => `${machine.name} answers ${text}: ${problem}`
+  simulation.runUntil(() => answers.length > 0, what, CLEAN_UP_MS)
+  return answers[0] ?? []
 }
 
 /** Describes what a node still has of transactions and schema changes; '' if nothing. */
 export function leftoversOf({ name, node }: Machine): string {
   if (node === null) return `${name} does not run`
-  const { locks, tables } = node.engine
+  const { tables } = node.engine
   const { memoryBytes } = node.sql as QueryService
-  const left = locks
-    .holders()
+  const left = node.engines
+    .flatMap(({ locks }) => locks.holders())
     .map(
       ({ client, grants, waiting }) =>
         `holder ${client.processId} (${grants.length} grants, ${waiting?.mode})`,
     )
   if (memoryBytes > 0) left.push(`${memoryBytes} bytes of query memory`)
-  if (node.storage.store.status().pins > 0) left.push('a pinned state')
+  if (node.stores.some((store) => store.status().pins > 0)) left.push('a pinned state')
   for (const { name: table, indexes, pending } of tables.definitions.tables)
     if (pending !== undefined || indexes.some(({ state }) => state !== 'ready'))
       left.push(`a job on ${table}`)
