@@ -34,7 +34,7 @@ class Fixture {
     })
     this.names = Array.from({ length: TABLES }, (_, i) => {
       const bytes = Buffer.alloc(1_000, i)
-      const name = sstableObjectName({ name: `t${i}.tbl`, crc: crc32(bytes) })
+      const name = sstableObjectName({ name: `t${i}.${i % 4 === 3 ? 'log' : 'tbl'}`, crc: crc32(bytes) })
       this.target.objects.set(name, bytes)
       return name
     })
@@ -64,7 +64,7 @@ test('every name has its turn once a round, however the round is cut', () => {
   }
 })
 
-test('damaged tables are found within a round, told once, and forgotten when they are whole or gone', () => {
+test('damaged parts are found within a round, told once, and forgotten when they are whole or gone', () => {
   const fixture = new Fixture()
   const [whole = '', gone = ''] = fixture.names
   const bytes = fixture.target.objects.get(whole) as Buffer
