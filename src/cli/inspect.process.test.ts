@@ -136,7 +136,7 @@ test('a cluster’s folder: each node by itself; names in files stay text, a new
   const directory = join(folder, 'nodes')
   mkdirSync(join(directory, 'n1'), { recursive: true })
   mkdirSync(join(directory, 'n2'))
-  const newer = { formatVersion: 3, node: 'n2', incarnation: 'a', created: 'b' }
+  const newer = { formatVersion: 4, node: 'n2', incarnation: 'a', created: 'b' }
   const hostile = { ...newer, formatVersion: 1, node: '\u001b]0;x\u0007' }
   writeFileSync(join(directory, 'n1', 'IDENTITY'), JSON.stringify(hostile))
   writeFileSync(join(directory, 'n2', 'IDENTITY'), JSON.stringify(newer))
@@ -144,7 +144,7 @@ test('a cluster’s folder: each node by itself; names in files stay text, a new
   assert.equal(status, 1)
   assert.match(stdout, /n1: unknown node\n/)
   assert.match(stdout, /✗ IDENTITY at offset 0: its checksum does not match/)
-  assert.match(stdout, /✗ IDENTITY at offset 0: unknown format version 3\n.*no data is lost/)
+  assert.match(stdout, /✗ IDENTITY at offset 0: unknown format version 4\n.*no data is lost/)
   assert.ok(!stdout.includes('\u001b'))
   assert.match(stderr, /2 of 2 data directories/)
 })

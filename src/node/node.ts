@@ -41,6 +41,7 @@ import type { Member } from '../protocol/members.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { RaftGroup } from '../replica/raft-group.ts'
 import { BackendRegistry } from '../services/backend-registry.ts'
+import { sharded, writeIdentity } from '../storage/data-directory.ts'
 import type { Connection } from '../transport/network.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { BootstrapResult } from './bootstrap/bootstrap.ts'
@@ -181,6 +182,8 @@ export class Node implements Executor {
       transport,
       logger,
       beginLog: storage.beginLog,
+      markSharded: (done) =>
+        writeIdentity(seams.disk, settings.folder, sharded(storage.dataFolder.identity), done),
       onBootstrapped: (result) =>
         this.#replicas.addShards(result.shards ?? 0, () => this.#onBootstrapped(result)),
     })

@@ -53,6 +53,16 @@ test('M1: the formats of a sharded bootstrap have a version that older binaries 
   assert.equal(new Set([0, 1, 2].map((shards) => clusterIdOf([], shards))).size, 3)
 })
 
+test('M1: only a sharded directory has a format version for which older binaries ask for an upgrade', () => {
+  const versions = [0, 1].map((shards) => {
+    const cluster = new SmallCluster({ names: ['a'], params: { shards } })
+    cluster.leader.crash()
+    cluster.startAll()
+    return cluster.leader.node?.storage.dataFolder.identity.formatVersion
+  })
+  assert.deepEqual(versions, [1, 3])
+})
+
 test('M1: a node starts after a crash or a shutdown at any point of its bootstrap', () => {
   for (let ms = 0; ms < 60; ms += 3) {
     const cluster = new SmallCluster({ names: [], seed: ms, params: { shards: 2, syncMs: 2 } })

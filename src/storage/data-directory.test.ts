@@ -132,7 +132,7 @@ test('R7: an identity of a newer format is refused as such', () => {
   const machine = new Machine()
   machine.disk.folders.makeFolder(FOLDER)
   machine.disk.folders.create(IDENTITY)
-  const identity = { formatVersion: 3, node: 'node1', incarnation: '00', created: '', unfinished: null }
+  const identity = { formatVersion: 4, node: 'node1', incarnation: '00', created: '', unfinished: null }
   machine.disk.damage(IDENTITY, 0, encodeIdentity(identity))
   assert.equal(errorCode(refusal(machine.open())), 'UNSUPPORTED')
 })

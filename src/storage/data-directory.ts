@@ -11,10 +11,12 @@ import type { Callback, DirectoryLock, Disk } from './disk.ts'
 import { eachInSeries, steps } from './steps.ts'
 
 /** The newest format version that this binary supports. */
-export const FORMAT_VERSION = 2
+export const FORMAT_VERSION = 3
 /** A complete directory has version 1. An unfinished one has version 2, so that older binaries also refuse it. */
 const COMPLETE_VERSION = 1
 const UNFINISHED_VERSION = 2
+/** M1: with shards, complete or not. A binary without shards would report the other files as damaged. */
+const SHARDED_VERSION = 3
 export const IDENTITY = 'IDENTITY'
 const INCARNATION_BYTES = 16
 const GENERATED_NAME_DIGITS = 8
@@ -154,7 +156,14 @@ export function newIdentity(
 
 /** Marks the identity as finished, so that a node may start in the directory. */
 export function finished(identity: DirectoryIdentity): DirectoryIdentity {
-  return { ...identity, formatVersion: COMPLETE_VERSION, unfinished: null }
+  const formatVersion =
+    identity.formatVersion === UNFINISHED_VERSION ? COMPLETE_VERSION : identity.formatVersion
+  return { ...identity, formatVersion, unfinished: null }
+}
+
+/** Marks the identity as that of a sharded node. It must be durable before any other file mentions shards. */
+export function sharded(identity: DirectoryIdentity): DirectoryIdentity {
+  return { ...identity, formatVersion: SHARDED_VERSION }
 }
 
 /** Durable when `done` runs. */

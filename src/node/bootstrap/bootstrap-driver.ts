@@ -10,6 +10,7 @@ import type { Logger } from '../../lib/logger.ts'
 import type { Member } from '../../protocol/members.ts'
 import { readFileIfPresent, writeFileAtomically } from '../../storage/atomic-file.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
+import { type CallbackStep, steps } from '../../storage/steps.ts'
 import { FrameType, type PeerInfo, type Transport } from '../../transport/types.ts'
 import { Bootstrap, type BootstrapOutput, type BootstrapResult, isMember } from './bootstrap.ts'
 import {
@@ -51,6 +52,8 @@ export interface BootstrapDriverOptions {
   readonly logger: Logger
   /** Makes a first record of the log durable. This precedes bootstrap, so a member without a log must have lost it. */
   readonly beginLog: (done: () => void) => void
+  /** M1: durably gives the directory a format version that binaries without shards refuse. */
+  readonly markSharded: CallbackStep
   /** Called once, within start() if the disk already has the result. The hello must then carry the cluster id. */
   readonly onBootstrapped: (result: BootstrapResult) => void
 }
@@ -234,8 +237,10 @@ export class BootstrapDriver {
   }
 
   #write(record: BootstrapRecord): void {
-    const { disk, dataFolder, logger, clock } = this.#options
-    writeFileAtomically(disk, fileIn(dataFolder), encodeBootstrapFile(record), (error) => {
+    const { disk, dataFolder, logger, clock, markSharded } = this.#options
+    const write: CallbackStep = (next) =>
+      writeFileAtomically(disk, fileIn(dataFolder), encodeBootstrapFile(record), next)
+    steps(record.shards === undefined ? [write] : [markSharded, write], (error) => {
       if (this.#isStopped) return
       if (error !== null) {
         logger.error('Cannot save the bootstrap state; retrying', {

@@ -24,6 +24,7 @@ import {
   finished,
   makeShardFolder,
   newIdentity,
+  sharded,
   writeIdentity,
 } from '../../storage/data-directory.ts'
 import type { Callback, DirectoryLock } from '../../storage/disk.ts'
@@ -184,9 +185,10 @@ class Restore {
     const { members } = decodeMeta(must(stored[META_GROUP], 'manifest').meta)
     if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it contains an invalid node name')
     this.#targets = nodes.map(({ name, folder, peerAddress }) => {
-      const identity = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
+      const plain = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
         command: 'restore',
       })
+      const identity = this.#sharded === null ? plain : sharded(plain)
       const known = peerAddress || (members.find((one) => one.name === identity.node)?.peerAddress ?? '')
       const self = selfMember({ identity }, isConnectable(known) ? known : ADDRESS_UNKNOWN)
       return { folder, identity, self, lock: null, isOwn: false, states: [], log: null, trace: null }

@@ -56,6 +56,7 @@ export class BootstrapNode {
             transport: this.node.transport,
             logger: { ...silentLogger, warn: (message) => this.warnings.push(message) },
             beginLog: (done) => done(),
+            markSharded: (done) => done(null),
             onBootstrapped: (result) => this.#formed(result),
           }),
         )
