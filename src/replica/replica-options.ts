@@ -74,6 +74,8 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
 export interface MetaReplica extends MetaCatalog {
   readonly configuration: Configuration
   readonly space: SpaceMonitor
+  /** M5: the shards that this node has not finished copying since it joined. */
+  readonly copying: Set<number>
   readonly loop: ReplicaLoop
   /** R4: the disk of the shared log is not responding. */
   readonly isDiskStalled: () => boolean

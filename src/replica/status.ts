@@ -125,7 +125,12 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
   const lagMs = replica.lag.ms(nowMs)
   // No other node has the data that is still intact here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
-  const isRemoved = sources.engine.sharding.placement.leaving.includes(identity.self.peerId)
+  const { placement, reports } = sources.engine.sharding
+  const { peerId } = identity.self
+  // A leaving node serves until a shard has dropped it. While its replacement is being copied, it may be the only one.
+  const isRemoved =
+    placement.leaving.includes(peerId) &&
+    reports.some((report) => !report.configuration.voters.includes(peerId))
   return [
     check(
       'node',

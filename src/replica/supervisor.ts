@@ -43,6 +43,7 @@ export class Supervisor {
   readonly #damageGuard = new DamageGuard()
   /** A replica that waits for the meta replica avoids leading in the same way as a damaged one (M10). */
   #behindGuard: DamageGuard | null = null
+  /** In a shard: this replica is behind, or its node is joining and still copies a shard. */
   #isLagging = false
   readonly #spaceGuard: SpaceGuard
   /** Null in the meta group. */
@@ -70,15 +71,23 @@ export class Supervisor {
     this.#reconciler =
       meta === null ? null : new PlacementReconciler({ ...options, meta, replica, membership })
     const isDiskStalled = (): boolean => this.#unfit.has('stalled')
-    this.asMeta = { loop, isDiskStalled, space, configuration, sharding: engine.sharding, waiting: new Set() }
+    this.asMeta = {
+      loop,
+      isDiskStalled,
+      space,
+      configuration,
+      sharding: engine.sharding,
+      waiting: new Set(),
+      copying: new Set(),
+    }
   }
 
   #makeMembership(): Membership {
     const { replica } = this
-    const { hasShards } = this.#options.engine.sharding
+    const { hasShards, isShard } = this.#options.engine.sharding
     return new Membership({
       ...this.#options,
-      replacedInShard: (learner) => this.#reconciler?.replacedBy(learner),
+      replacedInShard: isShard ? (learner) => this.#reconciler?.replacedBy(learner) ?? null : null,
       placer: hasShards ? new Placer({ ...this.#options, configuration: replica.configuration }) : null,
       core: replica.core,
       configuration: replica.configuration,
@@ -234,7 +243,8 @@ export class Supervisor {
     const { core, order, lag } = this.replica
     if (order === null) return
     const { isStalled } = order
-    this.#isLagging = isStalled || lag.ms(nowMs) > SUCCESSOR_LAG_MS
+    const isBehind = isStalled || lag.ms(nowMs) > SUCCESSOR_LAG_MS
+    this.#isLagging = this.#reconciler?.noteCopy(isBehind) === true || isBehind
     this.#spaceGuard.reportToLeader()
     if (isStalled !== (this.#behindGuard !== null)) {
       this.#behindGuard = isStalled ? new DamageGuard() : null

@@ -9,7 +9,7 @@ import type { Replica } from '../replica.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { SPACE_STATES, SpaceMonitor, type SpaceState } from './space-monitor.ts'
 
-/** The space byte of a node that has space but must not become leader (R17): it is leaving or damaged. */
+/** The space byte of a node that has space but must not become leader (R17): it is leaving, damaged or behind. */
 const NO_SUCCESSOR = 3
 const LOW = SPACE_STATES.indexOf('low')
 const FULL = SPACE_STATES.indexOf('full')
@@ -26,7 +26,7 @@ export interface SpaceGuardOptions
   extends Pick<ReplicaOptions, 'disk' | 'folder' | 'lowSpaceBytes' | 'logger' | 'store' | 'engine' | 'meta'> {
   readonly replica: Replica
   readonly self: PeerId
-  /** The node is shutting down, or its files are damaged. */
+  /** The node is shutting down, its files are damaged, or a shard's replica is behind. */
   readonly isNoSuccessor: () => boolean
   readonly submit: (command: OwnCommand, done: () => void) => void
   /** Aborts backups, because they retain files that could be deleted. */

@@ -38,8 +38,8 @@ export interface MembershipOptions
   readonly configuration: Configuration
   /** Only the meta group of a sharded cluster has one. */
   readonly placer?: Placer | null
-  /** In a shard: the voters to remove together with a learner's promotion. */
-  readonly replacedInShard?: (learner: PeerId) => readonly PeerId[] | undefined
+  /** In a shard: the voters to remove together with a learner's promotion, or null if that must wait. */
+  readonly replacedInShard?: ((learner: PeerId) => readonly PeerId[] | null) | null
   readonly leads: () => boolean
   /** The highest cluster version that is applied or proposed (R7). */
   readonly level: () => number
@@ -367,8 +367,8 @@ export class Membership {
       const progress = core.status().progress.find(({ peer }) => peer === learner)
       if (progress === undefined || !progress.recentActive) continue
       if (progress.match === 0 || progress.match + CAUGHT_UP_ENTRIES < this.#commits[0]) continue
-      const replaced = replacedInShard?.(learner) ?? this.#replacedBy(learner)
-      if (placer?.place(learner, replaced) === false) continue
+      const replaced = replacedInShard ? replacedInShard(learner) : this.#replacedBy(learner)
+      if (replaced === null || placer?.place(learner, replaced) === false) continue
       const steps: ConfChangeStep[] = [{ kind: 'addVoter', peer: learner }]
       for (const old of replaced) steps.push({ kind: 'remove', peer: old })
       this.propose(steps, [])

@@ -45,10 +45,28 @@ export class PlacementReconciler {
     return this.#wanted.preferredLeader
   }
 
-  /** The voter, if any, whose place a learner takes. */
-  replacedBy(learner: PeerId): PeerId[] {
-    const { voters } = this.#options.replica.configuration.confState
-    return this.#isPlaced(learner) ? this.#surplusAmong(voters).slice(0, 1) : []
+  /**
+   * The voter, if any, whose place a learner takes; null if it must not be promoted now. If the quorum would depend on
+   * it, its node must first have copied every shard, because that may take hours and then fail for good.
+   */
+  replacedBy(learner: PeerId): PeerId[] | null {
+    if (!this.#isPlaced(learner)) return null
+    const { core, configuration } = this.#options.replica
+    const { voters } = configuration.confState
+    const replaced = this.#surplusAmong(voters).slice(0, 1)
+    const others = voters.filter((peer) => !replaced.includes(peer))
+    const isSpare = others.filter((peer) => this.#isHeard(peer)).length > (others.length + 1) / 2
+    return isSpare || core.spaceOf(learner) === 0 ? replaced : null
+  }
+
+  /** Records whether this replica is being copied. Returns true if it has no vote, and its node copies any shard. */
+  noteCopy(isBehind: boolean): boolean {
+    const { replica, meta, group, self } = this.#options
+    const { configuration } = replica
+    const isVoter = configuration.isVoter(self.peerId)
+    if (isVoter || (configuration.contains(self.peerId) && !isBehind)) meta.copying.delete(group)
+    else meta.copying.add(group)
+    return !isVoter && meta.copying.size > 0
   }
 
   tick(nowMs: number): void {

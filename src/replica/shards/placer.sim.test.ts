@@ -59,11 +59,15 @@ test('M5, M25: a new node learns the number of shards, and votes in the meta gro
   assert.equal(sharding.placement, placement)
 })
 
-test('M5: the only node is replaced by another', () => {
+test('M5: the only node is replaced by another, and is ready until that has copied the shards', () => {
   const cluster = new SmallCluster({ names: ['n1'], params })
   const n1 = cluster.leader
   const n2 = startNew(cluster, 'n2')
+  n2.deafGroups.add(2)
   n1.ask({ kind: 'replaceNode', old: 'n1', name: 'n2', peerAddress: addressOf('n2') }, () => {})
+  cluster.pass(2_000)
+  assert.deepEqual(n1.node?.status().reasons, [])
+  n2.deafGroups.clear()
   untilMembers(cluster, n2, 'n2')
   n1.kill()
   cluster.until('n2 leads', () => shardLeaders(n2) === 'n2 n2')
@@ -117,10 +121,44 @@ test('M5: a forced removal skips the wait, unless a shard would lose its quorum 
   assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n3', force: true }), null)
   assert.match(
     administer(cluster, n1, { kind: 'removeNode', name: 'n2', force: true }) ?? '',
-    /shards 1, 2 could never have a quorum/,
+    /shards 1, 2 might never have a quorum/,
   )
   resume()
   untilMembers(cluster, n1, 'n1 n2')
+})
+
+test('M5: a forced removal does not count on a node that is leaving', () => {
+  const cluster = new SmallCluster({ params })
+  const n1 = must(cluster.machines[0], 'n1')
+  stallShard(cluster, 1)
+  stallShard(cluster, 2)
+  cluster.pass(500)
+  n1.ask({ kind: 'removeNode', name: 'n3' }, () => {})
+  cluster.pass(500)
+  // The request is lost, and the mark stays.
+  for (const machine of cluster.machines) machine.crash()
+  for (const machine of cluster.machines) machine.start()
+  cluster.pass(2_000)
+  assert.match(
+    administer(cluster, n1, { kind: 'removeNode', name: 'n2', force: true }) ?? '',
+    /never have a quorum/,
+  )
+})
+
+test('M5: a single node keeps its shards if a second one is lost while it copies them', () => {
+  const cluster = new SmallCluster({ names: ['n1'], params })
+  const n1 = cluster.leader
+  const n2 = startNew(cluster, 'n2')
+  n2.deafGroups.add(2)
+  administer(cluster, n1, { kind: 'addNode', name: 'n2', peerAddress: addressOf('n2'), waitMs: 2_000 })
+  n2.wipe()
+  assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n2' }), null)
+  untilMembers(cluster, n1, 'n1')
+  for (const name of ['n3', 'n4']) {
+    startNew(cluster, name)
+    assert.equal(administer(cluster, n1, { kind: 'addNode', name, peerAddress: addressOf(name) }), null)
+  }
+  untilMembers(cluster, n1, 'n1 n3 n4')
 })
 
 for (let seed = 1; seed <= 2; seed++) {

@@ -77,15 +77,21 @@ export class Placer {
 
   /** Why the member cannot be removed, or null. */
   checkRemoval({ name, peerId }: Member, isForced: boolean): string | null {
-    if (this.#nodes.every((node) => node === peerId)) return `${name} has the last replica of each shard`
+    if (this.#nodes.every((node) => node === peerId))
+      return `no other node would keep the shards; add one first, or replace ${name}`
     if (!isForced) return null
     const { engine, configuration } = this.#options
-    const stays = (node: PeerId): boolean => node !== peerId && configuration.contains(node)
-    const lost = engine.sharding.reports.flatMap(({ configuration: { voters } }, at) =>
-      voters.filter(stays).length > voters.length / 2 ? [] : [at + 1],
-    )
+    const stays = (node: PeerId): boolean =>
+      node !== peerId && configuration.contains(node) && !this.leaving.includes(node)
+    const holding = this.#holding(peerId)
+    // Since its report, a shard may have promoted the member, and may have removed any node that is leaving.
+    const lost = engine.sharding.reports.flatMap(({ configuration: { voters } }, at) => {
+      const mayVote = this.#nodes.includes(peerId) || holding.includes(at + 1)
+      const count = new Set(mayVote ? [...voters, peerId] : voters).size
+      return voters.filter(stays).length > count / 2 ? [] : [at + 1]
+    })
     if (lost.length === 0) return null
-    return `without the vote of ${name}, ${shardList(lost)} could never have a quorum again; remove it without --force`
+    return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; remove it without --force`
   }
 
   /** Takes former members out of the placement. */
