@@ -24,6 +24,7 @@ import { CommandCursor, commandsOf } from './command-cursor.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import { decodeLevel } from './leader/cluster-version.ts'
 import { keysToPrefetch } from './prefetcher.ts'
+import { bufferShare } from './shards/buffer-share.ts'
 import { ApplySlice, type TimeSliceOptions } from './time-slice.ts'
 
 /** The most keys to prefetch when a command misses. */
@@ -184,7 +185,8 @@ export class Applier {
     )
     this.#cursor = null
     if (entry.index >= this.#pinnedUntil) this.#releasePin()
-    this.#next++
+    // An idle group must not keep its last entries in memory.
+    if (++this.#next === this.#entries.length) this.#entries = []
     this.#index = entry.index
     this.#options.store.endEntry(entry.index, entry.term)
     this.#options.onApplied(entry.index, entry.term)
@@ -195,7 +197,8 @@ export class Applier {
     const entry = this.#entries[this.#next]
     if (entry !== undefined) return entry
     const low = this.#index + 1
-    const found = this.#options.log.entries(low, this.#target + 1, READ_BYTES)
+    const maxBytes = bufferShare(READ_BYTES, this.#options.engine.sharding)
+    const found = this.#options.log.entries(low, this.#target + 1, maxBytes)
     assert(found !== 'compacted', () => `Entry ${low} was compacted before it was applied`)
     if (found !== 'pending') {
       this.#entries = found
@@ -204,7 +207,7 @@ export class Applier {
     }
     const resume = this.#block()
     const generation = this.#generation
-    this.#options.log.read(low, this.#target + 1, READ_BYTES, (error, entries) => {
+    this.#options.log.read(low, this.#target + 1, maxBytes, (error, entries) => {
       // A Raft snapshot that is being installed has replaced the log. mustWait() holds until the reset.
       if (errorCode(error) === 'COMPACTED') return resume(() => {})
       if (error !== null) return this.#failed(error, generation)

@@ -7,6 +7,7 @@
 import type { RetainedLog } from '../api/group.ts'
 import { assert } from '../lib/assert.ts'
 import { codedError } from '../lib/coded-error.ts'
+import { limits } from '../protocol/limits.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
@@ -28,6 +29,7 @@ import { type GatewayLink, LeaderSide } from './leader/leader-side.ts'
 import { Configuration } from './members/configuration.ts'
 import { RecordPrefetcher } from './prefetcher.ts'
 import type { ReplicaOptions } from './replica-options.ts'
+import { bufferShare } from './shards/buffer-share.ts'
 import { CatalogOrder } from './shards/catalog-order.ts'
 import { LogTime } from './time/log-time.ts'
 import { coreTicks } from './timing.ts'
@@ -307,7 +309,7 @@ export class Replica {
   }
 
   #makeCore(): RaftCore {
-    const { group, self, random, log, store, timing, coreLimits } = this.#options
+    const { group, self, random, log, store, engine, timing, coreLimits } = this.#options
     return new RaftCore({
       group,
       peerId: self.peerId,
@@ -317,7 +319,12 @@ export class Replica {
       confState: this.configuration.confState,
       appliedIndex: store.manifestIndex,
       ...coreTicks(timing),
-      limits: coreLimits,
+      limits: {
+        inflightBytes: bufferShare(limits.inflightBytes, engine.sharding),
+        appendBytes: bufferShare(limits.appendBytes, engine.sharding),
+        uncommittedBytes: bufferShare(limits.uncommittedBytes, engine.sharding),
+        ...coreLimits,
+      },
     })
   }
 
@@ -512,13 +519,15 @@ export class Replica {
 
   /** From this node's clients to the leader, which may be this node. */
   #leaderLink(): LeaderLink {
-    const { self, bootId, clock } = this.#options
+    const { self, bootId, clock, engine } = this.#options
+    // M4: the groups that this node leads can keep the connection's queue full, which must not starve this one.
+    const mayWait = (): boolean => engine.sharding.count === 0 || this.clients.forwarder.hasFramesInFlight
     return {
       forward: (leader, chunks) => {
         if (leader !== self.peerId) return this.#wire.forward(leader, chunks)
         return this.leaderSide.proposer.receive(leader, Buffer.concat(chunks), clock.monotonicMs())
       },
-      isCongested: (leader) => leader !== self.peerId && this.#wire.isForwardCongested(leader),
+      isCongested: (leader) => leader !== self.peerId && this.#wire.isForwardCongested(leader) && mayWait(),
       requestReadIndex: (leader, request) => {
         if (leader !== self.peerId) return this.#wire.readRequest(leader, request)
         return this.leaderSide.readRequested(leader, request)

@@ -13,7 +13,12 @@ const BYTES_MIN = 16 * 1024
 const FIRST_BYTES = 256 * 1024
 
 export class ChunkSizer {
+  readonly #bytesMax: number
   #bytes = FIRST_BYTES
+
+  constructor(bytesMax: number = limits.snapshotChunkBytesMax) {
+    this.#bytesMax = bytesMax
+  }
 
   /** The size of the next chunk to request. */
   get bytes(): number {
@@ -25,7 +30,7 @@ export class ChunkSizer {
     const transferMs = tookMs - (Number.isNaN(rttMs) ? 0 : rttMs)
     // A short chunk (the end of a file, or a sender with a fixed size) says little about larger ones.
     if (bytes < this.#bytes && transferMs <= LONG_MS) return
-    if (transferMs < SHORT_MS) this.#bytes = Math.min(limits.snapshotChunkBytesMax, this.#bytes * 2)
+    if (transferMs < SHORT_MS) this.#bytes = Math.min(this.#bytesMax, this.#bytes * 2)
     else if (transferMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
   }
 

@@ -61,6 +61,10 @@ export class SendWindow {
     return this.#isFull
   }
 
+  get isEmpty(): boolean {
+    return this.#frames.length === 0
+  }
+
   /** The time that a write must have left to be worth sending while others wait. One is always tried. */
   get delayMs(): number {
     return this.#frames.length === 0 ? 0 : this.#latencyMs

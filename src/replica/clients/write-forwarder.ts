@@ -165,6 +165,10 @@ export class WriteForwarder {
     return 0
   }
 
+  get hasFramesInFlight(): boolean {
+    return !this.#sendWindow.isEmpty
+  }
+
   /** Reads to be served right before the write at `sequence` applies. */
   readsBefore(sequence: number): readonly PendingRead[] | null {
     return this.#at(sequence)?.readsBefore ?? null

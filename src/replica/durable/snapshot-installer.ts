@@ -3,6 +3,7 @@
  * applied. After a crash or a stop at any point, the next start completes it from the install record.
  */
 import { assert } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { Callback } from '../../storage/disk.ts'
@@ -14,6 +15,7 @@ import type { ClientSide } from '../clients/client-side.ts'
 import type { ClusterEntries } from '../cluster-entries.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
+import { bufferShare } from '../shards/buffer-share.ts'
 import type { CatalogOrder } from '../shards/catalog-order.ts'
 import { decodeMeta } from './meta.ts'
 import type { SnapshotRequest } from './snapshot-frames.ts'
@@ -48,6 +50,7 @@ export class SnapshotInstaller {
       clock,
       request,
       isLaneShared: options.engine.sharding.count > 0,
+      chunkBytesMax: bufferShare(limits.snapshotChunkBytesMax, options.engine.sharding),
       leader: () => core.leader,
       complete: (snapshot) => this.#received(snapshot),
       abandoned: () => core.snapshotAbandoned(),

@@ -43,6 +43,7 @@ export interface SnapshotReceiverOptions {
   readonly transport: Pick<Transport, 'rttMs' | 'bulkBytesIn' | 'connections'>
   /** The node has shards, so the bulk bytes may belong to other groups. */
   readonly isLaneShared: boolean
+  readonly chunkBytesMax?: number
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly complete: (snapshot: ReceivedSnapshot) => void
   /** The transfer in progress has failed. The leader may offer another. */
@@ -63,7 +64,7 @@ type State = 'idle' | 'asking' | 'pulling' | 'finishing'
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions
-  readonly #chunkSizer = new ChunkSizer()
+  readonly #chunkSizer: ChunkSizer
   #state: State = 'idle'
   #transfer: Transfer | null = null
   /** The target, time and attempt count of the last request. */
@@ -90,6 +91,7 @@ export class SnapshotReceiver {
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options
+    this.#chunkSizer = new ChunkSizer(options.chunkBytesMax)
   }
 
   get active(): boolean {
