@@ -143,7 +143,6 @@ test('M8: a record ignores full disks and locks, and ends the holders of the tab
 test('M8: a shard computes floors from its own `_seq`, and drops the rows of a truncated table', async () => {
   const groups = new ShardedEngines()
   const shard = groups.shardOf('root')
-  const { sharding } = groups.meta.engine
   await groups.change(NOTES)
   const { size } = shard.store
   shard.nowMs += 60_000
@@ -153,13 +152,9 @@ test('M8: a shard computes floors from its own `_seq`, and drops the rows of a t
   const { id, floorSeq } = tableOf(shard, 'notes')
   assert.equal(floorSeq, lastSeq + 1)
   assert.equal(shard.engine.tables.definitions.versionsOf(id).length, 2)
-  groups.relay()
-  assert.equal(sharding.reportedRows(id), 2)
   await groups.change('TRUNCATE notes')
-  groups.relay()
   assert.equal(tableOf(shard, 'notes').floorSeq, lastSeq + 2)
   assert.equal(shard.store.size, size)
-  assert.equal(sharding.reportedRows(id), 0)
 })
 
 test("M2: apply refuses another group's rows, and a shard refuses to change the catalog", async () => {

@@ -67,14 +67,13 @@ export const shardCommands = {
   reportShard: internalCommand(96, 'internal|reportshard', {
     ...UNREFUSED,
     syntax: 'shard:string status:string',
-    summary: "Stores a shard's catalog version, Raft configuration and row counts.",
+    summary: "Stores a shard's catalog version and Raft configuration.",
     execute: inMetaGroup(({ sharding }, [number, status]) => {
       const shard = Number(`${number}`)
       const known = sharding.reportOf(shard)
-      const { version, bytes, configuration, counts } = readShardStatus(new ByteReader(status as Buffer))
+      const { version, bytes, configuration } = readShardStatus(new ByteReader(status as Buffer))
       if (version > known.version) sharding.updateReport(shard, { version, bytes })
       if (configuration.index > known.configuration.index) sharding.updateReport(shard, { configuration })
-      if (counts.index > known.counts.index) sharding.updateReport(shard, { counts })
       return OK_REPLY
     }),
   }),

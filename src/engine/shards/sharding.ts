@@ -36,17 +36,9 @@ export interface CatalogHead extends CatalogPosition {
   readonly level: number
 }
 
-export interface ShardRowCounts {
-  /** The index of the shard's log at which they were counted. */
-  readonly index: number
-  /** By table id. Empty tables are left out. */
-  readonly rows: ReadonlyMap<number, number>
-}
-
 /** What a relay reports. The meta group ignores each part that is not newer than the one that it has. */
 export interface ShardStatus extends CatalogPosition {
   readonly configuration: ShardConfiguration
-  readonly counts: ShardRowCounts
 }
 
 /** What the meta group knows about a shard. */
@@ -73,12 +65,7 @@ interface Values {
 }
 
 const START: CatalogPosition = { version: 0, bytes: 0 }
-export const NO_STATUS: ShardStatus = {
-  ...START,
-  configuration: NO_CONFIGURATION,
-  counts: { index: 0, rows: new Map() },
-}
-const NO_REPORT: ShardReport = { ...NO_STATUS, delivered: 0 }
+const NO_REPORT: ShardReport = { ...START, configuration: NO_CONFIGURATION, delivered: 0 }
 const INITIAL: Values = {
   head: { ...START, digest: Buffer.alloc(DIGEST_SIZE), level: 0 },
   deleted: START,
@@ -102,7 +89,6 @@ export type ShardingView = Readonly<
     | 'reports'
     | 'reportOf'
     | 'reportedByAll'
-    | 'reportedRows'
     | 'outbox'
     | 'lastAddedItem'
     | 'onChange'
@@ -164,11 +150,6 @@ export class Sharding implements GroupIdentity {
     )
   }
 
-  /** In the meta group: the rows of a table in all shards, as they were up to about 10 s ago. */
-  reportedRows(table: number): number {
-    return this.reports.reduce((sum, { counts }) => sum + (counts.rows.get(table) ?? 0), 0)
-  }
-
   /** The state before the executing command. */
   get committed(): Values {
     return this.#committed
@@ -197,8 +178,7 @@ export class Sharding implements GroupIdentity {
   /** A restored cluster has other members and other logs, so its shards report their status again. */
   beginAfterRestore(): void {
     this.tasks.forgetExports()
-    const { configuration, counts } = NO_STATUS
-    this.update({ reports: this.reports.map((report) => ({ ...report, configuration, counts })) })
+    this.update({ reports: this.reports.map((report) => ({ ...report, configuration: NO_CONFIGURATION })) })
     this.commit()
   }
 
@@ -264,19 +244,10 @@ export class Sharding implements GroupIdentity {
 export function writeShardStatus(writer: ByteWriter, status: ShardStatus): void {
   writePosition(writer, status)
   writeShardConfiguration(writer, status.configuration)
-  writer.u64(status.counts.index)
-  writer.list([...status.counts.rows], ([table, rows]) => {
-    writer.u32(table)
-    writer.u64(rows)
-  })
 }
 
 export function readShardStatus(reader: ByteReader): ShardStatus {
-  return {
-    ...readPosition(reader),
-    configuration: readShardConfiguration(reader),
-    counts: { index: reader.u64(), rows: new Map(reader.list(() => [reader.u32(), reader.u64()] as const)) },
-  }
+  return { ...readPosition(reader), configuration: readShardConfiguration(reader) }
 }
 
 function writePosition(writer: ByteWriter, { version, bytes }: CatalogPosition): void {

@@ -11,17 +11,16 @@ import {
   trimCommand,
 } from '../../engine/shards/commands.ts'
 import { CATALOG_LOG, decodeItem, type NumberedLog, OUTBOX } from '../../engine/shards/numbered-log.ts'
-import { NO_STATUS, type ShardingView } from '../../engine/shards/sharding.ts'
+import type { ShardingView } from '../../engine/shards/sharding.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { limits } from '../../protocol/limits.ts'
 
 export const BATCH_ITEMS = 1_000
 /** A small outbox is trimmed only this often, so that a write does not cost the shard two entries. */
 const TRIM_MS = 1_000
-const ROW_COUNTS_MS = 10_000
 
 export interface ShardReplicaView {
-  readonly state: Pick<AppliedState, 'sharding' | 'tables'>
+  readonly state: Pick<AppliedState, 'sharding'>
   readonly cluster: ClusterView
 }
 
@@ -74,11 +73,7 @@ const status: RelayFlow = {
     return {
       progress: version + known.index,
       commands: () => [
-        reportCommand(sharding.group, {
-          ...NO_STATUS,
-          ...sharding.head,
-          configuration: { index, voters, learners },
-        }),
+        reportCommand(sharding.group, { ...sharding.head, configuration: { index, voters, learners } }),
       ],
     }
   },
@@ -113,23 +108,7 @@ const trims: RelayFlow = {
   },
 }
 
-const rowCounts: RelayFlow = {
-  target: 'meta',
-  next({ state: { sharding, tables }, cluster: { appliedIndex: index } }, meta) {
-    const known = meta.reportOf(sharding.group).counts
-    if (index <= known.index) return null
-    const commands = (): OwnCommand[] => {
-      const filled = tables.definitions.tables.filter(({ id }) => tables.rowsOf(id) > 0)
-      const rows = new Map(filled.map(({ id }) => [id, tables.rowsOf(id)]))
-      const isKnown =
-        rows.size === known.rows.size && filled.every(({ id }) => rows.get(id) === known.rows.get(id))
-      return isKnown ? [] : [reportCommand(sharding.group, { ...NO_STATUS, counts: { index, rows } })]
-    }
-    return { progress: known.index, pauseMs: ROW_COUNTS_MS, commands }
-  },
-}
-
-export const RELAY_FLOWS = { records, status, deliveries, trims, rowCounts } as const
+export const RELAY_FLOWS = { records, status, deliveries, trims } as const
 
 /** The first rows that fit into one batch, and at least one. Their values may have been cut after the header. */
 export function firstBatch(rows: readonly Row[]): readonly Row[] {

@@ -59,9 +59,7 @@ test('M6, M7: an idle cluster gives its shards record 1, and later records follo
     assertSameCatalog(cluster)
   }
   assert.equal(clientOf(cluster).request('INSERT INTO notes VALUES (1), (2)'), 'OK 2')
-  const { sharding, tables } = must(enginesOf(cluster.leader)[META_GROUP], 'engine')
-  const { id } = must(tables.definitions.table('default', 'notes'), 'table')
-  cluster.until('the rows are reported', () => sharding.reportedRows(id) === 2)
+  const { sharding } = must(enginesOf(cluster.leader)[META_GROUP], 'engine')
   assert.equal(sharding.reportOf(SHARD).configuration.voters.length, 3)
 })
 

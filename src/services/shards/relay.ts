@@ -135,7 +135,6 @@ class FlowRunner {
   /** Replies do not matter: the applied states show what is still missing. */
   #submit(commands: readonly OwnCommand[]): void {
     let pending = commands.length
-    if (pending === 0) this.#end()
     for (const command of commands) {
       this.#target.submit(command, () => {
         if (--pending === 0) this.#end()
