@@ -490,6 +490,10 @@ export const limits = {
   catalogLogMs: 86_400_000, // M7
   /** Size of the topic messages, notifications and audit records that one shard holds for the meta group. */
   outboxBytes: 64 * MiB, // M13
+  /** Size of the messages of a write that a shard still accepts beyond `outboxBytes`. */
+  outboxSmallBytes: 64 * KiB, // M13
+  /** Size of a shard's undelivered messages at which it refuses those small writes too. */
+  outboxBytesMax: 192 * MiB, // M13
   /** Size of the catalog records or outbox items that are passed to another group at once, unless it is only one. */
   relayBatchBytes: 1 * MiB, // M13
   /** How long the reply to a shard's write waits for the delivery of its messages. */

@@ -3,11 +3,9 @@
  * revision. The deterministic reply is 0, which the client's frontend replaces with the number of receivers on its
  * node. Scripts get the counts that their transaction carries (protocol/receivers.ts).
  */
-
 import { integerReply } from '../../protocol/reply.ts'
 import { command } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { addToOutbox, OutboxKind } from '../shards/outbox.ts'
 
 const row = {
   group: 'pubsub',
@@ -36,20 +34,14 @@ export const spublish = command(981, 'spublish', {
   execute: (context, args) => send(context, args, true),
 })
 
-function send(context: CommandContext, args: readonly Buffer[], isSharded: boolean): Buffer {
-  const { effects, meter, scripts, sharding } = context
+function send(
+  { effects, meter, scripts }: CommandContext,
+  args: readonly Buffer[],
+  isSharded: boolean,
+): Buffer {
   const [channel, payload] = args as [Buffer, Buffer]
   // A node with listeners keeps the message until the whole transaction or script has ended.
   meter.hold(MESSAGE_BYTES + channel.length + payload.length)
-  if (sharding.isShard && !isSharded) sendToMetaGroup(context, channel, payload)
-  else effects.message(channel, payload, isSharded)
+  effects.message(channel, payload, isSharded)
   return effects.isScripted ? integerReply(scripts.receiversOf(channel, isSharded)) : NO_RECEIVERS
-}
-
-/** M13: the subscribers of ordinary channels listen to the meta group. */
-function sendToMetaGroup(context: CommandContext, channel: Buffer, payload: Buffer): void {
-  const length = Buffer.allocUnsafe(4)
-  length.writeUInt32LE(channel.length)
-  addToOutbox(context, OutboxKind.published, length, channel, payload)
-  context.effects.published++
 }

@@ -1,6 +1,5 @@
 /** Delivery (M13): the meta group takes the items of a shard's outbox, each once and in order. */
 
-import { ByteReader } from '../../lib/byte-reader.ts'
 import { sectionReader } from '../../sql/write-format/commit-request.ts'
 import { readNotifications } from '../../sql/write-format/committed-notifications.ts'
 import { auditKeys, writeAuditRecord } from '../accounts/audit-log.ts'
@@ -33,11 +32,6 @@ export function deliverItems(context: CommandContext, shard: number, batch: Buff
       case OutboxKind.notifications:
         effects.notified(readNotifications(sectionReader(content)))
         break
-      case OutboxKind.published: {
-        const reader = new ByteReader(content)
-        effects.message(reader.bytes(), reader.rest(), false)
-        break
-      }
       case OutboxKind.audit:
         writeAuditRecord(context, content, Math.min(stampMs, wallTime.toLog(wallMs)))
         break

@@ -7,7 +7,6 @@ import { limits } from '../../protocol/limits.ts'
 import { ShardedEngines, send } from '../../testing/engine/sharded-engines.ts'
 import { accountKey, revisionIn } from '../accounts/account.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { publish } from '../effects/publish.ts'
 
 test('M7: the size limit admits only administrators while a shard lags, and then deletes records', async () => {
   const groups = new ShardedEngines()
@@ -37,15 +36,25 @@ test('M7: the size limit admits only administrators while a shard lags, and then
   assert.equal(Math.round((sharding.head.bytes - sharding.deleted.bytes) / comment.length), 6)
 })
 
-test('M13: a full outbox refuses only the commands that add to it, until it is delivered and trimmed', async () => {
+test('M13: a full outbox refuses large commands first, and none that add nothing to it', async (t) => {
+  const { outboxBytes, outboxBytesMax, relayBatchBytes } = limits
+  Object.assign(limits, { outboxBytes: 2 ** 21, outboxBytesMax: 2 ** 22, relayBatchBytes: 2 ** 16 })
+  t.after(() => Object.assign(limits, { outboxBytes, outboxBytesMax, relayBatchBytes }))
   const groups = new ShardedEngines()
   const shard = groups.shardOf('root')
-  await groups.change('CREATE USER TABLE notes (id BIGINT PRIMARY KEY)')
-  const message = { code: publish.code, args: [Buffer.from('news'), Buffer.alloc(limits.outboxBytes / 8)] }
-  for (let sent = 0; sent < 8; sent++) assert.equal(send(shard, message), ':0\r\n')
-  assert.match(send(shard, message), /^-TRYAGAIN .*undelivered messages/)
-  assert.equal(shard.as('root', 'INSERT INTO notes VALUES (1)'), 1)
+  await groups.change(`CREATE USER TABLE notes (id INT PRIMARY KEY, body TEXT); CREATE TOPIC events;
+    ALTER TOPIC events ADD SOURCE notes ON UPDATE WITH (payload = 'full')`)
+  const update = (bytes: number): number => shard.as('root', `UPDATE notes SET body = REPEAT('x', ${bytes})`)
+  const fill = (bytes: number, untilBytes: number): void => {
+    for (let at = 0; shard.engine.sharding.outbox.bytes <= untilBytes; at++) update(bytes + (at % 2))
+    assert.throws(() => update(bytes + 2), /undelivered messages/)
+  }
+  const large = limits.outboxBytes / 16
+  shard.as('root', 'INSERT INTO notes (id) VALUES (1)')
+  fill(large, limits.outboxBytes)
+  fill(limits.outboxSmallBytes - 1_000, limits.outboxBytesMax)
+  assert.equal(shard.as('root', 'INSERT INTO notes (id) VALUES (2)'), 1)
   groups.relay()
-  assert.equal(groups.meta.log.filter(({ code }) => code === internalCommands.deliverItems.code).length, 8)
-  assert.equal(send(shard, message), ':0\r\n')
+  assert.ok(groups.meta.log.every(({ args }) => args.every(({ length }) => length < 2 * large)))
+  assert.equal(update(large), 2)
 })

@@ -7,7 +7,6 @@ import { encodeNotifications } from '../../sql/write-format/committed-notificati
 import { ShardedEngines, send } from '../../testing/engine/sharded-engines.ts'
 import { AUDIT_RANGE, encodeNote, occurrencesIn } from '../accounts/audit.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { publish } from '../effects/publish.ts'
 import { decodeMessage } from '../topics/messages.ts'
 import { messageRange } from '../topics/topic-keys.ts'
 import { deliverCommand, emptyRecordCommand } from './commands.ts'
@@ -79,14 +78,14 @@ test('M13: a trim does nothing in a shard that lacks a record from before the de
   assert.equal(shard.engine.sharding.outbox.bytes, 0)
 })
 
-test('M13: notifications, published messages and audit records appear only in the meta group', () => {
+test('M13: notifications and audit records appear only in the meta group', () => {
   const groups = new ShardedEngines()
   const { meta } = groups
   const shard = groups.shardOf('root')
   const heard: string[] = []
   for (const { engine } of [meta, shard]) {
-    engine.onEffects(({ notified, messages }) => {
-      for (const { channel, payload } of [...notified.flatMap((one) => one.messages), ...messages])
+    engine.onEffects(({ notified }) => {
+      for (const { channel, payload } of notified.flatMap((one) => one.messages))
         heard.push(`${engine.sharding.group} ${channel} ${payload}`)
     })
   }
@@ -95,14 +94,13 @@ test('M13: notifications, published messages and audit records appear only in th
     const section = encodeNotifications({ scope: '', processId: 1, messages: [{ channel: 'jobs', payload }] })
     send(shard, { code: internalCommands.commit.code, args: [header, section] })
   }
-  send(shard, { code: publish.code, args: [Buffer.from('news'), Buffer.from('c')] })
   const note = encodeNote({ actor: 'root', action: 'a', subject: '', target: '', details: '', address: '' })
   send(shard, { code: internalCommands.writeRecord.code, args: [note] })
   const auditedMs = shard.nowMs
   meta.nowMs += 60_000
   send(meta, meta.engine.growthCommand(true))
   groups.relay()
-  assert.deepEqual(heard, ['0 jobs a', '0 jobs b', '0 news c'])
+  assert.deepEqual(heard, ['0 jobs a', '0 jobs b'])
   const times = [meta, shard].map(({ store }) =>
     store.range(AUDIT_RANGE.from, AUDIT_RANGE.to, 9).map(({ value }) => occurrencesIn(value).firstMs),
   )

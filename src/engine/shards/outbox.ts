@@ -10,19 +10,25 @@ import { CommandAborted } from '../state/abort.ts'
 import { OUTBOX } from './numbered-log.ts'
 
 /** The numbers are stored. */
-export const OutboxKind = { topicMessage: 1, notifications: 2, published: 3, audit: 4, task: 5 } as const
+export const OutboxKind = { topicMessage: 1, notifications: 2, audit: 3, task: 4 } as const
 export type OutboxKind = (typeof OutboxKind)[keyof typeof OutboxKind]
 
 /** Aborts the command if the outbox was full before it. Task results are always accepted. */
 export function addToOutbox(context: CommandContext, kind: OutboxKind, ...content: readonly Buffer[]): void {
   const { sharding } = context
-  if (kind !== OutboxKind.task && sharding.committed.outbox.bytes > limits.outboxBytes) {
-    const detail = `shard ${sharding.group} has more than ${limits.outboxBytes} bytes of undelivered messages`
-    throw new CommandAborted(errorCodeReply('OVERLOADED', detail))
-  }
   const { trimmed, trimmedBytes, last, bytes } = sharding.outbox
   const size = OUTBOX.append(context, last + 1, trimmedBytes + bytes, [Buffer.from([kind]), ...content])
   sharding.update({ outbox: { trimmed, trimmedBytes, last: last + 1, bytes: bytes + size } })
+  if (kind !== OutboxKind.task) checkRoom(context)
+}
+
+/** One account's bulk write can fill the outbox at once, which must not stop the small writes of all others. */
+function checkRoom({ sharding: { group, outbox, committed } }: CommandContext): void {
+  const isSmall = outbox.bytes - committed.outbox.bytes <= limits.outboxSmallBytes
+  const limit = isSmall ? limits.outboxBytesMax : limits.outboxBytes
+  if (committed.outbox.bytes <= limit) return
+  const detail = `shard ${group} has more than ${limit} bytes of undelivered messages`
+  throw new CommandAborted(errorCodeReply('OVERLOADED', detail))
 }
 
 /**
