@@ -41,6 +41,7 @@ import {
   targetNamespace,
 } from '../sql/schema/resolver.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
+import { copiesNote } from '../sql/schema/schema-change.ts'
 
 /** The lowest role that may read a shared table. */
 const READERS: Readonly<Record<AccessLevel, AccountRole>> = {
@@ -164,13 +165,13 @@ function drawsValues(statement: StatementSyntax): boolean {
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
 export function schemaQuotaFailure(
   { role }: Actor,
-  { tableCount, bytes }: Definitions,
+  { tableCount, bytes, copies }: Definitions,
   at = -1,
 ): SqlFailure | null {
   if (isAtLeast(role, WRITER) || (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2))
     return null
   const half = [
-    'tables or schema bytes for role user',
+    `tables or schema bytes for role user${tableCount < limits.sqlTables / 2 ? copiesNote(copies) : ''}`,
     'half of the cluster limit',
     'sqlTables, sqlSchemaBytes',
   ]

@@ -56,7 +56,10 @@ function listAsDropped(context: CommandContext, table: TableDefinition, id: numb
   const after = { ...table, indexes: [...table.indexes, index] }
   const tables = [{ id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }]
   const refusal = replaceDefinitions(context, { namespaces: [], tables })
-  if (refusal !== null) throw refusal === 'again' ? new SqlFailure('SCHEMA_CONFLICT') : limitFailure(refusal)
+  if (refusal !== null)
+    throw refusal === 'again'
+      ? new SqlFailure('SCHEMA_CONFLICT')
+      : limitFailure(refusal, context.tables.definitions)
   // A change that was planned earlier would drop the index from the list, and the version does not stop it.
   context.tables.takeOids(0)
 }

@@ -95,7 +95,7 @@ export function changeSchema(
     }
     const limit = SCHEMA_LIMITS[(reply[1] as number) - ZERO - 2]
     if (limit === undefined) done({ kind: 'again' })
-    else done(failed(limitFailure(limit)))
+    else done(failed(limitFailure(limit, call.tables.definitions)))
   })
 }
 

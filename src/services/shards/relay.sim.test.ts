@@ -134,7 +134,7 @@ test("M7: the largest schema fits into one record, and its limit counts every gr
     )
   assert.match(create('a', 0.49), /^OK/)
   assertSameCatalog(cluster)
-  assert.match(create('b', 0.02), /^ERROR 54000 too many bytes in schema definitions/)
+  assert.match(create('b', 0.02), /^ERROR 54000 too many bytes .* each of the 2 Raft groups/)
 })
 
 test("M16: the ids of a gateway's reserved block are those of its group", () => {

@@ -196,7 +196,7 @@ export class SchemaDraft {
     const schema = current.overlaid(change, next.#ids.firstOid)
     if (schema === null) throw new SqlFailure('SCHEMA_CONFLICT')
     const limit = schema.excess(current)
-    if (limit !== null) throw limitFailure(limit)
+    if (limit !== null) throw limitFailure(limit, current)
     next.#overlay = { base, schema }
     next.#merge(change, current, base)
     if (note !== undefined) next.#notes = { note, earlier: this.#notes }

@@ -8,6 +8,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Definitions, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { encodeTable } from '../schema/definition-codec.ts'
+import { copiesNote } from '../schema/schema-change.ts'
 import { paddedLength } from '../types/postgres/text-growth.ts'
 import { isList } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
@@ -29,7 +30,7 @@ export function checkUserTable(
   if (bytes + copies * encodeTable(table).length <= most) return
   throw new SqlFailure(
     'SCHEMA_LIMIT',
-    ['bytes in schema definitions for role user', `${most}`, 'sqlSchemaBytes / 2'],
+    [`bytes in schema definitions for role user${copiesNote(copies)}`, `${most}`, 'sqlSchemaBytes / 2'],
     at,
   )
 }

@@ -6,7 +6,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { NamespaceDefinition, TableDefinition } from './definition.ts'
+import type { Definitions, NamespaceDefinition, TableDefinition } from './definition.ts'
 import { decodeNamespace, decodeTable, encodeNamespace, encodeTable } from './definition-codec.ts'
 import { decodeObject, encodeObject } from './object-codec.ts'
 import type { SchemaObject } from './objects.ts'
@@ -69,8 +69,14 @@ const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlObjects: 'databases, views, sequences and types in the cluster',
 }
 
-export function limitFailure(limit: SchemaLimit): SqlFailure {
-  return new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])
+export function limitFailure(limit: SchemaLimit, { copies }: Definitions): SqlFailure {
+  const note = limit === 'sqlSchemaBytes' ? copiesNote(copies) : ''
+  return new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit] + note, `${limits[limit]}`, limit])
+}
+
+/** M7: explains why a sharded cluster reaches the limit on bytes with a smaller schema. */
+export function copiesNote(copies: number): string {
+  return copies === 1 ? '' : `, counting the copy in each of the ${copies} Raft groups`
 }
 
 /** Why a change was refused. 'again' means that its preconditions no longer hold (Q5). */
