@@ -6,7 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { decodeSchemaChange, encodeSchemaChange } from '../../sql/schema/schema-change.ts'
+import { decodeSchemaChange, encodeSchemaChange, type SchemaChange } from '../../sql/schema/schema-change.ts'
 import { ACCOUNTS_RANGE, decodeAccount, encodeAccount, revisionIn } from '../accounts/account.ts'
 import { TOKEN_KEYS } from '../accounts/token-keys.ts'
 import type { CommandContext } from '../context.ts'
@@ -79,30 +79,35 @@ const storages: CatalogPart = {
 
 const schema: CatalogPart = {
   tag: 4,
-  changes({ tables }, isFirst) {
+  changes({ tables, catalog }, isFirst) {
     const change = tables.schemaChanges(isFirst)
     if (change === null) return null
     return (writer) => {
       const { epoch, objectEpoch, nextOid } = change.recorded
       for (const counter of [epoch, objectEpoch, nextOid]) writer.u64(counter)
       writer.bytes(encodeSchemaChange(change))
+      writer.u8(Number(catalog.sparesHolders))
     }
   },
   apply(context, reader) {
-    const { tables, lockTable, meter } = context
     const recorded = { epoch: reader.u64(), objectEpoch: reader.u64(), nextOid: reader.u64() }
     const bytes = reader.bytes()
-    meter.charge(bytes.length * DEFINITION_BYTE_COST)
+    const sparesHolders = reader.u8() === 1
+    context.meter.charge(bytes.length * DEFINITION_BYTE_COST)
     const change = { ...decodeSchemaChange(bytes), recorded }
-    // A commit accepts any version of a table, because it relies on its lock, which the meta group could not see.
-    const holders = change.tables.flatMap(({ id }) => {
-      const oid = tables.definitions.tableById(id)?.oid
-      const lock = oid === undefined ? null : lockTable.store.lock(objectLock(oid, 'shared').name)
-      return lock === null ? [] : [...lock.grants, ...lock.queue].map(({ holder }) => holder)
-    })
-    lockTable.end([...new Set(holders)])
+    if (!sparesHolders) endHolders(context, change)
     assert(replaceDefinitions(context, change, ({ id }) => id) === null, 'A shard refused a catalog record')
   },
+}
+
+/** A commit accepts any version of a table, because it relies on its lock, which the meta group could not see. */
+function endHolders({ tables, lockTable }: CommandContext, change: SchemaChange): void {
+  const holders = change.tables.flatMap(({ id }) => {
+    const oid = tables.definitions.tableById(id)?.oid
+    const lock = oid === undefined ? null : lockTable.store.lock(objectLock(oid, 'shared').name)
+    return lock === null ? [] : [...lock.grants, ...lock.queue].map(({ holder }) => holder)
+  })
+  lockTable.end([...new Set(holders)])
 }
 
 const accounts: CatalogPart = {

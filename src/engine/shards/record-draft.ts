@@ -6,6 +6,8 @@ export class RecordDraft {
   index = 0
   /** The command stores a record even if it changes nothing. */
   isRequested = false
+  /** M8: writers do not notice the command's schema change, so their transactions continue. */
+  sparesHolders = false
   taskOrders: Buffer[] = []
 
   /** M12: every shard gets these bytes, after the record's other changes. */
@@ -15,6 +17,7 @@ export class RecordDraft {
 
   begin(): void {
     this.isRequested = false
+    this.sparesHolders = false
     if (this.taskOrders.length > 0) this.taskOrders = []
   }
 }

@@ -53,6 +53,7 @@ const endBackfill = internalCommand(66, 'internal|endbackfill', {
     const [bytes] = args as [Buffer]
     context.meter.charge(bytes.length * DEFINITION_BYTE_COST)
     applyChange(context, decodeSchemaChange(bytes), 'shared')
+    context.catalog.sparesHolders = true
     return OK_REPLY
   },
 })

@@ -11,6 +11,7 @@ import { resultCommand } from '../../services/jobs/task-results.ts'
 import { indexAt, type StorageKeyRange, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
+import { clientOf } from '../../testing/queries/cluster-client.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
 
 const ONE_NODE = { names: ['n1'] }
@@ -136,6 +137,20 @@ test('M12: an index is built and removed only when every shard has done its part
   resume()
   cluster.settle()
   assert.deepEqual([notesOf(cluster).indexes.length, indexEntries(cluster)], [0, [0, 0]])
+})
+
+test('M8: the end of an index removal aborts no transaction', () => {
+  const cluster = new TaskCluster()
+  const ann = clientOf(cluster.nodes, ANN)
+  cluster.rows('CREATE INDEX by_text ON notes (text)')
+  const resume = cluster.stall(2)
+  cluster.send('DROP INDEX by_text')
+  assert.equal(ann.query("BEGIN; UPDATE notes SET text = 'new'"), 'UPDATE 1')
+  resume()
+  cluster.settle()
+  cluster.rows('CREATE NAMESPACE later')
+  assert.equal(ann.query("INSERT INTO notes VALUES (2, 'b'); COMMIT; SELECT text FROM notes"), 'new, b')
+  assert.deepEqual([notesOf(cluster).indexes, indexEntries(cluster)], [[], [0, 0]])
 })
 
 test('M12: the hidden index of a foreign key is filled in the shards', () => {
