@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { unzipSync } from 'fflate'
 import { groupOfJob, jobNumber } from '../engine/tables/parquet/definitions.ts'
+import { limits } from '../protocol/limits.ts'
 import { exportedRows, exportFilesIn } from '../testing/node-sim/export-files.ts'
 import { ANN, BOB, nameInShard, TaskCluster } from '../testing/queries/task-cluster.ts'
 import { SimBucket } from '../testing/sim/bucket.ts'
@@ -134,4 +135,16 @@ test('a SHARED table avoids a directory that a shard would clear as that of a fo
     '2/batch-0.parquet',
     '2/manifest.json',
   ])
+})
+
+test('M12: a shard reports more jobs than its history holds', (t) => {
+  const { sqlJobs } = limits
+  Object.assign(limits, { sqlJobs: 5 })
+  t.after(() => Object.assign(limits, { sqlJobs }))
+  const cluster = new TaskCluster({ ...ONE_NODE, params: { shards: 1 } })
+  const creates = Array.from({ length: 10 }, (_, at) => `CREATE USER TABLE t${at} (id INT PRIMARY KEY)`)
+  cluster.rows(`BEGIN; ${creates.join(';')}; COMMIT`)
+  cluster.rows('STORAGE COMPACT ALL IN default')
+  cluster.settle()
+  assert.deepEqual(cluster.rows('SELECT DISTINCT status FROM system.jobs'), [['completed']])
 })

@@ -1,23 +1,16 @@
 /** Tasks at apply (M12): what a shard does with an order, and the meta group with an answer. */
 
-import { integerReply } from '../../protocol/reply.ts'
+import { must } from '../../lib/assert.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import { queuePurge, removePurgedAccount } from '../accounts/user-purge.ts'
-import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { SHARDS_LEVEL } from '../level.ts'
 import { applyStep, newDirectory } from '../tables/parquet/apply-step.ts'
 import { beginCompaction, beginFlush } from '../tables/parquet/commands.ts'
 import { type ExportDirectory, jobNumber } from '../tables/parquet/definitions.ts'
 import { FILES_REMOVED, successMessage, summary } from '../tables/parquet/finish.ts'
 import type { ShardTask, ShardTaskId } from './task-list.ts'
-import {
-  decodeTaskAnswer,
-  decodeTaskOrder,
-  type ShardTaskResult,
-  sendAnswer,
-  sendOrder,
-} from './task-messages.ts'
+import { decodeTaskAnswer, decodeTaskOrder, type ShardTaskResult, sendOrder } from './task-messages.ts'
+import { answerEndedTasks } from './task-results.ts'
 import { endTask, scheduleFlushTask } from './task-scheduling.ts'
 
 /** In a shard, after the schema and the accounts of the order's record. */
@@ -26,7 +19,8 @@ export function applyTaskOrder(context: CommandContext, bytes: Buffer): void {
   const order = decodeTaskOrder(bytes)
   switch (order.kind) {
     case 'begin':
-      return sharding.tasks.put({ ...order.task, job: beginJob(context, order.task) })
+      sharding.tasks.put({ ...order.task, job: beginJob(context, order.task) })
+      return answerEndedTasks(context, [must(sharding.tasks.find(order.task), 'task')])
     case 'end':
       return abandon(context, order.task)
     case 'directory':
@@ -59,23 +53,6 @@ function adoptDirectory(context: CommandContext, chosen: ExportDirectory): void 
   const version = Math.max(own.version, chosen.version)
   context.tables.parquet.putDirectory({ ...own, first: next, next, version })
 }
-
-/** Replies 1, or 0 if the task has ended or already has a result. */
-export const finishShardTask = internalCommand(85, 'internal|task-result', {
-  syntax: 'result:string',
-  does: 'write',
-  isNeverRefused: true,
-  level: SHARDS_LEVEL,
-  summary: "Sends the result of a shard's part of a task to the meta group.",
-  execute: (context, [bytes]) => {
-    const { tasks, isShard } = context.sharding
-    const result = decodeTaskAnswer(bytes as Buffer)
-    if (!isShard || result.kind !== 'result' || tasks.find(result.task) === null) return integerReply(0)
-    tasks.delete(result.task)
-    sendAnswer(context, result)
-    return integerReply(1)
-  },
-})
 
 /** In the meta group, when an outbox item is delivered. */
 export function applyTaskAnswer(context: CommandContext, shard: number, bytes: Buffer): void {

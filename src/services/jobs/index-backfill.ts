@@ -13,6 +13,7 @@ import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { NO_CAUSE, type ShardTask } from '../../engine/shards/task-list.ts'
 import { taskResult } from '../../engine/shards/task-messages.ts'
+import { resultCommand } from '../../engine/shards/task-results.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
@@ -34,7 +35,6 @@ import {
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { readOutcome } from '../../sql/write-format/outcome.ts'
-import { resultCommand } from './task-results.ts'
 
 /** Each row takes a few microseconds on every replica. */
 const BATCH_ROWS = 1_000

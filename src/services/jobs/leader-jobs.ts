@@ -5,7 +5,6 @@ import { collectionGc } from './collection-gc.ts'
 import { fileGc } from './file-gc.ts'
 import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
-import { taskResults } from './task-results.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
 import { topicRetention } from './topic-retention.ts'
 import { ownerRowExpiry, ttlExpiryJobs } from './ttl-expiry.ts'
@@ -13,14 +12,7 @@ import { userPurge } from './user-purge.ts'
 
 export function leaderJobs(state: AppliedState): LeaderJob[] {
   if (state.sharding.isShard)
-    return [
-      ownerRowExpiry(state),
-      new IndexBackfill(state),
-      userPurge,
-      fileGc,
-      holderExpiry(state),
-      taskResults(state),
-    ]
+    return [ownerRowExpiry(state), new IndexBackfill(state), userPurge, fileGc, holderExpiry(state)]
   return [
     ...ttlExpiryJobs(state),
     collectionGc,

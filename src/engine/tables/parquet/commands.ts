@@ -10,6 +10,7 @@ import type { Definitions, TableDefinition } from '../../../sql/schema/definitio
 import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { SQL_LEVEL } from '../../level.ts'
+import { answerEndedTasks } from '../../shards/task-results.ts'
 import { isInShards, scheduleFlushTask } from '../../shards/task-scheduling.ts'
 import { applyStep } from './apply-step.ts'
 import { ONLY_DUE, OUTDATED, type StorageDefinition } from './definitions.ts'
@@ -188,7 +189,11 @@ const stepJob = internalCommand(38, 'internal|job', {
   isNeverRefused: true,
   level: SQL_LEVEL,
   summary: 'Advances or finishes a job.',
-  execute: (context, args) => integerReply(applyStep(context, decodeStep(args[0] as Buffer)) ? 1 : 0),
+  execute: (context, args) => {
+    const isDone = applyStep(context, decodeStep(args[0] as Buffer))
+    if (context.sharding.isShard) answerEndedTasks(context, context.sharding.tasks.all)
+    return integerReply(isDone ? 1 : 0)
+  },
 })
 
 export const exportCommands = {
