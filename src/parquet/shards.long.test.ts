@@ -148,3 +148,24 @@ test('M12: a shard reports more jobs than its history holds', (t) => {
   cluster.settle()
   assert.deepEqual(cluster.rows('SELECT DISTINCT status FROM system.jobs'), [['completed']])
 })
+
+test("a shard does not take another's files for those of a former table with a similar template", () => {
+  const cluster = new TaskCluster(ONE_NODE)
+  const suffix = nameInShard(ANN, 2).slice(ANN.length)
+  cluster.sendAs(ANN, 'DELETE FROM notes')
+  for (const id of [2, 3, 4, 5]) {
+    cluster.sendAs(BOB, `INSERT INTO notes (id) VALUES (${id})`)
+    cluster.outcomeOf(cluster.start('FLUSH TABLE notes'))
+  }
+  cluster.rows(`DROP TABLE notes;
+    CREATE STORAGE other TYPE 'filesystem' PATH 'default' USER_TABLES_TEMPLATE '{tableName}/{userId}${suffix}';
+    CREATE USER TABLE notes (id INT PRIMARY KEY) WITH (STORAGE_ID = 'other')`)
+  cluster.sendAs(ANN, 'INSERT INTO notes VALUES (1)')
+  cluster.outcomeOf(cluster.start('FLUSH TABLE notes'))
+  cluster.restartFromCheckpoints()
+  cluster.nodes.until(
+    'reconciliation',
+    () => cluster.gateway.node?.exports[2]?.isReconciled(`${NOTES}/{userId}`) === true,
+  )
+  assert.equal(exportFilesIn(cluster.gateway, NOTES).filter((path) => path.endsWith('.parquet')).length, 1)
+})

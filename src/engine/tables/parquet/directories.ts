@@ -27,7 +27,8 @@ export function mayCollide(one: string, other: string): boolean {
 /**
  * Returns `preferred`, or a similar directory that no table uses. `next` exceeds the numbers of all files that were
  * ever there, and `version` is at least any version in its manifest.json. The meta group does not know the numbers that
- * shards have used, so with `hasShards` a shared table also avoids the directories of former USER tables.
+ * shards have used, so with `hasShards` a former USER table's directory is reused only under the same template. Under
+ * another, a path could belong to two groups, and one would remove the other's files as orphans.
  */
 export function freeDirectory(
   directories: Iterable<ExportDirectory>,
@@ -35,11 +36,12 @@ export function freeDirectory(
   hasShards: boolean,
 ): Pick<ExportDirectory, 'folder' | 'next' | 'version'> {
   const all = [...directories]
-  const avoidsOwners = hasShards && !isPerOwner(preferred)
-  const taken = all.filter((each) => each.tableId !== 0 || (avoidsOwners && isPerOwner(each.folder)))
+  const taken = all.filter((each) => each.tableId !== 0 || (hasShards && isPerOwner(each.folder)))
   let folder = preferred
   for (let i = 2; ; i++) {
-    const other = taken.find((directory) => mayCollide(directory.folder, folder))
+    const other = taken.find((each) =>
+      each.folder === folder ? each.tableId !== 0 : mayCollide(each.folder, folder),
+    )
     if (other === undefined) break
     // Going deeper always resolves the collision, whereas a sibling name could be an owner's.
     folder = isPerOwner(other.folder + folder) ? `${folder}/${i}` : `${preferred}-${i}`
