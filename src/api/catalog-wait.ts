@@ -10,17 +10,24 @@ export type ShardsDone = (behind: string | null) => void
 /** How often a wait checks whether its client has given up. */
 const REVIEW_MS = 50
 
-/** What is to follow the answer of each session that is waiting. */
-const postponed = new WeakMap<Session, (() => void)[]>()
+/** How long a revoked client may still wait. It keeps its subscriptions meanwhile, and could choose a long timeout. */
+const REVOKED_MS = 1_000
+
+/** For each wait of a session, the function that makes a callback follow its answer. */
+const waits = new WeakMap<Session, Set<(close: () => void) => void>>()
 
 /**
- * Calls `close` at once, or after the session's wait. A client that has changed its own password thus gets the answer
- * before it loses its connection. A later revocation by someone else waits at least as long, so it is not weakened.
+ * Calls `close` at once, or after the session's current waits, which it shortens. A client that has changed its own
+ * password thus gets the answer before it loses its connection.
  */
 export function afterCatalogWait(session: Session, close: () => void): void {
-  const list = postponed.get(session)
-  if (list === undefined) close()
-  else list.push(close)
+  const current = [...(waits.get(session) ?? [])]
+  let left = current.length
+  if (left === 0) return close()
+  for (const postpone of current)
+    postpone(() => {
+      if (--left === 0) close()
+    })
 }
 
 /**
@@ -38,9 +45,13 @@ export function awaitShards(
   const { version } = sharding
   const isConfirmed = (): boolean => sharding.reportedByAll.version >= version
   if (isConfirmed()) return done(null)
-  const untilMs = Number.isFinite(deadlineMs) ? deadlineMs : meta.ownReadOptions('stale').deadlineMs
+  let untilMs = Number.isFinite(deadlineMs) ? deadlineMs : meta.ownReadOptions('stale').deadlineMs
   const closes: (() => void)[] = []
-  postponed.set(session, closes)
+  const postpone = (close: () => void): void => {
+    untilMs = Math.min(untilMs, clock.monotonicMs() + REVOKED_MS)
+    closes.push(close)
+  }
+  waits.set(session, (waits.get(session) ?? new Set()).add(postpone))
   const end = (): void => {
     const behind = sharding.reports.flatMap((report, at) =>
       report.version < version ? `shard ${at + 1}` : [],
@@ -49,7 +60,7 @@ export function awaitShards(
     stopListening()
     const detail = `${behind.join(', ')} did not confirm catalog version ${version} in time`
     clock.defer(() => {
-      postponed.delete(session)
+      waits.get(session)?.delete(postpone)
       done(behind.length === 0 ? null : detail)
       for (const close of closes) clock.defer(close)
     })

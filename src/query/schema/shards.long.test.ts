@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
+import { afterCatalogWait } from '../../api/catalog-wait.ts'
 import { accountKey } from '../../engine/accounts/account.ts'
 import { taskResult } from '../../engine/shards/task-messages.ts'
 import { resultCommand } from '../../engine/shards/task-results.ts'
@@ -10,6 +11,7 @@ import { must } from '../../lib/assert.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { indexAt, type StorageKeyRange, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { optionsOf } from '../../testing/node-sim/small-cluster.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 import { clientOf } from '../../testing/queries/cluster-client.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
@@ -66,6 +68,22 @@ test('M9: changes, no-ops, retries and commits wait for every shard', () => {
     const { error, isReplay } = keyed(text)
     assert.deepEqual([error, isReplay], [null, true], text)
   }
+})
+
+test('M9: a revoked client is closed after the answers to all its waits, and cannot prolong them', () => {
+  const cluster = new TaskCluster()
+  const { nodes, gateway } = cluster
+  cluster.stall(2)
+  cluster.send('CREATE NAMESPACE late')
+  const sinceMs = nodes.world.nowMs
+  const answers = nodes.ask<number>(gateway, (node, done) => {
+    const options = optionsOf(gateway, node)
+    let count = 0
+    for (const deadlineMs of [options.deadlineMs + 60_000, 0])
+      node.awaitShards({ ...options, deadlineMs }, () => count++)
+    afterCatalogWait(options.session, () => done(count))
+  })
+  assert.deepEqual([answers, Math.round((nodes.world.nowMs - sinceMs) / 1_000)], [2, 1])
 })
 
 test('M11: a sharded table counts as nonempty, unless the transaction has created or truncated it', () => {
