@@ -3,13 +3,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { encodeDraws } from '../../sql/write-format/draw-request.ts'
 import { lock } from '../../testing/engine/locking-engine.ts'
 import { catalogOf, ShardedEngines, send } from '../../testing/engine/sharded-engines.ts'
-import type { SqlEngine } from '../../testing/engine/sql-engine.ts'
+import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { accountKey, decodeAccount } from '../accounts/account.ts'
 import { tokenKeyChange } from '../accounts/commands.ts'
-import { internalCommands } from '../commands/command-table.ts'
+import { commandTable, internalCommands } from '../commands/command-table.ts'
 import { KvEngine } from '../engine.ts'
+import { Databases } from '../keyspace/databases.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { RESERVED_IDS } from '../write-plans/reserve-ids.ts'
 import { recordKey } from './catalog-log.ts'
@@ -175,6 +177,33 @@ test("M2: apply refuses another group's rows, and a shard refuses to change the 
   assert.match(run(home, 'settings', 'set-max-intset-entries', '7'), CROSS_GROUP)
   assert.equal(home.engine.setting('set-max-intset-entries'), null)
   assert.deepEqual(catalogOf(home), catalogOf(groups.meta))
+})
+
+test('M2: a shard refuses to draw from a sequence', async () => {
+  const groups = new ShardedEngines()
+  const home = groups.shardOf('root')
+  await groups.change(NOTES)
+  const numbering = "CREATE SEQUENCE numbers; ALTER TABLE notes ALTER id SET DEFAULT nextval('numbers')"
+  assert.ifError((await groups.gateway.answer(numbering, [], {}, { dialect: 'postgres' })).error)
+  groups.relay()
+  assert.equal(home.as('root', 'INSERT INTO notes (id) VALUES (7)'), 1)
+  assert.equal(home.run("INSERT INTO notes (body) VALUES ('a')").kind, 'failed')
+  assert.match(run(home, 'draw', encodeDraws([])), /sequences are in group 0/)
+  assert.doesNotMatch(run(groups.meta, 'draw', encodeDraws([])), /^-/)
+})
+
+test('M8: the ids of the meta group end below 2^31, where those of a shard begin', (t) => {
+  const groups = new ShardedEngines()
+  const shard = groups.shardOf('root')
+  const command = (name: string, ...args: string[]): string =>
+    send(shard, { code: must(commandTable.get(name), name).code, args: args.map((arg) => Buffer.from(arg)) })
+  command('set', 'key', 'value')
+  command('flushdb')
+  assert.equal(shard.engine.physicalDatabase(0), 2 ** 31)
+  t.mock.method(Databases.prototype, 'takeId', () => 2 ** 31 - 10)
+  assert.doesNotMatch(run(groups.meta, 'reserveSchemaIds', '1', '9'), /^-/)
+  assert.match(run(groups.meta, 'reserveSchemaIds', '1', '11'), /^-/)
+  assert.doesNotMatch(run(new SqlEngine(), 'reserveSchemaIds', '1', '11'), /^-/)
 })
 
 test('M16: each group issues the ids of its own residue, also after a reserved block', () => {
