@@ -1,6 +1,6 @@
 /**
  * The early check of an upload: which files its statement could store, judged by the parts that precede them. It
- * saves writing the others to the log, and finds their group. The statement still runs, and reports its own error.
+ * saves writing the others to the log, and finds their group (M16). The statement still runs, and reports its error.
  */
 
 import { type Actor, actorOf } from '../api/actor.ts'

@@ -1,6 +1,7 @@
 /**
  * Restore: builds data directories from a backup, for a new cluster of one node or of all initial members at once. Each
- * directory is marked as unfinished until the last step, so no node starts from an interrupted restore.
+ * directory is marked as unfinished until the last step, so no node starts from an interrupted restore. With shards,
+ * every group is replayed to the same restore point (M21).
  */
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'

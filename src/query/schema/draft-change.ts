@@ -83,6 +83,7 @@ export function draftChange(
   }
   const nextStep = (): (() => void) => {
     const { rewrite } = planned
+    // M11: only the shards' leaders can validate their rows.
     for (const { after, isEmptied } of planned.tables) {
       if (after !== null && !isEmptied && unvalidatedOf(after).length > 0 && mayHaveShardedRows(host, after))
         throw new SqlFailure('SHARDED_VALIDATION', [`${after.namespace}.${after.name}`])
