@@ -110,6 +110,7 @@ function endHolders({ tables, lockTable }: CommandContext, change: SchemaChange)
   lockTable.end([...new Set(holders)])
 }
 
+/** No account precedes record 1, because a new cluster goes straight to a version with shards. */
 const accounts: CatalogPart = {
   tag: 5,
   changes({ rows }) {
