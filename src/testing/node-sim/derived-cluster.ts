@@ -21,7 +21,7 @@ import type { NodeSimParams } from './params.ts'
 import { QuorumChecker } from './quorum-checker.ts'
 import { HistoryRecorder } from './recorder.ts'
 import { retryUntilAnswered } from './retry-until-answered.ts'
-import { eachGroup, storeOf } from './shard-helpers.ts'
+import { eachGroup, storeOf, unsettledOn } from './shard-helpers.ts'
 import { check } from './violation.ts'
 import { WriteOracle } from './write-oracle.ts'
 
@@ -98,7 +98,9 @@ export class DerivedCluster {
   #start(): void {
     for (const machine of this.machines) machine.start()
     const isReady = this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
-    if (isReady) this.#verify([...this.machines])
+    // Shards must deliver the items and finish the tasks that they had at the restore point.
+    const isSettled = this.#options.params.shards === 0 || !this.machines.some(unsettledOn)
+    if (isReady && isSettled) this.#verify([...this.machines])
     else this.#world.schedule(POLL_MS, 'start new nodes', () => this.#start())
   }
 

@@ -47,8 +47,9 @@ export const SHARD_SCHEDULES: readonly (readonly [Partial<NodeSimParams>, Findin
     { scanBeforePending: UNVALIDATED },
   ],
   [
-    { ...ONE_NODE, ownerMix: 'blocks', shards: 1, relayFaultRate: 0, latencyMs: 5, syncMs: 4 },
-    { holdersSurvive: /outdated definition|validated constraint|does not match/ },
+    // A gateway that knows of the schema change refuses the commit itself.
+    { ...THREE_NODES, ownerMix: 'blocks', groupStallMs: 200, transactorThinkMs: 600 },
+    { holdersSurvive: /outdated definition/ },
   ],
   [
     { ...ONE_NODE, ownerMix: 'accounts' },

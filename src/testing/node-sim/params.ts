@@ -309,14 +309,16 @@ function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<Node
 /** One key-value client remains. It fills the small segments, so that quiet shards must relocate their logs (M3). */
 function drawForOwners(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
   const { between, sometimes, pick } = drawing(random)
+  // Large clusters are expensive, and only they can lose a member.
+  const nodes = random.below(20) === 0 ? pick(4, 4, 5) : pick(1, 3, 3)
   const rarity = pick(0.5, 1, 2)
   return {
     ...Object.fromEntries(DISRUPTIONS.map((kind) => [kind, drawn[kind] * rarity])),
     ...WITHOUT_OTHER_CLIENTS,
-    nodes: random.below(30) === 0 ? 5 : pick(1, 3, 3, 3),
+    nodes,
     shards: pick(0, 1, 1, 1, 2, 2, 2, 2, 3, 4),
     ownerMix: pick('all', 'all', ...(Object.keys(OWNER_MIXES) as NodeSimParams['ownerMix'][])),
-    membershipMs: drawn.membershipMs / 2,
+    membershipMs: nodes > 3 ? 300 : drawn.membershipMs / 2,
     warmsUp: random.below(8) > 0,
     groupStallMs: sometimes(0.6, 150, 800),
     laggingGroup: pick(null, null, null, 0),

@@ -1,10 +1,11 @@
-/** Helpers for tests of the Raft groups in a sharded SmallCluster. */
+/** Helpers for tests of the Raft groups in a simulated cluster with shards. */
 import type { AdminRequest, ExecuteResult } from '../../api/execute.ts'
 import { emptyRecordCommand } from '../../engine/shards/commands.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
 import type { Store } from '../../storage/lsm/types.ts'
+import { replicaName } from './invariants.ts'
 import type { Machine } from './machine.ts'
 import type { SmallCluster } from './small-cluster.ts'
 
@@ -61,4 +62,29 @@ export function compact(machine: Machine, done: (isDone: true) => void): void {
     if (checkpoint !== null) shard.discardLog(checkpoint.snapshot.index)
     done(true)
   })
+}
+
+/** Describes work in or between the node's groups that has not ended; '' if there is none. */
+export function unsettledOn({ name, node }: Machine): string {
+  if (node === null) return ''
+  const meta = node.engine.sharding
+  for (const { id, state, replica } of node.groups.all) {
+    const { sharding, tables } = state
+    const where = replicaName(name, id)
+    if (replica === null || replica.applier.index < node.storage.log.group(id).lastIndex())
+      return `${where} lags`
+    if (replica.clients.forwarder.unresolvedCount > 0) return `${where} has unresolved writes`
+    const [work] = [
+      ...sharding.tasks.all,
+      ...tables.parquet.jobs.filter(({ state }) => state === 'running' || state === 'queued'),
+    ]
+    if (work !== undefined) return `${where} has ${JSON.stringify(work)}`
+    if (!sharding.isShard) continue
+    const { version, delivered } = meta.reportOf(id)
+    if (Math.min(version, sharding.version) < meta.version) return `${where} lacks a record`
+    if (delivered !== sharding.outbox.last) return `${where} has undelivered items`
+    if (`${replica.core.confState.voters.toSorted()}` !== `${node.group.cluster.voters.toSorted()}`)
+      return `${where} has other voters than the meta group`
+  }
+  return ''
 }

@@ -6,7 +6,7 @@ import type { ClientScript, ClientStatement } from '../transactions/client.ts'
 import type { ClientConnection } from '../transactions/client-connection.ts'
 import { PASSWORD } from '../user-oracle.ts'
 import { type AdminAction, OWNER_MIXES } from './mixes.ts'
-import { BOUND, EXTRA, notesIn } from './oracle.ts'
+import { BOUND, notesIn } from './oracle.ts'
 import type { OwnerScriptDeps } from './owner-script.ts'
 import { creationOf } from './setup.ts'
 
@@ -121,7 +121,7 @@ const SCHEMA_CHANGES = {
   column: (table: TableDefinition) =>
     liveColumns(table).at(-1)?.name === 'extra'
       ? 'ALTER TABLE notes DROP COLUMN extra'
-      : `ALTER TABLE notes ADD COLUMN extra INT DEFAULT ${EXTRA}`,
+      : 'ALTER TABLE notes ADD COLUMN extra INT DEFAULT 7',
   truncate: () => 'TRUNCATE notes',
 }
 

@@ -1,14 +1,18 @@
 /** Catalog observer: checks the order of catalog records in every replica, and that each is a restore point. */
+
+import { isDeepStrictEqual } from 'node:util'
+import type { KvEngine } from '../../../engine/engine.ts'
 import type { ShardingView } from '../../../engine/shards/sharding.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Node } from '../../../node/node.ts'
+import { catalogOf } from '../../engine/sharded-engines.ts'
 import { check } from '../violation.ts'
 
 export class CatalogObserver {
   /** The highest catalog version that any replica has reached, by group. */
   readonly #versions: number[]
   /** The state of the meta group after each record. */
-  readonly #records = new Map<number, Pick<ShardingView, 'head' | 'reports'>>()
+  readonly #records = new Map<number, { catalog: unknown; reports: ShardingView['reports'] }>()
   /** It is reported last, so that a run shows the harm to clients if there is any. */
   #disorder: string | null = null
 
@@ -17,7 +21,8 @@ export class CatalogObserver {
   }
 
   follow(node: Node, name: string, group: number): void {
-    const { sharding } = must(node.engines[group], 'engine')
+    const engine = must(node.engines[group], 'engine')
+    const { sharding } = engine
     let version = 0
     sharding.onChange(() => {
       if (sharding.version === version) return
@@ -26,7 +31,7 @@ export class CatalogObserver {
       // M10: only the state that a replica starts from may be ahead.
       if (version > meta && node.groups.all[group]?.replica != null)
         this.#disorder ??= `${name} went to catalog version ${version}, ahead of its meta replica at ${meta}`
-      if (version > (this.#versions[group] ?? 0)) this.#checkRecord(sharding, name)
+      if (version > (this.#versions[group] ?? 0)) this.#checkRecord(engine, name)
     })
   }
 
@@ -41,12 +46,17 @@ export class CatalogObserver {
   }
 
   /** M7, M13, M20: at each record, all groups have one catalog, and every outbox item is in one of them. */
-  #checkRecord({ group, version, head, reports, outbox, isShard }: ShardingView, name: string): void {
+  #checkRecord(engine: KvEngine, name: string): void {
+    const { group, version, reports, outbox, isShard } = engine.sharding
+    const catalog = catalogOf({ engine })
     check(this.#versions[group] === version - 1, () => `${name} skipped a record before ${version}`)
     this.#versions[group] = version
-    if (!isShard) return void this.#records.set(version, { head, reports })
+    if (!isShard) return void this.#records.set(version, { catalog, reports })
     const meta = this.#records.get(version)
-    check(meta?.head.digest.equals(head.digest) === true, () => `${name} has another record ${version}`)
+    check(
+      isDeepStrictEqual(meta?.catalog, catalog),
+      () => `${name} has another catalog at version ${version}`,
+    )
     const { delivered } = must(meta?.reports[group - 1], 'report')
     check(
       outbox.trimmed <= delivered && delivered <= outbox.last,

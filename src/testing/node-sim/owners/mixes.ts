@@ -42,7 +42,7 @@ export const OWNER_MIXES = {
     owners: ['put', 'put', 'block', 'update', 'delete'],
     admins: ['check', 'check', 'index', 'killJob'],
   },
-  blocks: { owners: ['block', 'block', 'delete'], admins: ['check', 'column', 'column', 'index'] },
+  blocks: { owners: ['block', 'block', 'delete'], admins: ['check', 'column', 'column', 'column'] },
   accounts: { owners: ['put', 'byRoot', 'read', 'poll'], admins: ['password', 'password', 'dropUser'] },
   joins: { owners: ['marked', 'join'], admins: ['killJob'] },
   files: {

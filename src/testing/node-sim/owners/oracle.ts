@@ -5,12 +5,12 @@
  */
 import type { KvEngine } from '../../../engine/engine.ts'
 import { must } from '../../../lib/assert.ts'
-import type { ByteString } from '../../../lib/bytes.ts'
+import { type ByteString, readU16 } from '../../../lib/bytes.ts'
 import type { Node } from '../../../node/node.ts'
 import { groupOfOwner, META_GROUP } from '../../../protocol/shards.ts'
-import { StoredRow } from '../../../sql/rows/row-codec.ts'
+import { StoredRow, VERSION_AT } from '../../../sql/rows/row-codec.ts'
 import { kindAt, kinds, ownerAt, tableAt } from '../../../sql/rows/storage-keys.ts'
-import { liveColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
+import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { observePuts } from '../../storage/observe-puts.ts'
 import { storeOf } from '../shard-helpers.ts'
 import type { TransactionAttempt } from '../transactions/oracle.ts'
@@ -18,8 +18,6 @@ import { check } from '../violation.ts'
 
 /** The check constraint, while it exists, is `n < BOUND`. */
 export const BOUND = 1_000
-/** The default of the column `extra`, which comes and goes. */
-export const EXTRA = 7
 
 export interface OwnerLogin {
   readonly name: string
@@ -200,8 +198,8 @@ export class OwnerOracle {
     const { login, version } = must(this.writes[token], `write of token ${token}`)
     const home = owner === '' ? META_GROUP : groupOfOwner(owner, this.#shards)
     check(group === home, () => `Token ${token} of '${owner}' is in group ${group}, not in ${home}`)
-    const extra = liveColumns(table).find(({ name }) => name === 'extra')
-    check(!extra || row.at(extra.id) === EXTRA, () => `Token ${token} was written for an outdated definition`)
+    const layout = Math.max(...table.columns.flatMap(({ addedIn, droppedIn }) => [addedIn, droppedIn]))
+    check(readU16(value, VERSION_AT) >= layout, () => `Token ${token} was written for an outdated definition`)
     check(!this.#applied.has(token), () => `Token ${token} was written twice`)
     check(login === null || login.owner === owner, () => `${login?.name} wrote token ${token} for ${owner}`)
     check(

@@ -12,6 +12,7 @@ import { checkTable } from '../../engine/table-invariants.ts'
 import { recordedExportFiles } from '../export-files.ts'
 import { replicaName } from '../invariants.ts'
 import type { Machine } from '../machine.ts'
+import { unsettledOn } from '../shard-helpers.ts'
 import type { NodeSimulation } from '../simulation.ts'
 import { TransactionClient } from '../transactions/client.ts'
 import { TransactionOracle } from '../transactions/oracle.ts'
@@ -137,29 +138,4 @@ export class OwnerWorkload {
       SETTLE_MS,
     )
   }
-}
-
-/** Describes work in or between the node's groups that has not ended; '' if there is none. */
-function unsettledOn({ name, node }: Machine): string {
-  if (node === null) return ''
-  const meta = node.engine.sharding
-  for (const { id, state, replica } of node.groups.all) {
-    const { sharding, tables } = state
-    const where = replicaName(name, id)
-    if (replica === null || replica.applier.index < node.storage.log.group(id).lastIndex())
-      return `${where} lags`
-    if (replica.clients.forwarder.unresolvedCount > 0) return `${where} has unresolved writes`
-    const [work] = [
-      ...sharding.tasks.all,
-      ...tables.parquet.jobs.filter(({ state }) => state === 'running' || state === 'queued'),
-    ]
-    if (work !== undefined) return `${where} has ${JSON.stringify(work)}`
-    if (!sharding.isShard) continue
-    const { version, delivered } = meta.reportOf(id)
-    if (Math.min(version, sharding.version) < meta.version) return `${where} lacks a record`
-    if (delivered !== sharding.outbox.last) return `${where} has undelivered items`
-    if (`${replica.core.confState.voters.toSorted()}` !== `${node.group.cluster.voters.toSorted()}`)
-      return `${where} has other voters than the meta group`
-  }
-  return ''
 }
