@@ -3,6 +3,7 @@
  * sends them Raft snapshots and the commit index. It is idle while another node leads.
  */
 
+import { SHARDS_LEVEL } from '../../engine/level.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { SnapshotReply } from '../durable/snapshot-frames.ts'
@@ -78,7 +79,8 @@ export class LeaderSide {
       configuration,
       leaderState: this.leaderState,
       confPending: () => core.status().confPending,
-      levelOf: options.levelOf,
+      // M6: every member supports shards, and a lost one cannot be replaced until the cluster has that version.
+      levelOf: (peer) => options.levelOf(peer) ?? (engine.sharding.hasShards ? SHARDS_LEVEL : null),
     })
     this.proposer = new Proposer({
       group,

@@ -192,3 +192,16 @@ for (let seed = 1; seed <= 2; seed++) {
     cluster.until('the new node leads its shard', () => shardLeaders(n1) === 'n4 n3')
   })
 }
+
+test('M6: an initial member that is lost before the first catalog record can be replaced', () => {
+  const cluster = new SmallCluster({ params })
+  const n3 = must(cluster.machines[2], 'n3')
+  for (const machine of cluster.machines) machine.wipe()
+  for (const machine of cluster.machines) machine.start()
+  cluster.until('the bootstrap', () => cluster.machines.every(({ isUp }) => isUp))
+  n3.kill()
+  cluster.until('record 1', () => cluster.machines[0]?.node?.engine.sharding.version === 1)
+  const n4 = startNew(cluster, 'n4')
+  cluster.leader.ask({ kind: 'replaceNode', old: 'n3', name: 'n4', peerAddress: addressOf('n4') }, () => {})
+  untilMembers(cluster, n4, 'n1 n2 n4')
+})
