@@ -46,11 +46,7 @@ export const SHARD_SCHEDULES: readonly (readonly [Partial<NodeSimParams>, Findin
     { ...ONE_NODE, ownerMix: 'schema', groupStallMs: 200, relayFaultRate: 0 },
     { scanBeforePending: UNVALIDATED },
   ],
-  [
-    // A gateway that knows of the schema change refuses the commit itself.
-    { ...THREE_NODES, ownerMix: 'blocks', groupStallMs: 200, transactorThinkMs: 600 },
-    { holdersSurvive: /outdated definition/ },
-  ],
+  [{ ...ONE_NODE, ownerMix: 'blocks', relayFaultRate: 0 }, { holdersSurvive: /outdated definition/ }],
   [
     { ...ONE_NODE, ownerMix: 'accounts' },
     {

@@ -113,7 +113,9 @@ export class OwnerAdmins {
 /** Each adds its object if the gateway's definition lacks it, and otherwise drops it. */
 const SCHEMA_CHANGES = {
   check: ({ checks }: TableDefinition) =>
-    `ALTER TABLE notes ${checks.length > 0 ? 'DROP CONSTRAINT bounded' : `ADD CONSTRAINT bounded CHECK (n < ${BOUND})`}`,
+    checks.length > 0
+      ? 'ALTER TABLE notes DROP CONSTRAINT bounded'
+      : `ALTER TABLE notes ADD CONSTRAINT bounded CHECK (n < ${BOUND})`,
   index: ({ indexes }: TableDefinition) =>
     indexes.some(({ state }) => state === 'ready')
       ? 'DROP INDEX by_n'

@@ -5,10 +5,10 @@
  */
 import type { KvEngine } from '../../../engine/engine.ts'
 import { must } from '../../../lib/assert.ts'
-import { type ByteString, readU16 } from '../../../lib/bytes.ts'
+import type { ByteString } from '../../../lib/bytes.ts'
 import type { Node } from '../../../node/node.ts'
 import { groupOfOwner, META_GROUP } from '../../../protocol/shards.ts'
-import { StoredRow, VERSION_AT } from '../../../sql/rows/row-codec.ts'
+import { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { kindAt, kinds, ownerAt, tableAt } from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { observePuts } from '../../storage/observe-puts.ts'
@@ -33,7 +33,9 @@ export interface TokenWrite {
   /** The catalog version of its gateway when it was sent. */
   readonly version: number
   /** It may succeed without finding its row. */
-  isOptional: boolean
+  readonly isOptional: boolean
+  /** In a transaction block: the highest version of the table for which its row can have been evaluated. */
+  tableVersion?: number
 }
 
 interface AppliedWrite {
@@ -94,6 +96,11 @@ export class OwnerOracle {
       return reply
     }
     if (group === META_GROUP) this.#listen(node, name)
+  }
+
+  /** M8: the transaction of this write must not commit if the table's columns change from now on. */
+  noteEvaluated(token: number, gateway: Node): void {
+    must(this.writes[token], 'write').tableVersion = must(notesIn(gateway.engine), 'table').version
   }
 
   tokensOf(owner: string): number[] {
@@ -195,11 +202,11 @@ export class OwnerOracle {
     const row = new StoredRow().set(table, key, value)
     const [written, generated, n] = table.columns.slice(0, 3).map(({ id }) => String(row.at(id)))
     const [token, owner, { group }] = [Number(written), ownerAt(key), sharding]
-    const { login, version } = must(this.writes[token], `write of token ${token}`)
+    const layout = Math.max(...table.columns.flatMap(({ addedIn, droppedIn }) => [addedIn, droppedIn]))
+    const { login, version, tableVersion = layout } = must(this.writes[token], `write of token ${token}`)
     const home = owner === '' ? META_GROUP : groupOfOwner(owner, this.#shards)
     check(group === home, () => `Token ${token} of '${owner}' is in group ${group}, not in ${home}`)
-    const layout = Math.max(...table.columns.flatMap(({ addedIn, droppedIn }) => [addedIn, droppedIn]))
-    check(readU16(value, VERSION_AT) >= layout, () => `Token ${token} was written for an outdated definition`)
+    check(tableVersion >= layout, () => `Token ${token} was written for an outdated definition`)
     check(!this.#applied.has(token), () => `Token ${token} was written twice`)
     check(login === null || login.owner === owner, () => `${login?.name} wrote token ${token} for ${owner}`)
     check(

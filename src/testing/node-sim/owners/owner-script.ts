@@ -91,7 +91,11 @@ class OwnerActions implements Record<OwnerAction, () => ClientScript> {
     const [first, second, id] = [this.#token(commits), this.#token(commits), this.#random.below(IDS)]
     const isolation = pick(this.#random, ['READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'])
     commits.notifications = [`${first}`]
-    yield { text: `BEGIN ISOLATION LEVEL ${isolation}; ${this.#upsert(first, id)}`, mayFail: WRITE_ERRORS }
+    yield {
+      text: `BEGIN ISOLATION LEVEL ${isolation}; ${this.#upsert(first, id)}`,
+      mayFail: WRITE_ERRORS,
+      onSuccess: () => this.#deps.oracle.noteEvaluated(first, this.#connection.node),
+    }
     yield {
       text: `NOTIFY written, '${first}'; ${this.#upsert(second, (id + 1) % IDS)}`,
       mayFail: WRITE_ERRORS,
@@ -123,7 +127,8 @@ class OwnerActions implements Record<OwnerAction, () => ClientScript> {
   /** Gives any owner a row, even one whose logins have been revoked. */
   *byRoot(): ClientScript {
     const commits = this.#deps.attempts.begin()
-    const text = `EXECUTE AS USER '${pick(this.#random, this.#deps.names)}' (${this.#upsert(this.#token(commits, null))})`
+    const name = pick(this.#random, this.#deps.names)
+    const text = `EXECUTE AS USER '${name}' (${this.#upsert(this.#token(commits, null))})`
     yield { text, commits, ...AS_ROOT, mayFail: [...WRITE_ERRORS, '42704', '22023'] }
   }
 
