@@ -52,16 +52,19 @@ export class ElectionLog {
     if (leader === 0 || (leader === last.leader && role === last.role)) return
     this.#cause = ''
     this.leaderChanges++
-    this.#logger.info(role === 'leader' ? 'This node is now the leader' : 'Following a new leader', {
-      event: role === 'leader' ? 'became_leader' : 'following_leader',
-      term,
-      leader: this.#nameOf(leader),
-    })
+    this.#logger.info(
+      role === 'leader' ? 'This node is now the Raft leader' : 'Following a new Raft leader',
+      {
+        event: role === 'leader' ? 'became_leader' : 'following_leader',
+        term,
+        leader: this.#nameOf(leader),
+      },
+    )
   }
 
   #began(role: Role, term: number): void {
     this.elections++
-    this.#logger.info('Starting an election', {
+    this.#logger.info('Starting a Raft election', {
       event: 'election_started',
       reason: this.#reason(role),
       role,
