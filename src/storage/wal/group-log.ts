@@ -249,7 +249,7 @@ export class GroupLog implements LogGroup, Appender {
     for (const entry of entries) {
       assert(entryGroup(entry.frame) === state.id, 'An entry must be appended to the log of its own group')
       state.append(entry.term, entry.index, entry.frame.length)
-      this.#cache.push(entry)
+      this.#cache.push(this.#host.groupCount === 1 ? entry : detached(entry))
     }
     batch.addEntries(this, entries)
     this.#unsynced.push(index)
@@ -303,4 +303,16 @@ export class GroupLog implements LogGroup, Appender {
     if (!(error instanceof LogError)) this.#host.fatal(error)
     else if (error.code === 'CORRUPT') this.#host.damaged(error)
   }
+}
+
+/**
+ * M4: a follower's entry is a view of a socket read, which also holds the frames of other groups. A quiet group's
+ * entries stay cached for long, so each would retain a whole read.
+ */
+function detached(entry: Entry): Entry {
+  const { term, index, kind, frame } = entry
+  if (frame.buffer.byteLength <= 2 * frame.length) return entry
+  const copy = Buffer.allocUnsafeSlow(frame.length)
+  copy.set(frame)
+  return { term, index, kind, frame: copy }
 }

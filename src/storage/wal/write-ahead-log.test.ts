@@ -358,3 +358,15 @@ test('the snapshot of a group is what its provider says', () => {
   group.setSnapshotProvider(() => ({ index: 5, term: 2, confState }))
   assert.equal(group.snapshot()?.index, 5)
 })
+
+test('M4: a cached entry of a shard does not retain the socket read that it arrived in', () => {
+  const fixture = new LogFixture()
+  fixture.open()
+  fixture.sync((done) => fixture.log.setReplica(1, { generation: 1, isDeleted: false }, done))
+  const sent = textEntry(1, 1, 'small')
+  const chunk = Buffer.concat([sent.frame], 64 * 1024)
+  fixture.append([{ ...sent, frame: chunk.subarray(0, sent.frame.length) }])
+  const [cached] = fixture.read(1, 2)
+  assert.deepEqual(cached, sent)
+  assert.equal(cached?.frame.buffer.byteLength, fixture.log.status().cacheBytes)
+})
