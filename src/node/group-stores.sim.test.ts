@@ -110,3 +110,29 @@ test('M3: the log stays bounded while one shard is idle and another has no quoru
   cluster.startAll()
   assert.deepEqual(runSql(cluster, cluster.leader, 'SELECT min(id) FROM app.t'), [[1]])
 })
+
+test('M3: a damaged entry of an idle shard does not keep every later segment in use', () => {
+  const cluster = new SmallCluster({
+    names: ['n1'],
+    params: { ...params, trailingLogBytes: 24_000, cacheBytes: 0 },
+  })
+  const machine = cluster.leader
+  const { disk } = machine.sim
+  runSql(cluster, machine, `${TABLE}; ${insert(1)}`)
+  // These displace the first entry from the windows of recent reads.
+  for (let id = 2; id <= 10; id++) runSql(cluster, machine, `INSERT INTO app.t VALUES (${id}, '')`)
+  for (const path of disk.folders.paths().filter((name) => name.endsWith('.seg'))) {
+    const offset = must(disk.peek(path), 'segment').indexOf('x'.repeat(100))
+    if (offset >= 0) disk.flipBit(path, offset)
+  }
+  machine.corrupted = true
+  for (let i = 0; i < 100; i++) {
+    cluster.run(machine, ['set', 'key', 'y'.repeat(3_500)])
+    cluster.pass(20)
+  }
+  assert.equal(storageOf(machine).damage.count, 1)
+  assert.ok(storageOf(machine).log.status().segments < 25)
+  machine.crash()
+  cluster.startAll()
+  assert.deepEqual(runSql(cluster, machine, 'SELECT count(*) FROM app.t'), [[10]])
+})

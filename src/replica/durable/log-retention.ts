@@ -79,7 +79,8 @@ export class LogRetention {
       if (this.#sealed >= this.#relocateAfter) return
     }
     this.compact(store.manifestIndex)
-    if (log.blocksRetirement(group)) log.relocate(group)
+    // A follower can use a snapshot instead, so its window must not fill the disk.
+    if (log.blocksRetirement(group)) log.relocate(group, () => this.compact(store.manifestIndex, 0))
   }
 
   /** M21: keeps the entries after `index` for a backup, until the returned function is called. */

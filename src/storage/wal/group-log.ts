@@ -184,9 +184,12 @@ export class GroupLog implements LogGroup, Appender {
     batch.dones.push(done)
   }
 
+  get hasDamage(): boolean {
+    return this.#fetcher.hasDamage
+  }
+
   /** M3. One relocation runs at a time, and `done` runs whether or not it succeeds. */
   relocate(done: () => void): void {
-    if (this.#fetcher.hasDamage) return done()
     const host = this.#host
     const all = Number.POSITIVE_INFINITY
     this.#relocation = new Relocation({

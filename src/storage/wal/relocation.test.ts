@@ -72,6 +72,19 @@ test('M3: that test detects a copy that lacks the last entry', (t) => {
   assert.throws(() => atEveryStage(crashAndCheck), { actual: TEXTS.slice(0, -1) })
 })
 
+test('M3, R6: a copy that would grow its segment waits for disk space', () => {
+  const fixture = sparseLog()
+  const { log, disk, world } = fixture
+  for (let i = 0; i < 5; i++) fixture.appendTexts(1, 'x'.repeat(3_000))
+  fixture.settle()
+  for (const [relocations, freeBytes] of [2_000, 100_000].entries()) {
+    disk.setCapacity(disk.usedBytes() + freeBytes)
+    log.relocate(1)
+    world.runFor(1_000)
+    assert.deepEqual([fixture.fatals, log.status().relocations], [[], relocations])
+  }
+})
+
 const CHANGES: Record<string, [(fixture: LogFixture) => void, readonly string[]]> = {
   'a read': [(fixture) => assert.deepEqual(fixture.texts(), TEXTS), TEXTS],
   'an append': [(fixture) => fixture.appendTexts(1, 'h'), [...TEXTS, 'h']],

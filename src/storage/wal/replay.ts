@@ -64,7 +64,7 @@ export class LogReplay {
       throw this.#corrupt(at, `entry ${frame.index} of group ${frame.group} was already compacted`)
     }
     // The oldest segment may start in the middle of the log, or an entry may replace ones from before that start. In
-    // both cases a later compaction record covers the missing entries, which finish() checks.
+    // both cases a later compaction record or relocation covers the missing entries, which finish() checks.
     if ((isEmpty && frame.index > entries.last + 1) || frame.index < entries.first) group.startAt(frame.index)
     if (frame.index > entries.last + 1) {
       throw this.#corrupt(at, `entry ${frame.index} of group ${frame.group} follows entry ${entries.last}`)

@@ -101,8 +101,11 @@ export interface Log {
   readonly groupCount: number
   /** M3: the segments are mostly obsolete, and the oldest cannot be retired because of this group's entries. */
   blocksRetirement(group: number): boolean
-  /** M3: writes the group's retained entries again at the end of the log. If it cannot, the caller asks again later. */
-  relocate(group: number): void
+  /**
+   * M3: writes the group's retained entries again at the end of the log. If that is interrupted, the caller asks again
+   * later. `onRefused` runs if they are damaged, or too large for the limit or the free disk space.
+   */
+  relocate(group: number, onRefused?: () => void): void
   /** True while a write is in flight or a batch is waiting for a segment. */
   readonly busy: boolean
   /** Called at the end of an event-loop iteration. Writes the pending batch now, or after the write in flight. */

@@ -68,8 +68,8 @@ class WriteAheadLog implements Log, GroupLogHost {
   readonly #recovered = new Map<number, RecoveredGroup>()
   readonly #cacheBytesMax: number
   readonly #segmentBytes: number
-  /** The groups to relocate. Only the first is under way, because each copy is held in memory. */
-  readonly #relocating = new Set<GroupLog>()
+  /** The groups to relocate, with their `onRefused`. Only the first is under way, because its copy is in memory. */
+  readonly #relocating = new Map<GroupLog, () => void>()
   groupCount = 1
   #engineLevel: number
   #hasFailed = false
@@ -158,12 +158,9 @@ class WriteAheadLog implements Log, GroupLogHost {
     return excess > 0
   }
 
-  relocate(id: number): void {
-    const group = this.#group(id)
-    // A copy that exceeds a segment grows its file, and a write that fails for lack of space is fatal (R6).
-    if (this.#pool.spaceShort && group.state.entries.bytes > this.#segmentBytes / 2) return
+  relocate(id: number, onRefused = (): void => {}): void {
     const isIdle = this.#relocating.size === 0
-    this.#relocating.add(group)
+    this.#relocating.set(this.#group(id), onRefused)
     if (isIdle) this.#relocateNext()
   }
 
@@ -215,7 +212,7 @@ class WriteAheadLog implements Log, GroupLogHost {
   }
 
   close(done: () => void): void {
-    for (const group of this.#relocating) group.close()
+    for (const group of this.#relocating.keys()) group.close()
     this.#relocating.clear()
     this.#writer.drain(() => {
       this.#pool.close(() => closeFiles(this.#writer.used, done))
@@ -280,11 +277,33 @@ class WriteAheadLog implements Log, GroupLogHost {
   }
 
   #relocateNext(): void {
-    const [group] = this.#relocating
-    group?.relocate(() => {
+    const [first] = this.#relocating
+    if (first === undefined) return
+    const [group, onRefused] = first
+    const next = (): void => {
       this.#relocating.delete(group)
       this.#relocateNext()
+    }
+    this.#checkRelocation(group, (isPossible) => {
+      // The log may have been closed meanwhile.
+      if (!this.#relocating.has(group)) return
+      if (isPossible) return group.relocate(next)
+      onRefused()
+      next()
     })
+  }
+
+  /**
+   * A copy that exceeds its segment grows the file while the pool prepares another, and a write that fails for lack of
+   * space is fatal (R6). A recycled segment may have half the full size.
+   */
+  #checkRelocation({ state, hasDamage }: GroupLog, done: (isPossible: boolean) => void): void {
+    const { bytes } = state.entries
+    if (hasDamage || bytes > limits.logRelocationBytes) return done(false)
+    if (bytes <= this.#segmentBytes / 2) return done(true)
+    this.#options.disk.space(this.folder, (error, space) =>
+      done(error === null && !this.#pool.spaceShort && space.freeBytes >= bytes + 2 * this.#segmentBytes),
+    )
   }
 
   #group(id: number): GroupLog {
