@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { groupOfOwner } from '../protocol/shards.ts'
-import type { Callback } from '../storage/disk.ts'
 import { removeTree } from '../storage/remove-tree.ts'
 import { LITTLE_LOG } from '../testing/node-sim/backup-schedule-fixture.ts'
 import { DATA_DIRECTORY, type Machine } from '../testing/node-sim/machine.ts'
@@ -11,7 +10,7 @@ import { runOn } from '../testing/node-sim/restore-helpers.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { askSql, runSql } from '../testing/node-sim/sql-client.ts'
 import { inspectNode, type NodeReport } from './inspect/node-inspection.ts'
-import type { GroupStorage, NodeStorage } from './node-storage.ts'
+import type { NodeStorage } from './node-storage.ts'
 
 const params = { ...LITTLE_LOG, shards: 2 }
 const SHARD = groupOfOwner('root', params.shards)
@@ -65,29 +64,15 @@ for (const [lost, named] of [
   })
 }
 
-test('M25: a deleted replica is not revived, even when the segment with its deletion is gone', () => {
+test('M25: a node does not revive a replica that a later version has deleted', () => {
   const cluster = new SmallCluster({ names: ['n1'], params })
   const machine = cluster.leader
-  const call = <T>(work: (storage: NodeStorage, done: Callback<T>) => void): T =>
-    cluster.world.wait((done) => work(storageOf(machine), done), 'storage')
+  const { log } = storageOf(machine)
   // No Raft group runs on shard 3.
-  const open = (generation: number) =>
-    call<GroupStorage>((storage, done) => storage.openShard(3, generation, done))
-  const paths = (part: string) => machine.sim.disk.folders.paths().filter((path) => path.includes(part))
-  open(5)
-  storageOf(machine)
-    .log.group(3)
-    .append([], { term: 9, votedFor: 1, commitIndex: 0 }, () => {})
-  call<void>((storage, done) => storage.deleteShard(3, done))
-  assert.deepEqual(paths('shards/3'), [])
-  const old = paths('.seg')
-  for (let i = 0; i < 100; i++) cluster.run(machine, ['set', 'key', 'x'.repeat(3_000)])
-  cluster.until('new segments', () => !paths('.seg').some((path) => old.includes(path)))
+  for (const isDeleted of [false, true]) log.setReplica(3, { generation: 1, isDeleted }, () => {})
+  cluster.pass(500)
   machine.crash()
-  cluster.startAll()
-  for (const generation of [4, 5]) assert.throws(() => open(generation), { code: 'WRONG_GENERATION' })
-  assert.equal(open(6).store.manifestIndex, 0)
-  assert.equal(storageOf(machine).log.recovered(3).hardState.term, 0)
+  assert.throws(() => cluster.startAll(), /deleted its replica of shard 3/)
 })
 
 test('M3: the log stays bounded while one shard is idle and another has no quorum', (t) => {

@@ -1,11 +1,10 @@
 /**
- * Group stores: the store and apply trace of each Raft group on this node, and the creation and deletion of replicas
- * (M25). A replica exists from the moment that its record is durable in the log. Its directory is made before that and
- * removed after its deletion, so a crash never leaves a live replica without one.
+ * Group stores: the store and apply trace of each Raft group on this node, and the creation of replicas (M25). A
+ * replica exists from the moment that its record is durable in the log. Its directory is made before that, so a crash
+ * never leaves a replica without one.
  */
 
-import { must } from '../lib/assert.ts'
-import { codedError } from '../lib/coded-error.ts'
+import { FIRST_GENERATION } from '../engine/shards/placement.ts'
 import type { Logger } from '../lib/logger.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
@@ -19,9 +18,8 @@ import type { Callback } from '../storage/disk.ts'
 import { openStore } from '../storage/lsm/lsm-tree.ts'
 import { StoreResources } from '../storage/lsm/store-resources.ts'
 import type { Store, StoreOptions } from '../storage/lsm/types.ts'
-import { removeTree } from '../storage/remove-tree.ts'
 import { type CallbackStep, eachInSeries, steps } from '../storage/steps.ts'
-import type { Log, ReplicaRecord } from '../storage/wal/types.ts'
+import type { Log } from '../storage/wal/types.ts'
 import { shardLogger } from './shard-logger.ts'
 
 /** What each Raft group has for itself. The log is shared (M3). */
@@ -41,86 +39,51 @@ export class GroupStores {
   readonly #options: GroupStoresOptions
   readonly #resources: StoreResources
   readonly #open = new Map<number, GroupStorage>()
-  /** Operations run one at a time. The first is under way. */
-  readonly #queue: (() => void)[] = []
 
   constructor(options: GroupStoresOptions) {
     this.#options = options
     this.#resources = new StoreResources(options.clock, options)
   }
 
-  /** Opens the meta group and every live replica, so that damage fails startup, and completes deletions. */
+  /** Opens the meta group and every replica, so that damage fails startup. */
   start(done: Callback<GroupStorage>): void {
-    const shards = [...this.#options.log.replicas()].map(([group, { isDeleted }]) =>
-      isDeleted ? this.#removeFiles(group) : this.#openGroup(group),
-    )
-    steps([this.#openGroup(META_GROUP), ...shards], (error) =>
-      done(error, this.#open.get(META_GROUP) as GroupStorage),
+    const groups = [META_GROUP, ...this.#options.log.replicas().keys()]
+    steps(
+      groups.map((group) => this.#openGroup(group)),
+      (error) => done(error, this.#open.get(META_GROUP) as GroupStorage),
     )
   }
 
-  openShard(group: number, generation: number, done: Callback<GroupStorage>): void {
-    const { disk, clock, folder, log } = this.#options
-    const open: CallbackStep = (next) => {
-      const had = log.replicas().get(group)
-      if (had?.generation === generation && !had.isDeleted) return clock.defer(() => next(null))
-      if (had !== undefined && (!had.isDeleted || had.generation >= generation)) {
-        const what = `this node ${had.isDeleted ? 'has deleted' : 'has'} generation ${had.generation}`
-        const refusal = codedError(
-          'WRONG_GENERATION',
-          `cannot create generation ${generation} of shard ${group}: ${what}`,
-        )
-        return clock.defer(() => next(refusal))
-      }
-      steps(
-        [
-          this.#removeFiles(group),
-          (then) => makeShardFolder(disk, folder, group, then),
-          this.#record(group, { generation, isDeleted: false }),
-          this.#openGroup(group),
-        ],
-        next,
-      )
-    }
-    this.#enqueue(open, (error) => done(error, this.#open.get(group) as GroupStorage))
-  }
-
-  deleteShard(group: number, done: Callback): void {
-    this.#enqueue((next) => {
-      const { generation } = must(this.#options.log.replicas().get(group), 'replica to delete')
-      const record = this.#record(group, { generation, isDeleted: true })
-      steps([(then) => this.#closeGroup(group, then), record, this.#removeFiles(group)], next)
-    }, done)
+  openShards(count: number, done: Callback<GroupStorage[]>): void {
+    const shards = Array.from({ length: count }, (_, at) => at + 1)
+    eachInSeries(
+      shards.filter((shard) => !this.#open.has(shard)),
+      (shard, next) => this.#create(shard, next),
+      (error) =>
+        done(
+          error,
+          shards.map((shard) => this.#open.get(shard) as GroupStorage),
+        ),
+    )
   }
 
   close(done: () => void): void {
-    this.#enqueue(
-      (next) => eachInSeries([...this.#open.keys()], (group, then) => this.#closeGroup(group, then), next),
+    const open = [...this.#open.values()]
+    this.#open.clear()
+    eachInSeries(
+      open,
+      ({ store, trace }, next) => trace.close(() => store.close(() => next(null))),
       () => done(),
     )
   }
 
-  #enqueue(operation: CallbackStep, done: Callback): void {
-    const run = (): void =>
-      operation((error) => {
-        done(error)
-        this.#queue.shift()
-        this.#queue[0]?.()
-      })
-    if (this.#queue.push(run) === 1) run()
-  }
-
-  #record(group: number, replica: ReplicaRecord): CallbackStep {
-    const { log } = this.#options
-    return (next) => {
-      log.setReplica(group, replica, () => next(null))
+  #create(shard: number, done: Callback): void {
+    const { disk, folder, log } = this.#options
+    const record: CallbackStep = (next) => {
+      log.setReplica(shard, { generation: FIRST_GENERATION, isDeleted: false }, () => next(null))
       log.flush()
     }
-  }
-
-  #removeFiles(group: number): CallbackStep {
-    const { disk, folder } = this.#options
-    return (next) => removeTree(disk, groupFolder(folder, group), next)
+    steps([(next) => makeShardFolder(disk, folder, shard, next), record, this.#openGroup(shard)], done)
   }
 
   #openGroup(group: number): CallbackStep {
@@ -150,12 +113,6 @@ export class GroupStores {
         },
       )
     }
-  }
-
-  #closeGroup(group: number, done: Callback): void {
-    const { store, trace } = must(this.#open.get(group), 'open replica')
-    this.#open.delete(group)
-    trace.close(() => store.close(() => done(null)))
   }
 }
 

@@ -4,7 +4,6 @@ import { Groups } from '../api/groups.ts'
 import { KvEngine } from '../engine/engine.ts'
 import { CollectionIds } from '../engine/keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from '../engine/level.ts'
-import { FIRST_GENERATION } from '../engine/shards/placement.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { ExportQueues } from '../parquet/export-queues.ts'
@@ -44,21 +43,6 @@ interface NodeHooks {
   readonly onLeaderChange: () => void
 }
 
-/** Opens or creates the storage of all shards. Nothing is being opened any more when `done` is called. */
-export function openShards(storage: NodeStorage, count: number, done: Callback<GroupStorage[]>): void {
-  const shards: GroupStorage[] = []
-  if (count === 0) return done(null, shards)
-  let failure: Error | null = null
-  let left = count
-  for (let shard = 1; shard <= count; shard++) {
-    storage.openShard(shard, FIRST_GENERATION, (error, opened) => {
-      failure ??= error
-      shards[shard - 1] = opened
-      if (--left === 0) done(failure, shards)
-    })
-  }
-}
-
 export class NodeReplicas {
   readonly groups: Groups<RaftGroup>
   /** All three are indexed by group. */
@@ -91,7 +75,7 @@ export class NodeReplicas {
     }
     if (shards.length > 0) return add(shards)
     this.#afterOpening = (error, opened) => (error === null ? add(opened) : this.#options.onFatal(error))
-    openShards(storage, count, (error, opened) => {
+    storage.openShards(count, (error, opened) => {
       const next = this.#afterOpening
       this.#afterOpening = null
       next?.(error, opened)

@@ -64,12 +64,10 @@ export interface NodeStorage extends GroupStorage {
   /** Makes a first record of the log durable, then calls back. */
   readonly beginLog: (done: () => void) => void
   /**
-   * Opens this node's replica of a shard, after bootstrap. It is created durably unless the node has that generation
-   * (M25). The shard's log must not be used before `done`.
+   * Gives the storage of all shards, after bootstrap, and durably creates those that are new (M25). Their logs must
+   * not be used, and close() must not be called, before `done`.
    */
-  openShard(group: number, generation: number, done: Callback<GroupStorage>): void
-  /** Deletes a stopped replica with its log and files. Only a higher generation can follow it. */
-  deleteShard(group: number, done: Callback): void
+  openShards(count: number, done: Callback<GroupStorage[]>): void
   close(done: () => void): void
 }
 
@@ -151,8 +149,7 @@ function openBoth(
         damage,
         bootstrap: parts.bootstrap,
         beginLog,
-        openShard: (group, generation, opened) => stores.openShard(group, generation, opened),
-        deleteShard: (group, deleted) => stores.deleteShard(group, deleted),
+        openShards: (count, opened) => stores.openShards(count, opened),
         close: (closed) => stores.close(() => log.close(() => dataFolder.lock.release(closed))),
       })
     })

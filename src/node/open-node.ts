@@ -11,7 +11,7 @@ import { bootstrappedClusterId } from './bootstrap/bootstrap-record.ts'
 import { Node } from './node.ts'
 import { helloOf } from './node-defaults.ts'
 import type { NodeOptions } from './node-options.ts'
-import { type NodeResources, openShards } from './node-replicas.ts'
+import type { NodeResources } from './node-replicas.ts'
 import { openNodeStorage, selfMember } from './node-storage.ts'
 
 const BOOT_ID_BYTES = 16
@@ -25,7 +25,7 @@ export function openNode(options: NodeOptions, done: Callback<Node>): void {
   openNodeStorage(storageOptions, (error, storage) => {
     if (error !== null) return fail(error)
     const count = bootstrappedClusterId(storage.bootstrap) === '' ? 0 : (storage.bootstrap?.shards ?? 0)
-    openShards(storage, count, (failure, shards) => {
+    storage.openShards(count, (failure, shards) => {
       if (failure !== null) return storage.close(() => fail(failure))
       openPeers(options, { scheduler, storage, shards }, done)
     })
