@@ -41,12 +41,17 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
   const members = membersOf(facts).map(({ name, peerAddress }) => `${name} (${peerAddress})`)
   if (members.length > 0) rows.push(['members', members.join(', ')])
   if (store === null && !isFound('manifest'))
-    rows.push(['store', 'no SSTables yet; all keys and rows are in the log'])
+    rows.push([
+      'store',
+      facts.shards.length === 0
+        ? 'no SSTables yet; all keys and rows are in the log'
+        : 'the meta group has no SSTables yet',
+    ])
   if (store !== null) {
     const { index, revision, files, bytes } = store
     rows.push(['store', `revision ${revision}, entry ${index}; ${files} SSTables, ${bytesText(bytes)}`])
     rows.push(['keys', listed(store.databases, ({ database, keys }) => `${keys} in database ${database}`)])
-    rows.push(['rows', listed(store.tables, ({ name, rows: count }) => `${count} in ${name}`)])
+    rows.push(['rows', listed([...rowCounts(facts)], ([name, count]) => `${count} in ${name}`)])
     if (store.objects.length > 0)
       rows.push(['schema', listed(store.objects, ({ kind, name }) => `${kind} ${name}`)])
     const { holders, grants, waiters } = store.locks
@@ -72,6 +77,14 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
     rows.push(['', 'a snapshot is partly installed; the next start completes the installation'])
   for (const shard of facts.shards) rows.push([`shard ${shard.group}`, shardText(shard)])
   return rows
+}
+
+/** The rows of each table in the manifests of all groups. */
+function rowCounts({ store, shards }: NodeReport): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>()
+  for (const stored of [store, ...shards.map((shard) => shard.store)])
+    for (const { name, rows } of stored?.tables ?? []) counts.set(name, (counts.get(name) ?? 0) + rows)
+  return counts
 }
 
 function shardText({ log, store }: InspectedShard): string {

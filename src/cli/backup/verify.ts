@@ -55,8 +55,13 @@ function describe({ file, offset, what, backups }: BackupDamage): string {
   return `✗ ${file} at offset ${offset}: ${what}${needed}`
 }
 
-function summary(destination: string, { backups, tables, logPieces, bytes }: BackupVerification): string {
+function summary(
+  destination: string,
+  { backups, tables, logTails, logPieces, bytes }: BackupVerification,
+): string {
+  const tails = logTails === undefined ? '' : ` and ${counted(logTails, 'log tail')}`
   const log = logPieces === 0 ? '' : ` and ${counted(logPieces, 'log segment')}`
-  const parts = `${counted(backups.length, 'backup')} with ${counted(tables, 'SSTable')}${log}, ${bytesText(bytes)}`
+  const files = `${counted(tables, 'SSTable')}${tails}${log}`
+  const parts = `${counted(backups.length, 'backup')} with ${files}, ${bytesText(bytes)}`
   return `${visibleText(destination)}: ${parts}. No problems found.`
 }

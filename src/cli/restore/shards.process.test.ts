@@ -24,7 +24,7 @@ test('M21: a cluster with shards is backed up, restored and inspected, and the r
       "CREATE USER TABLE t (id TEXT PRIMARY KEY); INSERT INTO t VALUES ('kept')",
     )
     assert.match(await output('-u', urlOf(old), 'backup', '--to', backups), /1 rows; 2 shards/)
-    await output('backup', 'verify', backups)
+    assert.match(await output('backup', 'verify', backups), /1 backup with \d SSTables? and 3 log tails,/)
     const node = await cluster.addProcess('new', '')
     const { data } = node.options
     const restore = ['restore', backups, '--data', data, '--node-id', 'new']
@@ -40,7 +40,9 @@ test('M21: a cluster with shards is backed up, restored and inspected, and the r
     }
     await old.kill()
     assert.match(await output(...restore), /Restored 0 keys and 1 rows/)
-    assert.match(await output('inspect', data), /shard 2 .*catalog version.*\n.*No problems found/)
+    const report = await output('inspect', data)
+    assert.match(report, /rows +1 in default\.t\n/)
+    assert.match(report, /shard 2 .*catalog version.*\n.*No problems found/)
     await node.restart()
     assert.match(await output('-u', urlOf(node), 'sql', '-c', 'SELECT id FROM t'), /kept/)
   }))

@@ -11,7 +11,7 @@ import { type CallbackStep, eachInSeries, steps } from '../steps.ts'
 import { type ArchiveSegment, listArchiveSegments } from './archive-segments.ts'
 import { verifyArchiveSegment } from './archive-verify.ts'
 import { checkedListing } from './checked-listing.ts'
-import { backupName, compareIds, idOfBackup, sstableObjectName } from './names.ts'
+import { backupName, compareIds, idOfBackup, isLogTail, sstableObjectName } from './names.ts'
 import { readBackupFile } from './read-backup.ts'
 import { type BackupPart, type BackupTarget, pathIn } from './types.ts'
 import { isDamage, verifyStoredSSTable } from './verify-sstable.ts'
@@ -32,6 +32,8 @@ export interface BackupVerification {
   /** The ids of the backups that were read, oldest first. */
   readonly backups: readonly string[]
   readonly tables: number
+  /** Absent if no backup has shards. */
+  readonly logTails?: number
   readonly logPieces: number
   /** The total bytes read. */
   readonly bytes: number
@@ -84,9 +86,11 @@ class Verification {
       (next) => this.#forgetRemoved(next),
     ]
     steps(all, (error) => {
+      const logTails = [...this.#tables.keys()].filter(isLogTail).length
       const result = {
         backups: this.#ids,
-        tables: this.#tables.size,
+        tables: this.#tables.size - logTails,
+        ...(logTails === 0 ? {} : { logTails }),
         logPieces: this.#segments.length,
         bytes: this.#bytes,
         damages: this.#damages,
