@@ -12,7 +12,13 @@ import type { BackupSource } from '../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../storage/backup/verify-backups.ts'
 import { SimBackupDestination } from '../testing/node-sim/backup-destination.ts'
 import { BackupScheduleFixture, LITTLE_LOG } from '../testing/node-sim/backup-schedule-fixture.ts'
-import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../testing/node-sim/machine.ts'
+import {
+  addressOf,
+  DATA_DIRECTORY,
+  LOW_SPACE_BYTES,
+  type Machine,
+  SMALL_COLLECTIONS,
+} from '../testing/node-sim/machine.ts'
 import { openRemotely } from '../testing/node-sim/remote-backup.ts'
 import { type ProcessInterruption, recoverOn, runOn } from '../testing/node-sim/restore-helpers.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
@@ -254,6 +260,50 @@ test('M12, M21: an index that was being built at the restore point is completed 
     () => runSql(cluster, machine, inGroup(2, 'INSERT INTO $table VALUES (-1, 2, 0)')),
     /Unique constraint violation/,
   )
+})
+
+test('M21: a backup from the middle of a membership change restores, and repeats no id or _seq', () => {
+  const it = new BackedUpCluster(6)
+  const { cluster } = it
+  const source = cluster.leader
+  runSql(cluster, source, 'CREATE USER TABLE app.ids (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), n INT)')
+  const draw = (machine: Machine, shard: number): number[] => {
+    runSql(cluster, machine, inGroup(shard, 'INSERT INTO app.ids (n) VALUES (0)'))
+    return runSql(cluster, machine, inGroup(shard, 'SELECT id, _seq FROM app.ids')).flat().map(Number)
+  }
+  const n4 = cluster.machine('n4', ['n1', 'n4'])
+  n4.deafGroups.add(2)
+  cluster.machines.push(n4)
+  n4.start()
+  it.isWriting = false
+  source.ask(
+    { kind: 'replaceNode', old: cluster.follower.name, name: 'n4', peerAddress: addressOf('n4') },
+    () => {},
+  )
+  cluster.until('a learner in shard 2', () => source.node?.group.statuses()[2]?.learners.length === 1)
+  const { id } = it.take(source)
+  const lost = [1, 2].flatMap((shard) => draw(source, shard))
+  const machine = it.newMachine()
+  it.restore(machine, id)
+  it.check(machine, id, it.acknowledged)
+  assert.deepEqual(
+    machine.node?.group.statuses().flatMap(({ voters, learners }) => [...voters, ...learners]),
+    Array(3).fill(machine.name),
+  )
+  const [first, second] = [draw(machine, 1), draw(machine, 2)]
+  assert.notEqual(first[0], second[0])
+  assert.ok(Math.min(...first, ...second) > Math.max(...lost))
+})
+
+test('R6, M21: a node that refuses writes for lack of space still serves a backup', () => {
+  const it = new BackedUpCluster(7)
+  const { cluster } = it
+  it.isWriting = false
+  for (const { sim } of cluster.machines)
+    sim.disk.space = () => ({ freeBytes: LOW_SPACE_BYTES / 5, totalBytes: 2 ** 30 })
+  cluster.pass(1_000)
+  assert.equal(cluster.leader.node?.status().space, 'full')
+  it.take(cluster.leader)
 })
 
 test('M4, M21: the checkpoint of an idle shard continues after another group has stalled the node', () => {
