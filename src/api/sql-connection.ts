@@ -169,8 +169,13 @@ export interface SqlConnection {
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void
   /** `isAfterDeferred` says that other statements are waiting. */
   deferral(statement: PreparedStatement, isAfterDeferred: boolean): ExecuteDeferral
-  /** `isLast` says that Sync follows. */
-  execute(statements: readonly BoundPrepared[], isLast: boolean, output: RunOutput): StatementRun
+  /** `isLast` says that Sync follows, and `isContinued` that another statement does. */
+  execute(
+    statements: readonly BoundPrepared[],
+    isLast: boolean,
+    output: RunOutput,
+    isContinued?: boolean,
+  ): StatementRun
   /** Fails the transaction, because the client is sent an error that is not that of a run. */
   fail(): void
   /** Ends the implicit transaction, if there is one. Returns false if that takes a call of commit(). */

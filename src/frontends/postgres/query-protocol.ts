@@ -433,15 +433,18 @@ export class QueryProtocol implements ResultHost {
 
   /** The current message is handled again when the batch has run. */
   #runBatchBefore(batch: DeferredBatch, input: MessageReader): void {
+    const isContinued = input.type !== ClientMessage.flush && input.type !== ClientMessage.close
     input.unread()
     this.#endsWithReady = false
-    this.#runBatch(batch, false)
+    this.#runBatch(batch, false, isContinued)
   }
 
-  #runBatch(batch: DeferredBatch, isLast: boolean): void {
+  #runBatch(batch: DeferredBatch, isLast: boolean, isContinued = !isLast): void {
     const { statements } = batch
     const text = statements.at(-1)?.statement.text ?? ''
-    this.#start(batch, text, true, batch.bytes, () => this.#sql.execute(statements, isLast, batch))
+    this.#start(batch, text, true, batch.bytes, () =>
+      this.#sql.execute(statements, isLast, batch, isContinued),
+    )
   }
 
   #start(

@@ -9,6 +9,7 @@ import {
   effectOfError,
   type ResultColumn,
   type RowSink,
+  type StatementError,
   type StatementResult,
 } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
@@ -41,9 +42,10 @@ import { ResultBuffer } from './result-buffer.ts'
 
 /**
  * query: a Query message, which ends an implicit transaction. sync: Execute messages that Sync follows. open: the
- * transaction may continue. cursor: the query of a cursor, whose DECLARE and FETCH take care of the transaction.
+ * transaction may continue. pipeline: another statement continues it. cursor: the query of a cursor, whose DECLARE and
+ * FETCH take care of the transaction.
  */
-export type RunKind = 'query' | 'sync' | 'open' | 'cursor'
+export type RunKind = 'query' | 'sync' | 'open' | 'pipeline' | 'cursor'
 
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
@@ -56,7 +58,7 @@ const FOREIGN_KEY_VIOLATION = '23503'
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
   readonly #statements: ConnectionStatement[]
-  readonly #kind: RunKind
+  #kind: RunKind
   readonly #output: RunOutput
   /** It continues the implicit transaction of earlier Execute messages. */
   readonly #joinsImplicit: boolean
@@ -107,6 +109,10 @@ export class ConnectionRun implements StatementRun {
     if (this.#state.block.status === 'idle')
       return this.#statements.some(mayWrite) || this.#lookahead().mayUse(this.#statements, 'notifications')
     return this.#at < this.#statements.length - 1
+  }
+
+  get #staysOpen(): boolean {
+    return this.#kind === 'open' || this.#kind === 'pipeline'
   }
 
   start(): this {
@@ -264,7 +270,7 @@ export class ConnectionRun implements StatementRun {
     }
     this.#isChange = false
     const isInBlock = block.status !== 'idle' || this.#statements.length > 1 || session.transaction !== null
-    if (isInBlock || this.#kind === 'open' || statement.kind === 'begin') this.#fixTime()
+    if (isInBlock || this.#staysOpen || statement.kind === 'begin') this.#fixTime()
     if (statement.kind === 'begin') {
       if (block.status !== 'idle')
         state.notice(warning('25001', 'there is already a transaction in progress'))
@@ -297,7 +303,7 @@ export class ConnectionRun implements StatementRun {
       return true
     }
     const isNeeded = session.transaction === null && needsTransaction(parsed)
-    if (session.transaction === null && (isInBlock || isNeeded || this.#kind === 'open')) {
+    if (session.transaction === null && (isInBlock || isNeeded || this.#staysOpen)) {
       const outline = this.#outline()
       let grouping = hasTransactions
         ? groupingOf(outline, session.needsOneSnapshot, hasQueried, () => this.#lookahead())
@@ -325,7 +331,7 @@ export class ConnectionRun implements StatementRun {
   #copiesInBatches({ statement }: ConnectionStatement): boolean {
     const { session, block } = this.#state
     if (!session.allowsBatches || statement.kind !== 'copy from') return false
-    const isLast = this.#kind !== 'open' && this.#at === this.#statements.length - 1
+    const isLast = !this.#staysOpen && this.#at === this.#statements.length - 1
     return isLast && block.status === 'idle' && session.transaction === null
   }
 
@@ -351,7 +357,7 @@ export class ConnectionRun implements StatementRun {
     if (this.#at < this.#stepwiseUntil) return { rest, end: null }
     const ending = statements[end]?.statement.kind
     if (ending !== undefined) return { rest, end: ending === 'commit' ? 'commit' : 'rollback' }
-    return { rest, end: this.#kind !== 'open' && this.#state.block.status === 'idle' ? 'commit' : null }
+    return { rest, end: !this.#staysOpen && this.#state.block.status === 'idle' ? 'commit' : null }
   }
 
   #warnIfLocal(change: SettingChange | undefined): void {
@@ -485,6 +491,10 @@ export class ConnectionRun implements StatementRun {
     if (outcome.kind === 'error' && outcome.needsTransaction) {
       this.#at = first
       this.#opensTransaction = true
+    } else if (outcome.kind === 'error' && this.#commitsEarly(outcome.error)) {
+      this.#at = first
+      this.#kind = 'sync'
+      this.#state.block.closeTransaction(false)
     } else if (outcome.kind === 'error') {
       const { error, statement = 0 } = outcome
       const effect = this.#isChange ? effectOfError(error) : 'none'
@@ -508,6 +518,16 @@ export class ConnectionRun implements StatementRun {
       if (result?.kind === 'done' && result.notice !== undefined) this.#state.notice(result.notice)
     }
     this.#steps.next()
+  }
+
+  /**
+   * M11: the client may send Sync only after the answer, so a validation that is all of its implicit transaction so far
+   * commits by itself. PostgreSQL does the same for CREATE INDEX CONCURRENTLY.
+   */
+  #commitsEarly(error: StatementError): boolean {
+    if (error.kind !== 'sql' || error.failure.code !== 'SHARDED_VALIDATION' || error.report) return false
+    const isAlone = this.#statements.length === 1 && !this.#joinsImplicit
+    return isAlone && this.#kind === 'open' && this.#state.block.needsCommit
   }
 
   /** One command does not tell the results before its error, nor whether that was due only at the COMMIT. */

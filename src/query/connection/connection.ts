@@ -154,13 +154,19 @@ export class ConnectionSession implements SqlConnection {
       : deferralBeforeUpgrade(prepared, isAfterDeferred, session.needsOneSnapshot)
   }
 
-  execute(bound: readonly BoundPrepared[], isLast: boolean, output: RunOutput): StatementRun {
+  execute(
+    bound: readonly BoundPrepared[],
+    isLast: boolean,
+    output: RunOutput,
+    isContinued = false,
+  ): StatementRun {
     const statements = bound.map(({ statement: prepared, values }): ConnectionStatement => {
       const { parsed, resultType, text: source } = prepared as Prepared
       const { statement, text, literals, parameters } = must(parsed, 'statement to execute')
       return { statement, text, literals, parameters, values, resultType, source }
     })
-    return new ConnectionRun(this.#state, statements, isLast ? 'sync' : 'open', output).start()
+    const kind = isLast ? 'sync' : isContinued ? 'pipeline' : 'open'
+    return new ConnectionRun(this.#state, statements, kind, output).start()
   }
 
   fail(): void {

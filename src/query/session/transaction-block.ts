@@ -159,7 +159,7 @@ export class TransactionBlock {
     if (this.status === 'failed') return
     this.status = 'failed'
     const last = this.#savepoints.at(-1)
-    if (last === undefined) this.#closeTransaction(false)
+    if (last === undefined) this.closeTransaction(false)
     else this.#restore(last)
   }
 
@@ -167,7 +167,7 @@ export class TransactionBlock {
   end(isCommitted: boolean): void {
     const { session, listener } = this.#deps
     this.portals.endTransaction(isCommitted)
-    this.#closeTransaction(isCommitted)
+    this.closeTransaction(isCommitted)
     if (this.#savepoints.length > 0) this.#keepSavepoints(0)
     session.endTransaction(isCommitted)
     listener.endTransaction(isCommitted)
@@ -189,7 +189,8 @@ export class TransactionBlock {
     }
   }
 
-  #closeTransaction(isCommitted: boolean): void {
+  /** Undoes openTransaction(). The settings, portals and channels stay as they are. */
+  closeTransaction(isCommitted: boolean): void {
     const { session } = this.#deps
     const { transaction } = session
     if (transaction === null) return
