@@ -309,6 +309,22 @@ test("M16: a minimum revision refers to the meta group, and a shard's messages r
   assert.match(root.request('CONSUME FROM changes FROM EARLIEST'), /\|ann\|insert$/i)
 })
 
+test('M16: a write that needs the other group refuses to return a provisional _seq', () => {
+  const { ann } = start()
+  const drawing = 'INSERT INTO counted (n) VALUES (1) RETURNING'
+  for (const text of [
+    `${drawing} _seq`,
+    `BEGIN; ${drawing} _seq AS version; DELETE FROM notes; COMMIT`,
+    'INSERT INTO notes (id) SELECT id FROM tags RETURNING _seq + 0',
+  ]) {
+    for (const answer of [ann.query(text), ann.request(text)])
+      assert.match(answer, /^ERROR 0A000 RETURNING _seq/)
+    succeed(ann, 'ROLLBACK')
+  }
+  assert.equal(ann.request(`${drawing} *`), '1|1||false')
+  assert.equal(ann.query('UPDATE counted SET id = DEFAULT WHERE _seq > 0 RETURNING id'), '2')
+})
+
 function subscribe(
   cluster: SmallCluster,
   client: ClusterSqlClient,

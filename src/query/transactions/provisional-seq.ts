@@ -2,6 +2,10 @@
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { columnsOf } from '../../sql/expression/expression.ts'
+import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
+import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { Transaction } from './transaction.ts'
 
 type RowTaker = Pick<RowSink, 'add'>
@@ -17,6 +21,18 @@ export function withoutProvisionalSeq(
     add: (row) =>
       sink.add(row.map((value, at) => (hidden[at] && Number(value) >= PROVISIONAL_SEQ ? null : value))),
   }
+}
+
+/**
+ * M16: for a write that shards force onto a write set, although its client may expect the final `_seq`.
+ * `RETURNING *` does not name it, and shows NULL. Throws SqlFailure.
+ */
+export function checkReturnsNoSeq({ uses, returning }: PreparedWrite): void {
+  if (!uses.rowVersions || !returning.some(({ expression }) => columnsOf(expression).has(SEQ_COLUMN))) return
+  throw new SqlFailure('NOT_SUPPORTED', [
+    'RETURNING _seq in a write that uses a sequence or table of another Raft group',
+    'return the primary key and read _seq afterward, or generate keys with SNOWFLAKE_ID()',
+  ])
 }
 
 function isSeq({ name, type }: ResultColumn): boolean {

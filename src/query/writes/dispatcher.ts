@@ -31,6 +31,7 @@ import { bytesOfParameters } from '../runtime/kept-values.ts'
 import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { mayDraw } from '../sequences/drawing-writes.ts'
+import { checkReturnsNoSeq } from '../transactions/provisional-seq.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { BatchedInsert } from './batched-insert.ts'
@@ -65,10 +66,9 @@ export class SqlDispatcher {
     const deps = this.#enter(given, plan.uses, context, done)
     if (deps === null) return
     const { call = given } = deps
-    const route = chooseRoute(
-      { kind: 'write plan', plan, foreignUse: foreignUseOf(deps, plan) },
-      routingStateOf(call),
-    )
+    const foreignUse = foreignUseOf(deps, plan)
+    if (foreignUse !== null) checkReturnsNoSeq(plan)
+    const route = chooseRoute({ kind: 'write plan', plan, foreignUse }, routingStateOf(call))
     if (route === 'write plan') this.#send(deps, call, planned, context, done)
     else if (route === 'local run') this.#runLocally(deps, call, planned, context, done)
     else this.#continueAsQuery(deps, route, call, done)
