@@ -325,6 +325,14 @@ test('M16: a write that needs the other group refuses to return a provisional _s
   assert.equal(ann.query('UPDATE counted SET id = DEFAULT WHERE _seq > 0 RETURNING id'), '2')
 })
 
+test('M16: LOCK TABLE refuses the modes that would have to block other shards', () => {
+  const { root } = start()
+  succeed(root, 'CREATE VIEW own AS SELECT id FROM notes')
+  for (const target of ['notes', 'own IN SHARE MODE', 'notes IN SHARE UPDATE EXCLUSIVE MODE'])
+    assert.match(root.query(`ROLLBACK; BEGIN; LOCK TABLE ${target}`), /^ERROR 0A000 LOCK TABLE/)
+  succeed(root, 'ROLLBACK; BEGIN; LOCK TABLE tags')
+})
+
 function subscribe(
   cluster: SmallCluster,
   client: ClusterSqlClient,

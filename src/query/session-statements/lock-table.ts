@@ -13,6 +13,7 @@ import { fixHome } from '../routing/enter-home.ts'
 import { homeOf } from '../routing/home.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { isInShard } from '../transactions/transaction.ts'
 
 /** A view is locked with everything that it reads. Catalogs have no writers to keep out. */
 const oidsOfView = foldViews<readonly number[]>(
@@ -44,7 +45,14 @@ export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) =
     const relations = oids
       .flatMap((oid) => call.definitions.tableByOid(oid) ?? [])
       .map((relation) => ({ relation, use: 'lock', at: -1 }) as const)
-    fixHome(call.transaction, call, homeOf({ relations }, call.actor).anchor ?? 'a lock on a view')
+    const anchor = homeOf({ relations }, call.actor).anchor ?? 'a lock on a view'
+    // M16: it would keep out only those accounts that happen to share the caller's shard.
+    if (isInShard(anchor) && (mode === 'single' || mode === 'exclusive'))
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'LOCK TABLE on a sharded table in a mode stronger than ROW EXCLUSIVE',
+        'lock rows with SELECT … FOR UPDATE',
+      ])
+    fixHome(call.transaction, call, anchor)
   }
   holderOf(call.transaction.host, call.session).lock(
     call,
