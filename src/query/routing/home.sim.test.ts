@@ -333,6 +333,18 @@ test('M16: LOCK TABLE refuses the modes that would have to block other shards', 
   succeed(root, 'ROLLBACK; BEGIN; LOCK TABLE tags')
 })
 
+test("P13: an ordinary user's new column does not end the open transaction of another account", () => {
+  const { cluster, root, ann, bob } = start()
+  succeed(root, "CREATE USER eve WITH PASSWORD 'a-long-password'")
+  const eve = clientOf(cluster, 'eve')
+  for (const writer of [ann, bob]) {
+    succeed(writer, 'BEGIN', 'INSERT INTO notes VALUES (1)')
+    assert.match(eve.query('ALTER TABLE notes ADD extra int'), /^ERROR 55P03/)
+    succeed(writer, 'COMMIT')
+  }
+  succeed(eve, 'ALTER TABLE notes ADD extra int')
+})
+
 function subscribe(
   cluster: SmallCluster,
   client: ClusterSqlClient,

@@ -36,7 +36,7 @@ import {
 import { confirmUnchanged } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
-import { explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
+import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -81,7 +81,10 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     return confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged, done)
   }
   checkStorage(host, after, at)
-  if (!isAtLeast(call.actor.role, 'service')) checkUserQuota(table, after, at)
+  if (!isAtLeast(call.actor.role, 'service')) {
+    checkUserQuota(table, after, at)
+    if (mayHaveShardedRows(host, table)) checkUnlockedInShards(host, table)
+  }
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   if (isCascade) checkRestrictedDrops(host, call, table, changes)
   const inTransaction = (): void =>
