@@ -85,6 +85,8 @@ export function replaceDefinitions(
   if (change.tables.some(({ after }) => after !== null && parquet.storage(after.options.storage) === null)) {
     return 'again'
   }
+  // Q14: a table may take the name of one in another group, so its floor must not be the old `_seq` of an idle group.
+  if (context.sharding.count > 0 && change.tables.length > 0) tables.takeSeq(context.stampMs)
   const left = tables.change(change, context.nowMs, takeId, context.engineLevel)
   if (typeof left === 'string') return left
   for (const id of left) {

@@ -397,3 +397,16 @@ test("M16: a live query follows its rows' group, resumes on another node, and en
     ],
   )
 })
+
+test('Q14: a live query does not resume on a table that has replaced one of the other group', () => {
+  const { cluster, root, ann } = start()
+  for (const kind of ['USER', 'SHARED']) {
+    cluster.pass(100)
+    succeed(ann, 'INSERT INTO tags VALUES (7)')
+    const { seq } = subscribe(cluster, ann, 'tags')
+    cluster.pass(100)
+    succeed(root, 'DROP TABLE tags', `CREATE ${kind} TABLE tags (id int PRIMARY KEY)`)
+    succeed(ann, 'INSERT INTO tags VALUES (8)')
+    assert.deepEqual(subscribe(cluster, ann, 'tags', seq).events, ['RESUME_TOO_OLD'], kind)
+  }
+})
