@@ -14,7 +14,7 @@ import { scheduleLinkSweep } from '../files/file-links.ts'
 import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
-import { scheduleTableTasks } from '../shards/task-scheduling.ts'
+import { isInShards, scheduleTableTasks } from '../shards/task-scheduling.ts'
 import { clearPartitions } from '../topics/partitions.ts'
 import { topicRange } from '../topics/topic-keys.ts'
 import type { TableJob } from './parquet/definitions.ts'
@@ -85,6 +85,13 @@ export function replaceDefinitions(
   if (change.tables.some(({ after }) => after !== null && parquet.storage(after.options.storage) === null)) {
     return 'again'
   }
+  // M11: the meta group's row count of a sharded table is always 0.
+  if (
+    change.tables.some(
+      ({ id, isEmpty }) => isEmpty && isInShards(context.sharding, definitions.tableById(id)),
+    )
+  )
+    return 'again'
   // Q14: a table may take the name of one in another group, so its floor must not be the old `_seq` of an idle group.
   if (context.sharding.count > 0 && change.tables.length > 0) tables.takeSeq(context.stampMs)
   const left = tables.change(change, context.nowMs, takeId, context.engineLevel)

@@ -2,12 +2,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRequest } from '../../api/sql.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
+import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { nextVersion, replaced } from '../schema/change-schema.ts'
+import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
 
 const SHARDS = 2
 const CROSS_GROUP = /^ERROR 0A000 USER table 'default\.\w+' is in a shard/
@@ -343,6 +348,38 @@ test("P13: an ordinary user's new column does not end the open transaction of an
     succeed(writer, 'COMMIT')
   }
   succeed(eve, 'ALTER TABLE notes ADD extra int')
+})
+
+test('M11: replicas refuse a change that was planned for an empty sharded table', () => {
+  const { cluster, root } = start()
+  const meta = groupOf(root, 0)
+  const table = must(meta.state.tables.definitions.table('default', 'notes'), 'table')
+  const replies = [true, false].map((isEmpty) => {
+    const tables = [{ ...replaced(table, nextVersion(table)), isEmpty }]
+    const command = {
+      code: internalCommands.changeSchema.code,
+      args: [encodeSchemaChange({ namespaces: [], tables })],
+    }
+    return cluster.ask(root.machine, (_node, done) => meta.submit(command, ({ reply }) => done(`${reply}`)))
+  })
+  assert.deepEqual(replies, [':0\r\n', ':1\r\n'])
+})
+
+test('M14: a read that is routed to the wrong group fails, instead of finding no rows', (t) => {
+  const { ann } = start()
+  const bugs: string[] = []
+  const { fixHome } = Transaction.prototype
+  t.mock.method(
+    Transaction.prototype,
+    'fixHome',
+    function (this: Transaction, _home: ReadDeps, anchor: HomeAnchor) {
+      for (const host of this.host.hosts.all)
+        t.mock.method(host, 'onBug', ({ message }: Error) => bugs.push(message))
+      fixHome.call(this, { host: this.host, reads: this.reads }, anchor)
+    },
+  )
+  assert.match(ann.query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM notes'), /^ERROR XX000/)
+  assert.deepEqual(bugs, ['A table was read outside its group'])
 })
 
 function subscribe(

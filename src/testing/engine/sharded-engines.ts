@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict'
 import type { OwnCommand } from '../../api/group.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import { emptyRecordCommand } from '../../engine/shards/commands.ts'
 import type { Engine } from '../../engine/types.ts'
@@ -16,6 +17,7 @@ import { BATCH_ITEMS, firstBatch, RELAY_FLOWS } from '../../services/shards/rela
 import { isTable } from '../../sql/schema/definition.ts'
 import { encodeNamespace, encodeTable } from '../../sql/schema/definition-codec.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
+import { decodeSchemaChange, encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { runLeaderJobs } from '../leader-jobs.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 import { MapStore } from '../storage/map-store.ts'
@@ -35,7 +37,7 @@ export class ShardedEngines {
     const { engine } = this.gateway.executor
     const executeWrite = engine.executeWrite.bind(engine)
     engine.executeWrite = (command, ...rest) => {
-      send(this.meta, command)
+      send(this.meta, assumingRows(command))
       return executeWrite(command, ...rest)
     }
     send(this.meta, emptyRecordCommand())
@@ -94,6 +96,14 @@ export function send(group: SqlEngine, { code, args }: OwnCommand, authStamp?: B
   group.store.missShare = 0
   group.store.release()
   return reply
+}
+
+/** M11: unlike the gateway of a sharded cluster, an unsharded one relies on its tables being empty. */
+function assumingRows({ code, args }: OwnCommand): OwnCommand {
+  if (code !== internalCommands.changeSchema.code) return { code, args }
+  const change = decodeSchemaChange(must(args[0], 'schema change'))
+  const tables = change.tables.map((table) => ({ ...table, isEmpty: false }))
+  return { code, args: [encodeSchemaChange({ ...change, tables }), ...args.slice(1)] }
 }
 
 function groupEngine(group: number, count: number): SqlEngine {
