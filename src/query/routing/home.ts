@@ -61,7 +61,7 @@ function remedyFor(other: HomeAnchor, isRead: boolean): string {
   if (other === ADVISORY_LOCK)
     return 'take the lock in another session, or lock rows with SELECT … FOR UPDATE'
   return isRead
-    ? 'read both in a single statement outside a transaction, or in an interactive READ COMMITTED transaction'
+    ? 'read both in a plain SELECT outside a transaction, or at READ COMMITTED, which over HTTP requires an interactive transaction'
     : 'use them in separate transactions'
 }
 
