@@ -43,7 +43,15 @@ export const SHARD_SCHEDULES: readonly (readonly [Partial<NodeSimParams>, Findin
   ],
   [{ ...ONE_NODE, ownerMix: 'schema', shards: 1, relayFaultRate: 0.5 }, { resultNamesTable: UNVALIDATED }],
   [
-    { ...ONE_NODE, ownerMix: 'schema', groupStallMs: 200, relayFaultRate: 0 },
+    {
+      ...ONE_NODE,
+      ownerMix: 'schema',
+      shards: 1,
+      groupStallMs: 150,
+      laggingGroup: 1,
+      relayFaultRate: 0,
+      ownerClients: 12,
+    },
     { scanBeforePending: UNVALIDATED },
   ],
   [{ ...ONE_NODE, ownerMix: 'blocks', relayFaultRate: 0 }, { holdersSurvive: /outdated definition/ }],
@@ -71,7 +79,9 @@ export const SHARD_SCHEDULES: readonly (readonly [Partial<NodeSimParams>, Findin
   [
     {
       ...ONE_NODE,
-      ownerMix: 'schema',
+      ownerMix: 'joins',
+      relayFaultRate: 0,
+      transactorThinkMs: 30,
       syncMs: 4,
       faultyMs: 1_000,
       backupMs: 100,

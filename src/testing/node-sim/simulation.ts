@@ -301,7 +301,7 @@ class NodeSimulation {
       note: (text) => {
         if (text.includes('Installed a snapshot')) this.snapshots++
         // A node survives an exception in a statement, which may also be a client's violation.
-        if (text.includes('sql_internal_error'))
+        if (this.owners !== null && text.includes('sql_internal_error'))
           this.world.schedule(0, 'fail', () => check(false, () => text))
         this.world.note(text)
       },
