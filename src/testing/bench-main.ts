@@ -109,7 +109,7 @@ function bench(): Promise<readonly object[]> {
   const print = console.log
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
-  if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, print)
+  if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)

@@ -23,8 +23,9 @@ const SHARDS = 4
 const IDLE_SHARDS = 32
 const ACCOUNTS = 16
 const PASSWORD = 'a password for the benchmark'
-/** In multiples of one run. Code that runs once per entry or tick is compiled late. */
-const WARM_UP_RUNS = 6
+/** Until a cluster has served about this many requests, compiling takes so much CPU time that it hides other costs. */
+const WARM_UP_REQUESTS = 40_000
+/** In multiples of one run. */
 const IDLE_RUNS = 8
 
 const TABLE = 'CREATE USER TABLE notes (id BIGINT PRIMARY KEY, text TEXT)'
@@ -39,14 +40,11 @@ interface Load {
 }
 
 const WRITES: Load = { work: 'INSERT', connections: 64 }
-const LOADS: readonly Load[] = [
-  WRITES,
-  { work: 'SELECT', connections: 64 },
-  { work: 'INSERT', connections: 1_024 },
-]
+const READS: Load = { work: 'SELECT', connections: 64 }
+const MANY_WRITES: Load = { work: 'INSERT', connections: 1_024 }
 
 /** A cluster with the table, and with equally many accounts in each shard. */
-export class UserCluster {
+class UserCluster {
   readonly name: string
   readonly cluster: TestCluster
   readonly #accounts: { readonly token: string; rows: number }[] = []
@@ -69,6 +67,13 @@ export class UserCluster {
     }
   }
 
+  async warmUp(requests: number): Promise<void> {
+    for (let served = 0; served < requests; ) {
+      served += (await this.run(WRITES, 3_000)).operations
+      served += (await this.run(READS, 500)).operations
+    }
+  }
+
   /** Any error fails the run. */
   run(
     { work, connections }: Load,
@@ -77,7 +82,7 @@ export class UserCluster {
   ): Promise<LoopStats> {
     const request = (n: number, connection: number): Buffer => {
       const account = must(this.#accounts[Math.floor(connection / nodes.length) % ACCOUNTS], 'account')
-      const params = [work === 'INSERT' ? account.rows++ : n % account.rows]
+      const params = [work === 'INSERT' ? account.rows++ : n % Math.max(1, account.rows)]
       return encodeJsonPost('/v1/api/sql', { sql: STATEMENTS[work], params }, account.token)
     }
     const port = processesOf(nodes).httpPorts
@@ -85,21 +90,28 @@ export class UserCluster {
   }
 }
 
-export async function shardsBench(options: InterleavedOptions, print: Print): Promise<object[]> {
+export async function shardsBench(
+  options: InterleavedOptions,
+  warmUpShare: number,
+  print: Print,
+): Promise<object[]> {
   const rows: object[] = []
   const targets: UserCluster[] = []
   const open = async (name: string, shards: number, entry: string): Promise<UserCluster> => {
     const target = new UserCluster(name, await openCluster({ entry, flags: flagsOf(shards) }))
     targets.push(target)
     await target.prepare()
-    await target.run(WRITES, WARM_UP_RUNS * options.ms)
     return target
   }
   try {
     await open('no shards', 0, ENTRY)
     const sharded = await open(`${SHARDS} shards`, SHARDS, ENTRY)
     for (const other of options.others) await open(other, 0, entryOf(other))
-    for (const load of LOADS) rows.push(...(await throughput(targets, load, options, print)))
+    await Promise.all(targets.map((target) => target.warmUp(warmUpShare * WARM_UP_REQUESTS)))
+    print('The clusters are warmed up')
+    for (const load of [WRITES, READS]) rows.push(...(await throughput(targets, load, options, print)))
+    // Accepting that many connections takes a noticeable part of a short run.
+    rows.push(...(await throughput(targets, MANY_WRITES, { ...options, ms: 2 * options.ms }, print)))
     rows.push(await failover(sharded, print))
   } finally {
     await Promise.all(targets.map(({ cluster }) => cluster.close()))
