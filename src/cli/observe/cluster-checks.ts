@@ -104,9 +104,10 @@ const leader: DoctorCheck = ({ nodes }) => {
     ]
   }
   const missing = namesOf(voters.filter(({ status }) => status === null))
+  const hasShards = up.some(({ status }) => (status?.groups?.length ?? 0) > 1)
   const remedy =
     `Start ${missing} with the existing data directories, not empty ones. ` +
-    'If the data is lost, use kvorum recover'
+    `If the data is lost, ${hasShards ? 'restore a backup' : 'use kvorum recover'}`
   return [
     fail(
       `no quorum: ${up.length} of ${voters.length} voters respond, but ${needed} are required`,
