@@ -220,11 +220,11 @@ describe('layers', () => {
     )
   })
 
-  test('only node/ knows which group there is', () => {
+  test('only node/ opens the log of a fixed group', () => {
     none(
       program
         .filter(({ path }) => !['node', 'testing'].includes(layerOf(path)))
-        .flatMap((file) => matches(file, /\bDEFAULT_GROUP\b|\.group\(\d/)),
+        .flatMap((file) => matches(file, /\.group\((\d|META_GROUP)/)),
     )
   })
 

@@ -11,7 +11,7 @@ import type { ParameterValue, StatementError } from './sql.ts'
 export interface FileService {
   /** Begins the upload of one request. The caller must close it. */
   upload(): Upload
-  /** Judges the statement of an upload by what has arrived of its request. */
+  /** Checks the statement of an upload by what has arrived of its request. */
   usableParts(preview: UploadPreview, options: ExecuteOptions, done: (usable: UsableParts) => void): void
   /** A linearizable read with the privileges of reading the file's row. */
   open(request: FileRequest, options: ExecuteOptions, done: (file: FileReader | StatementError) => void): void

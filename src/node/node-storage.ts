@@ -17,6 +17,7 @@ import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { type Member, peerIdOf } from '../protocol/members.ts'
+import { META_GROUP } from '../protocol/shards.ts'
 import { DamageRegistry } from '../storage/damage.ts'
 import { type DataDirectory, openDataDirectory } from '../storage/data-directory.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
@@ -25,7 +26,6 @@ import type { FoundGroup, Log } from '../storage/wal/types.ts'
 import { openLog } from '../storage/wal/write-ahead-log.ts'
 import { loadBootstrapRecord } from './bootstrap/bootstrap-driver.ts'
 import type { BootstrapRecord } from './bootstrap/bootstrap-record.ts'
-import { DEFAULT_GROUP } from './default-group.ts'
 import { type GroupStorage, GroupStores } from './group-stores.ts'
 import { checkDirectory, type PartsBeforeLog, readManifests } from './missing-files.ts'
 
@@ -139,7 +139,7 @@ function openBoth(
     stores.start((failure, meta) => {
       if (failure !== null) return stores.close(() => log.close(() => refuse(failure)))
       const beginLog = (begun: () => void): void => {
-        log.group(DEFAULT_GROUP).append([], log.recovered(DEFAULT_GROUP).hardState, begun)
+        log.group(META_GROUP).append([], log.recovered(META_GROUP).hardState, begun)
         log.flush()
       }
       done(null, {

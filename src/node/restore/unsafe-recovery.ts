@@ -9,6 +9,7 @@ import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import type { Configuration } from '../../replica/members/configuration.ts'
 import { readFileIfPresent } from '../../storage/atomic-file.ts'
@@ -25,7 +26,6 @@ import { eachInSeries, steps } from '../../storage/steps.ts'
 import type { FoundGroup, Log } from '../../storage/wal/types.ts'
 import { openLog } from '../../storage/wal/write-ahead-log.ts'
 import { bootstrappedClusterId, clusterIdOf, decodeBootstrapFile } from '../bootstrap/bootstrap-record.ts'
-import { DEFAULT_GROUP } from '../default-group.ts'
 import { checkDirectory, type PartsBeforeLog, readManifests } from '../missing-files.ts'
 import { selfMember } from '../node-storage.ts'
 import { AbortableSteps } from './abortable-steps.ts'
@@ -204,7 +204,7 @@ class UnsafeRecovery {
         `part of the data directory is missing: ${folder}/${missing}. Restore the missing files`,
       )
     const isFormed = bootstrappedClusterId(this.#parts.bootstrap) !== ''
-    if (isFormed && found(DEFAULT_GROUP).lastIndex > 0) return null
+    if (isFormed && found(META_GROUP).lastIndex > 0) return null
     const what = isFormed
       ? 'has not received any data from its cluster'
       : 'has never been a member of a cluster'
@@ -213,7 +213,7 @@ class UnsafeRecovery {
 
   #openState(done: Callback): void {
     const log = must(this.#log, 'log')
-    const { install } = log.recovered(DEFAULT_GROUP)
+    const { install } = log.recovered(META_GROUP)
     const initialMembers = this.#parts.bootstrap?.members ?? []
     const pendingInstall = install?.manifest ?? null
     const { fail } = this.#attempt
@@ -222,9 +222,9 @@ class UnsafeRecovery {
       (error, state) => {
         if (error !== null) return done(error)
         this.#state = state
-        if (install !== null) log.group(DEFAULT_GROUP).installed(install.index)
-        const { commitIndex } = log.recovered(DEFAULT_GROUP).hardState
-        readLogEnd(state, log.group(DEFAULT_GROUP), commitIndex, (failure, end) => {
+        if (install !== null) log.group(META_GROUP).installed(install.index)
+        const { commitIndex } = log.recovered(META_GROUP).hardState
+        readLogEnd(state, log.group(META_GROUP), commitIndex, (failure, end) => {
           if (failure !== null) return done(failure)
           this.#opened = { log, state, end, self: this.#initialMember(end) }
           done(null)
@@ -242,7 +242,7 @@ class UnsafeRecovery {
   #openTrace(done: Callback): void {
     const { folder, seams } = this.#options
     const { log, state } = must(this.#opened, 'folder')
-    const last = log.group(DEFAULT_GROUP).lastIndex()
+    const last = log.group(META_GROUP).lastIndex()
     openApplyTrace({ ...seams, folder, applied: state.store.manifestIndex, last }, (trace) => {
       this.#trace = trace
       reportEarlierFailure(trace, this.#options)
@@ -252,7 +252,7 @@ class UnsafeRecovery {
 
   #findSkipped(done: Callback): void {
     const { log, state } = must(this.#opened, 'folder')
-    const group = log.group(DEFAULT_GROUP)
+    const group = log.group(META_GROUP)
     const applied = state.store.manifestIndex
     // An earlier call may already have passed some of them.
     const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#isResuming || index > applied)
@@ -285,7 +285,7 @@ class UnsafeRecovery {
       const alone = codedError('ALONE', `${node} is a single-node cluster and can start without recovery`)
       return done(this.#toSkip.length > 0 ? null : alone)
     }
-    const group = log.group(DEFAULT_GROUP)
+    const group = log.group(META_GROUP)
     const survey: RecoverySurvey = {
       node,
       clusterId: bootstrappedClusterId(this.#parts.bootstrap),
@@ -294,7 +294,7 @@ class UnsafeRecovery {
       lastIndex: group.lastIndex(),
       lastTerm: group.term(group.lastIndex()) ?? 0,
       lastMs: state.engine.wallTime.toWall(stampMs),
-      commitIndex: log.recovered(DEFAULT_GROUP).hardState.commitIndex,
+      commitIndex: log.recovered(META_GROUP).hardState.commitIndex,
     }
     this.#options.confirm(survey, (isConfirmed) => done(isConfirmed ? null : declined()))
   }
@@ -305,7 +305,7 @@ class UnsafeRecovery {
     const { log, state, self } = must(this.#opened, 'folder')
     if (state.configuration.member(self.peerId) !== undefined) return done(null)
     const { clock } = seams
-    const group = log.group(DEFAULT_GROUP)
+    const group = log.group(META_GROUP)
     const first = state.store.manifestIndex
     const last = group.lastIndex()
     const replay = new EntryReplay({
@@ -318,7 +318,7 @@ class UnsafeRecovery {
       onApplied: (index) => onProgress?.(index - first, last - first),
     })
     this.#replay = replay
-    const term = Math.max(log.recovered(DEFAULT_GROUP).hardState.term, group.term(last) ?? 0)
+    const term = Math.max(log.recovered(META_GROUP).hardState.term, group.term(last) ?? 0)
     steps(
       [
         (next) => replay.advance(last, next),

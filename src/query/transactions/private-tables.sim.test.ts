@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { DEFAULT_GROUP } from '../../node/default-group.ts'
 import type { Entry } from '../../protocol/entry.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import type { Row } from '../../storage/lsm/types.ts'
 import { checkAllTables } from '../../testing/engine/table-invariants.ts'
 import { InMemoryBackup } from '../../testing/node-sim/in-memory-backup.ts'
@@ -74,7 +74,7 @@ const LOADS: Record<string, Load> = {
 }
 
 const nodeOf = ({ node }: Machine) => must(node, 'node')
-const logOf = (machine: Machine) => nodeOf(machine).storage.log.group(DEFAULT_GROUP)
+const logOf = (machine: Machine) => nodeOf(machine).storage.log.group(META_GROUP)
 const appliedOn = (machine: Machine): number => must(nodeOf(machine).group.replica, 'replica').applier.index
 const tableIdOn = (machine: Machine) => nodeOf(machine).engine.tables.definitions.table('default', 't')?.id
 

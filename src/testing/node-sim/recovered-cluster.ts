@@ -5,9 +5,9 @@
  */
 
 import { must } from '../../lib/assert.ts'
-import { DEFAULT_GROUP } from '../../node/default-group.ts'
 import type { RecoverySurvey } from '../../node/restore/survey.ts'
 import { unsafeRecover } from '../../node/restore/unsafe-recovery.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimDisk } from '../sim/disk.ts'
 import type { SimSeams } from '../sim/node.ts'
@@ -31,7 +31,7 @@ export class Survivor {
   constructor({ name, node, sim }: Machine) {
     const { storage, group } = must(node, 'node')
     const { core, applier } = must(group.replica, 'replica')
-    const log = storage.log.group(DEFAULT_GROUP)
+    const log = storage.log.group(META_GROUP)
     const { folders } = sim.disk
     this.name = name
     this.clusterId = must(node, 'node').status().clusterId
