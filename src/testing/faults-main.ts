@@ -31,6 +31,7 @@ import { members } from './scenarios/members.ts'
 import { BOTH_WAYS, ONE_WAY, partition } from './scenarios/partition.ts'
 import { powerLoss } from './scenarios/power-loss.ts'
 import { pubSubThroughKills } from './scenarios/pubsub.ts'
+import { shardFaults } from './scenarios/shards.ts'
 import { leaving } from './scenarios/shutdown.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
 import { stalls } from './scenarios/stall.ts'
@@ -83,6 +84,10 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   members: ({ clients }) => members({ writes: 100_000, clients }),
   pubsub: ({ rounds }) => pubSubThroughKills({ rounds, messages: 50 }),
   topics: ({ rounds }) => topicFailover({ kills: rounds, changes: 2_000, seed: Date.now() % 1e6 }),
+  shards: ({ rounds }) =>
+    withNamespaces(() =>
+      shardFaults({ accounts: 200, kills: Math.ceil(rounds / 2), outageMs: 6_000, seed: Date.now() % 1e6 }),
+    ),
   leaving: ({ rounds }) => leaving({ rounds, pipeline: 1_000, connections: 16 }),
   watches: ({ rounds }) => withCluster({}, (cluster) => watches(cluster, { rounds, writesPerRound: 1_000 })),
   'greedy-clients': () => greedyClients(),

@@ -1,5 +1,6 @@
 /** Test client for POST /v1/api/sql, with the parts of KalamDB's response envelope that tests read. */
 
+import type { RequestEffect } from '../../api/sql.ts'
 import type { DialectChoice } from '../../sql/environment.ts'
 import type { HttpEndpoint } from '../processes/line-stream.ts'
 import { until } from '../processes/wait.ts'
@@ -14,7 +15,12 @@ export interface SqlReplyResult {
 export interface SqlReply {
   readonly status: number
   readonly results: readonly SqlReplyResult[]
-  readonly error: { readonly code: string; readonly message: string; readonly sqlstate?: string } | null
+  readonly error: {
+    readonly code: string
+    readonly message: string
+    readonly sqlstate?: string
+    readonly effect?: RequestEffect
+  } | null
 }
 
 export interface SqlRequestOptions extends DialectChoice {
@@ -24,6 +30,10 @@ export interface SqlRequestOptions extends DialectChoice {
   readonly isStale?: boolean
   /** NAME:PASSWORD. Without it the request is unauthenticated. */
   readonly login?: string
+}
+
+export function loginHeaders(login: string | undefined): Record<string, string> {
+  return login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` }
 }
 
 /** Rejects if the connection breaks before the response. */
@@ -38,7 +48,7 @@ export async function askSql(
     body: { sql, ...choice },
     headers: {
       ...(idempotencyKey === undefined ? {} : { 'idempotency-key': idempotencyKey }),
-      ...(login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` }),
+      ...loginHeaders(login),
     },
   })
   const { results, error } = JSON.parse(text) as Omit<SqlReply, 'status'>

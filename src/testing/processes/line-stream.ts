@@ -26,17 +26,24 @@ const RETRY_MS = 20
 export class LineStream {
   /** How often it resumed on another node. */
   resumed = 0
+  /** The invalid line or refused login that has ended the stream, if any. */
+  failure: Error | null = null
   readonly #options: LineStreamOptions
   #at: number
   #request: ClientRequest | null = null
   #isClosed = false
   #rest = ''
-  #failure: Error | null = null
 
   constructor(options: LineStreamOptions) {
     this.#options = options
     this.#at = options.at
     void this.#run()
+  }
+
+  /** The node that it reads from, or tries to. */
+  get node(): HttpEndpoint {
+    const { nodes } = this.#options
+    return nodes[this.#at % nodes.length] as HttpEndpoint
   }
 
   close(): void {
@@ -46,17 +53,16 @@ export class LineStream {
 
   /** Throws the error of an invalid line, if there was one. */
   check(): void {
-    if (this.#failure !== null) throw this.#failure
+    if (this.failure !== null) throw this.failure
   }
 
   async #run(): Promise<void> {
-    const { nodes } = this.#options
     while (!this.#isClosed) {
       try {
-        await this.#readOne(nodes[this.#at % nodes.length] as HttpEndpoint)
+        await this.#readOne(this.node)
       } catch (error) {
         if (error instanceof assert.AssertionError) {
-          this.#failure = error
+          this.failure = error
           return
         }
       }
@@ -76,7 +82,11 @@ export class LineStream {
       request.on('response', (response: IncomingMessage) => {
         if (response.statusCode !== 200) {
           response.resume()
-          return reject(new Error(`status ${response.statusCode}`))
+          const message = `status ${response.statusCode}`
+          // No other node would accept a refused login either.
+          return reject(
+            response.statusCode === 401 ? new assert.AssertionError({ message }) : new Error(message),
+          )
         }
         response.setEncoding('utf8')
         response.on('data', (text: string) => {

@@ -3,7 +3,7 @@
  * it received. It fails on any duplicate that a client must never see.
  */
 import assert from 'node:assert/strict'
-import { rowsOf } from '../clients/sql-request.ts'
+import { loginHeaders, rowsOf } from '../clients/sql-request.ts'
 import { type HttpEndpoint, LineStream } from './line-stream.ts'
 import { until } from './wait.ts'
 
@@ -29,14 +29,20 @@ export class LiveCopy {
   #seq: number | null = null
 
   /** Starts with the node at index `at`. */
-  constructor(nodes: readonly HttpEndpoint[], at: number, table: string) {
+  constructor(
+    nodes: readonly HttpEndpoint[],
+    at: number,
+    table: string,
+    { columns = '*', login }: { readonly columns?: string; readonly login?: string } = {},
+  ) {
     this.#table = table
-    const sql = encodeURIComponent(`SELECT * FROM ${table}`)
+    const sql = encodeURIComponent(`SELECT ${columns} FROM ${table}`)
     this.#stream = new LineStream({
       nodes,
       at,
       request: () => ({
         path: `/v1/live?format=ndjson&batch_size=10&sql=${sql}${this.#seq === null ? '' : `&from=${this.#seq}`}`,
+        headers: loginHeaders(login),
       }),
       line: (message: Message) => this.#take(message),
     })
@@ -45,6 +51,19 @@ export class LiveCopy {
   /** How often it resumed on another node. */
   get resumed(): number {
     return this.#stream.resumed
+  }
+
+  get node(): HttpEndpoint {
+    return this.#stream.node
+  }
+
+  get rows(): Row[] {
+    return [...this.#rows.values()]
+  }
+
+  /** The error or invalid message that has ended the query, if any. */
+  get failure(): Error | null {
+    return this.#stream.failure
   }
 
   close(): void {
@@ -57,7 +76,7 @@ export class LiveCopy {
     const rows = JSON.stringify(await rowsOf(node, sql, { isStale: true }))
     await until(`the copy of ${this.#table} to have all rows`, (saw) => {
       this.#stream.check()
-      const own = [...this.#rows.values()].map(({ id, _seq }) => [id, _seq])
+      const own = this.rows.map(({ id, _seq }) => [id, _seq])
       const found = JSON.stringify(own.sort(([a], [b]) => Number(a) - Number(b)))
       saw(found.slice(0, 1_000))
       return found === rows
