@@ -269,7 +269,8 @@ test('M21: a backup from the middle of a membership change restores, and repeats
   runSql(cluster, source, 'CREATE USER TABLE app.ids (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), n INT)')
   const draw = (machine: Machine, shard: number): number[] => {
     runSql(cluster, machine, inGroup(shard, 'INSERT INTO app.ids (n) VALUES (0)'))
-    return runSql(cluster, machine, inGroup(shard, 'SELECT id, _seq FROM app.ids')).flat().map(Number)
+    const rows = runSql(cluster, machine, inGroup(shard, 'SELECT id, _seq FROM app.ids'))
+    return typeof rows === 'string' ? assert.fail(rows) : rows.flat().map(Number)
   }
   const n4 = cluster.machine('n4', ['n1', 'n4'])
   n4.deafGroups.add(2)
