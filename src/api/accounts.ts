@@ -11,6 +11,8 @@ export interface LiveAccount {
   readonly name: string
   /** Null if it was dropped or this node's state was replaced: the client must authenticate again. */
   readonly now: Account | null
+  /** `now` is null only because this node has stopped tracking the account, which may well exist. */
+  readonly isForgotten?: boolean
   /** `changed` is called asynchronously, once for several changes. The returned function releases the hold. */
   hold(changed: () => void): () => void
 }
@@ -131,6 +133,9 @@ export function throughVerifier(account: LiveAccount, verifier: number): LiveAcc
     name: account.name,
     get now() {
       return isStillAuthenticated(account, verifier) ? account.now : null
+    },
+    get isForgotten() {
+      return account.isForgotten === true
     },
     hold: (changed) => account.hold(changed),
   }

@@ -1,6 +1,7 @@
 /** Actor: the user that a statement runs as. */
 
 import { type AccountRole, ownerOf } from '../engine/accounts/account.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
 import type { Principal } from './execute.ts'
 
 export interface Actor {
@@ -21,6 +22,11 @@ export function actorOf({ account }: Principal): Actor | null {
   const { now } = account
   if (now?.isOn !== true) return null
   return { user: now.name, owner: ownerOf(now), role: now.role, revision: now.revision }
+}
+
+/** The error for a principal without an actor. If the node has only forgotten the account, a new request succeeds. */
+export function missingActorCode({ account }: Principal): ErrorCode {
+  return account?.isForgotten === true ? 'NOT_READY' : 'UNAUTHENTICATED'
 }
 
 /** Whether the principal still has the privileges that it had when `actor` was made. */

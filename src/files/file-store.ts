@@ -1,6 +1,6 @@
 /** FileStore: the node's implementation of FileService. It paces the chunks of all uploads and authorizes downloads. */
 
-import { type Actor, actorOf, isUnchanged } from '../api/actor.ts'
+import { type Actor, actorOf, isUnchanged, missingActorCode } from '../api/actor.ts'
 import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type {
@@ -121,7 +121,8 @@ export class FileStore implements FileService {
     const answer: OpenDone = (file) => clock.defer(() => done(file))
     group.readBarrier(options, (code) => {
       const caller = actorOf(options.principal)
-      if (code !== null || caller === null) return answer(refusal(code ?? 'UNAUTHENTICATED'))
+      if (code !== null || caller === null)
+        return answer(refusal(code ?? missingActorCode(options.principal)))
       findImpersonatedUsers(accounts, user === undefined ? [] : [user], caller, options, (targets, error) => {
         if (error !== null) return answer(error)
         let reader: Impersonation

@@ -1,6 +1,6 @@
 /** Download of a user's archive. Only its owner can read it: no role gives access to the exports of others. */
 
-import { actorOf } from '../api/actor.ts'
+import { actorOf, missingActorCode } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { ExportRequest, FileReader } from '../api/files.ts'
 import { clusterError, type StatementError } from '../api/sql.ts'
@@ -28,7 +28,8 @@ export function openExport(
   const answer: Done = (file) => clock.defer(() => done(file))
   group.readBarrier({ ...options, consistency: 'linearizable' }, (code) => {
     const caller = actorOf(options.principal)
-    if (code !== null || caller === null) return answer(clusterError(code ?? 'UNAUTHENTICATED'))
+    if (code !== null || caller === null)
+      return answer(clusterError(code ?? missingActorCode(options.principal)))
     if (caller.user !== user) return answer(failure('FOREIGN_EXPORT'))
     const job = group.state.tables.parquet.job(jobNumber(id))
     if (job === null || jobId(job) !== id || job.owner !== caller.owner || !isDownloadable(job))

@@ -1,6 +1,6 @@
 /** TopicService: consumes topics for the HTTP routes. It adds name lookup, authorization and waiting to Consumption. */
 
-import { actorOf } from '../api/actor.ts'
+import { actorOf, missingActorCode } from '../api/actor.ts'
 import { errorOf } from '../api/command-error.ts'
 import { clusterError } from '../api/sql.ts'
 import type {
@@ -120,7 +120,7 @@ export class TopicService implements TopicApi {
     const { group } = this.#host
     const options = call.options()
     const actor = actorOf(options.principal)
-    if (actor === null) return fail({ error: clusterError('UNAUTHENTICATED') })
+    if (actor === null) return fail({ error: clusterError(missingActorCode(options.principal)) })
     try {
       if (!isAtLeast(actor.role, 'service')) throw new SqlFailure('NOT_PERMITTED', ['consume topics'])
       const topic = topicNamed(group.state.tables.definitions, call.topic)

@@ -269,6 +269,8 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       return before
     const { principal } = this.#options
     const actor = actorOf(principal)
+    if (principal.account?.isForgotten)
+      throw new LiveFailure('SUBSCRIPTION_FAILED', 'NOT_READY: log in again')
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
     this.#account = principal.account?.now ?? null
     const plan = this.#hub.plans.get(this.#request, this.#context, actor)

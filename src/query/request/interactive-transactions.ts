@@ -3,7 +3,7 @@
  * can find it. Its timer runs only while there are any.
  */
 
-import { actorOf } from '../../api/actor.ts'
+import { actorOf, missingActorCode } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { InteractiveClient, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
@@ -33,7 +33,7 @@ export class InteractiveTransactions {
 
   run(request: SqlRequest, client: InteractiveClient, options: ExecuteOptions, done: AnswerCallback): void {
     const actor = actorOf(options.principal)
-    if (actor === null) return done(emptyAnswer(refusedWith('UNAUTHENTICATED').error, null))
+    if (actor === null) return done(emptyAnswer(refusedWith(missingActorCode(options.principal)).error, null))
     let transaction = this.#open.get(actor.owner)?.get(client.id)
     let statements: readonly ExecutableStatement[]
     try {

@@ -6,7 +6,7 @@
  * again. After several conflicts, it locks the tables that it reads before it takes its snapshot.
  */
 
-import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
+import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
 import { effectOfError, type RowSink, type StatementResult } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -89,7 +89,7 @@ export class RequestTransaction {
     const { session, control, options, step } = this.#executor
     const first = (step[0] as ExecutableStatement).statement
     const actor = actorOf(options.principal)
-    if (actor === null) return this.#end(refusedWith('UNAUTHENTICATED'))
+    if (actor === null) return this.#end(refusedWith(missingActorCode(options.principal)))
     this.#actor = actor
     control.isWriting = false
     session.endTransaction(false)

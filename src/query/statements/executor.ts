@@ -8,7 +8,7 @@
  * calls its parts, because it stores answers and retries conflicts between them.
  */
 
-import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
+import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
 import { awaitShards, type ShardsDone } from '../../api/catalog-wait.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest, type StatementError } from '../../api/sql.ts'
@@ -365,7 +365,7 @@ export class StatementExecutor implements SessionExecutor {
       if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
         return end(failed(new SqlFailure('SCHEMA_CHANGES')))
       const actor = this.#currentActor()
-      if (actor === null) return end(refusedWith('UNAUTHENTICATED'))
+      if (actor === null) return end(refusedWith(missingActorCode(this.options.principal)))
       const beganMs = host.clock.monotonicMs()
       try {
         run(actor, onOutcome)

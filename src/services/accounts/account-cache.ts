@@ -12,6 +12,7 @@ import { limits } from '../../protocol/limits.ts'
 class CachedAccount implements LiveAccount {
   readonly name: string
   now: Account | null
+  isForgotten = false
   readonly holders = new Set<{ readonly changed: () => void }>()
   readonly #cache: AccountCache
 
@@ -75,7 +76,7 @@ export class AccountCache {
 
   /** Called when this node's state was replaced, because the changes in between are unknown. */
   forgetAll(): void {
-    for (const known of [...this.#held.values(), ...this.#unheld.values()]) this.#set(known, null)
+    for (const known of [...this.#held.values(), ...this.#unheld.values()]) this.#forget(known)
   }
 
   /** Called when an account is added, held or released. A dropped account never returns to the cache. */
@@ -86,7 +87,12 @@ export class AccountCache {
     from.delete(name)
     to.set(name, account)
     const [oldest] = this.#unheld.size > limits.knownAccounts ? this.#unheld.values() : []
-    if (oldest !== undefined) this.#set(oldest, null)
+    if (oldest !== undefined) this.#forget(oldest)
+  }
+
+  #forget(known: CachedAccount): void {
+    known.isForgotten = true
+    this.#set(known, null)
   }
 
   #set(known: CachedAccount, now: Account | null): void {

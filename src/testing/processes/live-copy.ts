@@ -91,6 +91,8 @@ export class LiveCopy {
     old_values: old = [],
     message,
   }: Message): void {
+    // A node that installs a snapshot forgets its logins. It ends the stream, which then resumes on the next node.
+    if (type === 'error' && message?.startsWith('NOT_READY')) return
     assert.notEqual(type, 'error', message)
     if (type === 'initial_data_batch') {
       for (const row of rows) {

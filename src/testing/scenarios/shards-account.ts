@@ -148,8 +148,6 @@ export class ShardAccount {
   }
 
   #isExpected({ status, error }: SqlReply): boolean {
-    // A node that installs a snapshot forgets all logins, including those of running statements.
-    if (error?.code === 'MISSING_AUTHORIZATION') return true
     if (this.isRevoked && status < 500) return true
     return [429, 503, 504].includes(status) || EXPECTED_STATES.includes(error?.sqlstate ?? '')
   }
