@@ -153,6 +153,14 @@ describe('other histories are refused', () => {
   })
 })
 
+test('a long pipeline of unknown outcomes is decided quickly if a consecutive part of it ran', () => {
+  const pipeline = Array.from({ length: 20 }, (_, i) => op([i, 0], increment(2 ** i), null))
+  const verdictFor = (sum: number) =>
+    checkLinearizability([...pipeline, op([30, 31], get, value(`${sum}`))], keyModel, { steps: 1_000 }).kind
+  assert.equal(verdictFor(2 ** 20 - 2 ** 8), 'linearizable')
+  assert.equal(verdictFor(2 ** 20), 'unknown')
+})
+
 test('a search beyond its budget is unknown, not a success', () => {
   const operations = Array.from({ length: 24 }, (_, i) => op([i, 100 + i], set(`v${i}`), done))
   operations.push(op([200, 201], get, value('nobody')))

@@ -33,7 +33,12 @@ export function checkLinearizability<State, Input, Output>(
   let unknown: LinearizabilityVerdict | null = null
   for (const [key, ofKey] of byKey(operations)) {
     const relevant = ofKey.filter((each) => each.output !== null || !model.isRead(each.input))
-    const verdict = new Search(key, relevant, model, budget).run()
+    const search = (isInOrder: boolean): LinearizabilityVerdict =>
+      new Search(key, relevant, model, budget, isInOrder).run()
+    // The unanswered commands of a broken pipeline have too many orders to try, but usually ran as they were sent.
+    const hasPipeline = relevant.filter(({ output }) => output === null).length >= PIPELINE_LENGTH
+    if (hasPipeline && search(true).kind === 'linearizable') continue
+    const verdict = search(false)
     if (verdict.kind === 'illegal') return verdict
     if (verdict.kind === 'unknown') unknown ??= verdict
   }
@@ -74,12 +79,15 @@ interface Placed<State, Input, Output> {
 
 const STEPS = 2_000_000
 const EXPIRY_STEPS = 4_096
+const PIPELINE_LENGTH = 12
 
 class Search<State, Input, Output> {
   readonly #key: string
   readonly #operations: readonly HistoryOperation<Input, Output>[]
   readonly #model: SequentialModel<State, Input, Output>
   readonly #budget: CheckBudget
+  /** Of the operations with an unknown outcome, only consecutive ones are placed, so a failure proves nothing. */
+  readonly #isInOrder: boolean
   /** Placed operations with known and unknown outcomes. Separate sets keep both names short. */
   readonly #known: LinearizedSet
   readonly #unknown: LinearizedSet
@@ -97,7 +105,9 @@ class Search<State, Input, Output> {
     operations: readonly HistoryOperation<Input, Output>[],
     model: SequentialModel<State, Input, Output>,
     budget: CheckBudget,
+    isInOrder: boolean,
   ) {
+    this.#isInOrder = isInOrder
     this.#key = key
     this.#operations = operations.toSorted((a, b) => a.invoked - b.invoked)
     this.#model = model
@@ -169,8 +179,12 @@ class Search<State, Input, Output> {
   }
 
   #place(event: Event<Input, Output>): boolean {
-    this.#steps++
     const { input, output } = event.operation
+    if (this.#isInOrder && output === null) {
+      const last = this.#placed.findLast((each) => each.event.operation.output === null)
+      if (last !== undefined && event.index !== last.event.index + 1) return false
+    }
+    this.#steps++
     const next = this.#model.step(this.#state, input, output)
     if (next === ILLEGAL || this.#isRedundant(input, output, next)) return false
     return this.#add(event, next, false)
@@ -200,7 +214,7 @@ class Search<State, Input, Output> {
    */
   #isRedundant(input: Input, output: Output | null, next: State): boolean {
     const last = this.#placed[this.#placed.length - 1]
-    if (last === undefined || last.event.operation.output !== null) return false
+    if (this.#isInOrder || last === undefined || last.event.operation.output !== null) return false
     const without = this.#model.step(last.stateBefore, input, output)
     return without !== ILLEGAL && this.#model.keyOf(without) === this.#model.keyOf(next)
   }
