@@ -56,6 +56,8 @@ export class BackupScheduleFixture {
     params = {},
   }: BackupScheduleFixtureOptions = {}) {
     this.#isOwn = isOwn
+    // A leader may begin its first backup before all nodes are ready, but tests set up their faults only afterward.
+    let postponed: (() => void)[] | null = []
     const backups = (seams: SimSeams): BackupPlan => {
       const { process, disk: own, ...rest } = seams
       this.#shared ??= new SimDisk(process.world, 'shared')
@@ -63,11 +65,14 @@ export class BackupScheduleFixture {
       const target = directoryTarget({ disk, folder: FOLDER, ...rest })
       const open: BackupPlan['open'] = (done) =>
         process.defer(() => {
-          if (!this.isKeyFileHanging) done(null, target)
+          if (postponed !== null) postponed.push(() => open(done))
+          else if (!this.isKeyFileHanging) done(null, target)
         })
       return { destination: FOLDER, folder: isOwn ? FOLDER : null, open, everyMs, keep, log }
     }
     this.cluster = new SmallCluster({ backups, params, seed: 5 })
+    for (const open of postponed) open()
+    postponed = null
     this.random = this.cluster.world.random.fork('test')
   }
 
