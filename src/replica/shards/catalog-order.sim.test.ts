@@ -127,11 +127,13 @@ test('M10: a snapshot is installed only when the meta replica has its catalog, a
 })
 
 test('M10: a shard that a restart has put ahead serves nothing until the meta replica has replayed as far', () => {
-  const { cluster, n1, n3 } = start()
+  const { cluster, n1, n2, n3 } = start()
+  // No later entry, such as the shard's report, may make the commit index of the meta group durable on n3.
+  n2.deafGroups.add(1)
   const record = appendRecord(cluster, n1)
   cluster.until('the meta replica has it', () => versionOn(n3, 0) === record)
-  // No later entry makes the commit index of the meta group durable.
   n3.deafGroups.add(0)
+  n2.deafGroups.clear()
   cluster.until('the shard has it', () => versionOn(n3, 1) === record)
   cluster.ask(n3, (_node, answer) => compact(n3, answer))
   n3.crash()
@@ -139,8 +141,8 @@ test('M10: a shard that a restart has put ahead serves nothing until the meta re
   cluster.until('it has started', () => n3.isUp)
   const { appliedIndex } = groupOn(n3, 1).cluster
   write(cluster, n1)
-  assert.equal(read(cluster, n3, 'stale'), 'BEHIND')
-  assert.deepEqual([versionOn(n3, 0), versionOn(n3, 1)], [record - 1, record])
+  const answer = read(cluster, n3, 'stale')
+  assert.deepEqual([versionOn(n3, 0), versionOn(n3, 1), answer], [record - 1, record, 'BEHIND'])
   assert.equal(groupOn(n3, 1).cluster.appliedIndex, appliedIndex)
   n3.deafGroups.clear()
   cluster.startAll()
