@@ -8,7 +8,7 @@ const sources = readSources(join(import.meta.dirname, '..', '..'))
 const byPath = new Map(sources.map((file) => [file.path, file]))
 const tests = sources.filter((file) => file.isTest).map((file) => file.path)
 
-/** Whether a test file, or a test helper that it loads, imports node:child_process. */
+/** Whether a test file, or a test helper that it loads, imports node:child_process or the embedded server. */
 function spawnsProcesses(path: string): boolean {
   const loaded = new Set([path])
   for (const next of loaded) {
@@ -16,6 +16,7 @@ function spawnsProcesses(path: string): boolean {
     if (file === undefined) continue
     if (file.imports.some(({ from, typeOnly }) => from === 'node:child_process' && !typeOnly)) return true
     for (const entry of localImports(file)) {
+      if (!entry.typeOnly && entry.path === 'src/embedded/index.ts') return true
       if (!entry.typeOnly && entry.path.includes('/testing/')) loaded.add(entry.path)
     }
   }
