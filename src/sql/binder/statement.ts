@@ -10,6 +10,7 @@ import type { NameScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { TableStatistics } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
 import type { ViewSource } from '../schema/objects.ts'
 import {
@@ -34,6 +35,8 @@ export interface PlanContext {
   readonly inputs: StatementInputs
   /** Returns the row count of a table. */
   readonly rowsOf: (table: number) => number
+  /** Returns null for a table that has no statistics. */
+  readonly statisticsOf?: (table: TableDefinition) => TableStatistics | null
   /** If false, the query is planned as written, with full scans and nested loops. Tests compare the results. */
   readonly rewrites?: boolean
   /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */

@@ -10,22 +10,16 @@ import type { TableDefinition } from '../schema/definition.ts'
 import { plainIndexes } from '../schema/index-keys.ts'
 import { chooseAccessPath } from './access-path.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
+import { BUILD_COST, GET_COST, OVERFLOW_COST, PROBE_COST, ROW_COST, SEEK_COST } from './costs.ts'
 import { type JoinKey, type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
-import { distinctOn, type Planning, type PlanScope, ROW_COST } from './planning.ts'
+import { distinctOn, type Planning, type PlanScope } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 
-/** The cost of adding a row to a hash table, and of probing it. */
-const BUILD_COST = 3
-const PROBE_COST = 0.5
-/** The cost of reading a row by its primary key, of finding the start of a range, and of a row found in an index. */
-const GET_COST = 20
-const SEEK_COST = 35
+/** The cost of a row found in an index. */
 const INDEXED_ROW_COST = 30
 /** The rows that a hash table is expected to hold within the memory limit, and that a chunk of a lookup join holds. */
 const MAX_BUILD_ROWS = 300_000
 const CHUNK_ROWS = 80_000
-/** Added to the cost of each row beyond that, so that almost any plan that fits is preferred. */
-const OVERFLOW_COST = 100
 
 /** Units of the cost meter for weighing the methods of one join. */
 const PLANNING_COST = 30_000

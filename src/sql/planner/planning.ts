@@ -14,8 +14,9 @@ import { conjunction, conjunctsOf, usesOuterValue } from '../expression-binder/c
 import { hoist, rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import { ROW_COST } from './costs.ts'
 import { expressionsOf, inputsOf, type PlanNode, type SharedTable } from './plan.ts'
-import { selectivityOf } from './selectivity.ts'
+import { DEFAULT_ESTIMATOR, type Estimator, selectivityOf } from './selectivity.ts'
 
 /** Where a part of the plan runs. */
 export interface PlanScope {
@@ -44,6 +45,9 @@ export interface RelationSize {
   readonly rows: number
   readonly table: TableDefinition | null
 }
+
+/** The assumed number of rows in a group. */
+const GROUP_ROWS = 10
 
 export class Planning {
   readonly statement: StatementBinding
@@ -75,6 +79,15 @@ export class Planning {
   /** Charges work whose amount does not follow from the size of the statement. One unit is about a nanosecond. */
   charge(units: number): void {
     this.statement.context.inputs.meter.charge(units)
+  }
+
+  estimatorOf(_table: TableDefinition): Estimator {
+    return DEFAULT_ESTIMATOR
+  }
+
+  /** The number of distinct values of `keys` among `rows` rows. Their sources must have been planned. */
+  groupsOf(keys: readonly Expression[], rows: number): number {
+    return keys.length === 0 ? 1 : Math.max(1, rows / GROUP_ROWS)
   }
 
   newSlot(): number {
@@ -146,9 +159,6 @@ export function sharedTable(name: string, query: BoundQuery, scope: PlanScope): 
     isWriting: query.write !== null,
   }
 }
-
-/** The cost of passing one row through an operator. */
-export const ROW_COST = 0.3
 
 export function filtered(input: PlanNode, conjuncts: readonly Expression[]): PlanNode {
   const condition = conjunction(conjuncts)

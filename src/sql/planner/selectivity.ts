@@ -2,6 +2,8 @@
 
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import type { IndexDefinition } from '../schema/definition.ts'
+import type { RangeBound } from './constraints.ts'
 
 const EQUAL = 0.05
 const INEQUALITY = 0.33
@@ -36,4 +38,38 @@ export function selectivityOf(condition: Expression): number {
     default:
       return OTHERS
   }
+}
+
+/** The key ranges of an access path. A point that is the constant NULL stands for IS NULL. */
+export interface EstimatedRanges {
+  /** Null for the primary key. The columns of an index are followed by those of the primary key. */
+  readonly index: IndexDefinition | null
+  readonly points: readonly (readonly Expression[])[]
+  readonly low: RangeBound | null
+  readonly high: RangeBound | null
+}
+
+/** Estimates fractions of one table's rows. Columns are numbered by their ids. */
+export interface Estimator {
+  readonly hasStatistics: boolean
+  /** The fraction that satisfies all of the conditions. */
+  ofConditions(conjuncts: readonly Expression[]): number
+  /** The fraction in the ranges, which allows for the predicate of a partial index but not for uniqueness. */
+  ofRanges(ranges: EstimatedRanges): number
+}
+
+const POINT = 0.01
+const BETWEEN = 0.1
+const BOUND = 0.3
+/** A partial index is made for the few rows that matter. */
+const PARTIAL = 0.1
+
+/** For a table without statistics. */
+export const DEFAULT_ESTIMATOR: Estimator = {
+  hasStatistics: false,
+  ofConditions: (conjuncts) => conjuncts.reduce((all, one) => all * selectivityOf(one), 1),
+  ofRanges: ({ index, points, low, high }) =>
+    points.reduce((all, { length }) => all * Math.min(1, POINT * length), 1) *
+    (index?.predicate === undefined ? 1 : PARTIAL) *
+    (low === null && high === null ? 1 : low === null || high === null ? BOUND : BETWEEN),
 }

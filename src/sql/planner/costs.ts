@@ -1,0 +1,19 @@
+/** The cost model, which access paths, joins and sorts share. The unit is the work of reading one row in a table scan. */
+
+/** Passing one row through an operator. */
+export const ROW_COST = 0.3
+/** Sorting one row. */
+export const SORT_COST = 2
+/** Adding a row to a hash table, and probing the table. */
+export const BUILD_COST = 3
+export const PROBE_COST = 0.5
+/** Reading an index entry without its row. */
+export const ENTRY_COST = 1
+/** Reading an index entry and fetching its row. */
+export const LOOKUP_COST = 10
+/** Computing a primary key and reading its row. */
+export const GET_COST = 20
+/** Computing a key range and finding its start. */
+export const SEEK_COST = 35
+/** Added for each row of a hash table that is not expected to fit in memory, so that almost any other plan wins. */
+export const OVERFLOW_COST = 100
