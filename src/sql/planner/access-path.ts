@@ -38,6 +38,8 @@ export interface AccessRequest extends ValueKnowledge {
   readonly order: readonly SortKey[] | null
   /** The number of rows that will be consumed in that order, or Infinity for all. */
   readonly take: number
+  /** Paths that have the order are preferred, whatever the others cost. */
+  readonly requiresOrder?: boolean
   /** If absent, partial and expression indexes are not used. */
   readonly holds?: ValueTest
 }
@@ -90,7 +92,10 @@ export function chooseAccessPath(table: TableDefinition, request: AccessRequest)
     const isJoined = paths.some(({ points }) => points.some(([first]) => first && usesOuterValue(first)))
     const cost = (path: AccessPath): number =>
       costOf(path, conditions.length, isJoined && !isNarrowed(path) ? Number.POSITIVE_INFINITY : request.take)
-    return paths.reduce((best, path) => (cost(path) < cost(best) ? path : best))
+    const ordered = request.requiresOrder === true ? paths.filter(({ isOrdered }) => isOrdered) : []
+    return (ordered.length > 0 ? ordered : paths).reduce((best, path) =>
+      cost(path) < cost(best) ? path : best,
+    )
   }
   const { stated, withImplied } = constraintsOf(conditions, request)
   const best = cheapest(indexes, stated)

@@ -11,8 +11,9 @@ import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { isNarrowed } from './access-path.ts'
 import { correlatedConditions, isMovable, relationsIn } from './conjuncts.ts'
 import type { LateralNode } from './plan.ts'
+import { planScan } from './plan-scan.ts'
 import { outerValue, type PlanScope } from './planning.ts'
-import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest, planScan } from './sources.ts'
+import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest } from './sources.ts'
 
 /** A comparison of a column with a calculation that is the same for all rows. */
 interface ComputedKey {

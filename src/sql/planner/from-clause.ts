@@ -21,8 +21,9 @@ import { equivalences, type JoinItem, joinItems } from './join-items.ts'
 import { lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
 import type { LateralNode, PlanNode } from './plan.ts'
+import { planScan } from './plan-scan.ts'
 import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
-import { ANY_ORDER, type OrderRequest, planScan, planSource } from './sources.ts'
+import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
 
 export interface PlannedFrom {
   readonly node: PlanNode
