@@ -23,6 +23,7 @@ import {
   type Subquery,
 } from './bound-query.ts'
 import { type ColumnExpression, relationOf } from './column-numbers.ts'
+import type { Rewrite } from './rewrites.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
 import type { RelationUse, StatementUses } from './uses.ts'
@@ -37,8 +38,8 @@ export interface PlanContext {
   readonly rowsOf: (table: number) => number
   /** Returns null for a table that has no statistics. */
   readonly statisticsOf?: (table: TableDefinition) => TableStatistics | null
-  /** If false, the query is planned as written, with full scans and nested loops. Tests compare the results. */
-  readonly rewrites?: boolean
+  /** Tests turn rewrites off with this, and compare the results. */
+  readonly allows?: (rewrite: Rewrite) => boolean
   /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */
   readonly isInView?: boolean
   readonly observer?: BindingObserver

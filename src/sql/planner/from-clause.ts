@@ -40,7 +40,8 @@ export function planFrom(
   request: OrderRequest,
   scope: PlanScope,
 ): PlannedFrom {
-  if (!scope.planning.rewrites) return { node: filtered(planAsWritten(from, scope), where), isOrdered: false }
+  if (!scope.planning.allows('join planning'))
+    return { node: filtered(planAsWritten(from, scope), where), isOrdered: false }
   const resolved = where.map((one) => resolveOuter(one, scope))
   const { conjuncts, parameters } = withComputedKeys(from, resolved, request, scope)
   if (parameters.length === 0) return planItems(from, conjuncts, request, scope)

@@ -21,7 +21,7 @@ const GROUP_ROWS = 10
 export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanScope): PlanNode {
   const isPlain = grouping.sets === null
   const shortcut =
-    scope.planning.rewrites && isPlain
+    scope.planning.allows('aggregate shortcuts') && isPlain
       ? (storedCount(query, grouping) ?? groupedByOuter(query, grouping, scope))
       : null
   if (shortcut !== null) return filtered(shortcut, grouping.having)

@@ -41,7 +41,7 @@ export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
   const rows = joinedRows(request, planning)
   // A lookup join wins a tie, because it adapts to the actual number of rows.
   const all = [lookupJoin(request, rows, planning)]
-  const isFree = !keepsOrder && planning.rewrites
+  const isFree = !keepsOrder && planning.allows('swapped joins')
   if (isFree && type === 'inner') all.push(lookupJoin(swapped(request), rows, planning))
   if (isFree && type === 'semi') all.push(lookupsFromSubquery(request, rows, planning))
   all.push(hashJoin(request, 'right', rows, scope))
@@ -66,7 +66,7 @@ export function hashJoin(
   const isReused =
     runs > 1 &&
     !isMarked &&
-    planning.rewrites &&
+    planning.allows('reused hash tables') &&
     !planning.isCorrelated(build) &&
     !keys.some((key) => usesOuterValue(key[builds === 'left' ? 0 : 1]))
   // Each row of the result must belong to one row of the build side, and a scan must return the same rows again.

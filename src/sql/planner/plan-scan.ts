@@ -44,7 +44,7 @@ export function planScan(
   const usable = isDeleted ? { ...table, indexes: [] } : table
   const path = chooseAccessPath(usable, {
     tableRows,
-    where: planning.rewrites ? filter : null,
+    where: planning.allows('key ranges') ? filter : null,
     order:
       isOwn === false || (isSystem && order !== null && order.length > 0)
         ? UNKNOWN_ORDER

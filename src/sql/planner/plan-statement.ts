@@ -117,7 +117,9 @@ function planSubquery(
   const query = isExists ? forExists(withoutLimit(bound, planning)) : bound
   const root = planQuery(query, relation, [], { planning, outer, runs })
   const isRepeatable =
-    planning.rewrites && !bound.isVolatile && !bound.outer.some(({ type }) => INEXACT.includes(type.kind))
+    planning.allows('cached subqueries') &&
+    !bound.isVolatile &&
+    !bound.outer.some(({ type }) => INEXACT.includes(type.kind))
   const columns = isExists ? [] : columnsOfRelation(bound, relation)
   return { ...subquery, root, columns, slots, isCacheable: slots.length === 0 || isRepeatable }
 }

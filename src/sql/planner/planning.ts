@@ -8,6 +8,7 @@ import {
   type NamedExpression,
 } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
+import type { Rewrite } from '../binder/rewrites.ts'
 import type { StatementBinding } from '../binder/statement.ts'
 import type { Expression } from '../expression/expression.ts'
 import { conjunction, conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
@@ -55,7 +56,6 @@ export class Planning {
   readonly planQuery: PlanQuery
   /** The statement locks or writes rows. */
   readonly hasLocks: boolean
-  readonly rewrites: boolean
   readonly taken: Expression[] = []
   readonly sizes = new Map<number, RelationSize>()
   /** For a column that inner joins make equal to others: all of these columns. */
@@ -73,7 +73,11 @@ export class Planning {
     this.hasLocks = hasLocks
     this.statement = statement
     this.planQuery = planQuery
-    this.rewrites = statement.context.rewrites !== false
+  }
+
+  /** Ask this last, once the rewrite is known to apply: tests plan a query again for each rewrite that it asks about. */
+  allows(rewrite: Rewrite): boolean {
+    return this.statement.context.allows?.(rewrite) ?? true
   }
 
   /** Charges work whose amount does not follow from the size of the statement. One unit is about a nanosecond. */

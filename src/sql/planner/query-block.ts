@@ -66,7 +66,8 @@ export function planPrepared(
 function planShared(common: CommonTable, scope: PlanScope): readonly SharedTable[] {
   const { name, query, references, isMaterialized } = common
   const { planning } = scope
-  const isInlined = references === 1 && !isMaterialized && !query.isVolatile && planning.rewrites
+  const isInlined =
+    references === 1 && !isMaterialized && !query.isVolatile && planning.allows('inlined WITH')
   if (isInlined || (references === 0 && query.write === null)) return []
   const table = sharedTable(name, query, scope)
   planning.shared.set(common, table)

@@ -122,7 +122,7 @@ function hashedByOuter(
 }
 
 export function isWorthHashing(rows: number, { runs, planning }: PlanScope): boolean {
-  return runs >= HASHED_RUNS && rows <= MAX_HASHED_ROWS && planning.rewrites
+  return runs >= HASHED_RUNS && rows <= MAX_HASHED_ROWS && planning.allows('hashed subqueries')
 }
 
 /** The rows of `right` whose keys equal outer values. */

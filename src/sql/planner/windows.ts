@@ -41,7 +41,7 @@ export function planWindows(
     if (served < 0) sorted = keys
     node = planWindow(node, window, served < 0, planning)
   }
-  return { node, isOrdered: planning.rewrites && isPrefix(request.order, sorted, planning) }
+  return { node, isOrdered: planning.allows('window order') && isPrefix(request.order, sorted, planning) }
 }
 
 /** Whether rows that are sorted by `sorted` are also sorted by `keys`. */

@@ -152,7 +152,7 @@ export class QueryComparison {
     const rowsOf = (table: number): number => this.#plannedRows.get(table) ?? 0
     return startSelect(
       text,
-      { definitions: tables.definitions, namespace: 'o', rowsOf, rewrites },
+      { definitions: tables.definitions, namespace: 'o', rowsOf, allows: () => rewrites },
       (table: TableDefinition) => wrap(storedSource(table, 'root', tables.rowsOf(table.id), pinned)),
     )
   }

@@ -1,0 +1,25 @@
+/**
+ * Rewrite switches (P9): a name for each optimization of the planner, so that tests can turn it off alone. With all of
+ * them off, a query is planned as written, with full scans and nested loops.
+ */
+
+export const REWRITES = [
+  // Access paths
+  'key ranges',
+
+  // Join order and methods
+  'join planning',
+  'swapped joins',
+  'reused hash tables',
+
+  // Order, limits and grouping
+  'window order',
+  'aggregate shortcuts',
+
+  // Subqueries and conditions
+  'inlined WITH',
+  'cached subqueries',
+  'hashed subqueries',
+] as const
+
+export type Rewrite = (typeof REWRITES)[number]
