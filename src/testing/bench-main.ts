@@ -18,6 +18,7 @@
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
+ *   npm run bench -- --app              the statements of ORMs and queues, compared with PostgreSQL (app/app-bench.ts)
  *   npm run bench -- --vectors          exact vector search, compared with pgvector (vector-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --shards           a USER table with and without shards, failover, idle shards (shards-bench.ts)
@@ -30,12 +31,14 @@
  * list,set,hash,zset and --seconds N, the length of one run.
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
+ * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
  * --shards takes --rounds N, and --turns OTHER to add another build without shards.
  */
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { appBench } from './bench/app/app-bench.ts'
 import { backupBench } from './bench/backup-bench.ts'
 import { blockingBench } from './bench/blocking-bench.ts'
 import { bullmqBench } from './bench/bullmq-bench.ts'
@@ -72,7 +75,7 @@ const { values } = parseArgs({
     caches: { type: 'boolean', default: false },
     collections: { type: 'boolean', default: false },
     members: { type: 'string', default: '1000,1000000' },
-    seconds: { type: 'string', default: '1' },
+    seconds: { type: 'string' },
     types: { type: 'string', default: '' },
     waiting: { type: 'boolean', default: false },
     bullmq: { type: 'boolean', default: false },
@@ -88,6 +91,9 @@ const { values } = parseArgs({
     protocol: { type: 'string', default: 'simple' },
     scans: { type: 'boolean', default: false },
     tpch: { type: 'boolean', default: false },
+    app: { type: 'boolean', default: false },
+    schema: { type: 'string' },
+    statements: { type: 'string' },
     scale: { type: 'string' },
     queries: { type: 'string' },
     live: { type: 'boolean', default: false },
@@ -97,8 +103,8 @@ const { values } = parseArgs({
   },
 })
 
-function positive(name: 'rounds' | 'minutes' | 'seconds'): number {
-  const number = Number(values[name])
+function positive(name: 'rounds' | 'minutes' | 'seconds', fallback = 1): number {
+  const number = Number(values[name] ?? fallback)
   assert.ok(number > 0, `--${name} requires a number above 0`)
   return number
 }
@@ -140,6 +146,11 @@ function bench(): Promise<readonly object[]> {
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)
     return tpchBench({ scales, queries: values.queries?.split(',').map(Number), rounds, folder }, print)
+  }
+  if (values.app) {
+    const { schema, statements } = values
+    const ms = 1_000 * positive('seconds', 0.25) * share
+    return appBench({ schema, statements, queries: values.queries?.split(','), rounds, ms, folder }, print)
   }
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)

@@ -1,5 +1,5 @@
 /** Statistics for scenarios: median, maximum, the load on the machine, and the resources that a process uses. */
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 
 /** The clock tick in which Linux counts CPU time. */
@@ -16,6 +16,10 @@ export function summarize(values: readonly number[]): Summary {
   const sorted = [...values].sort((a, b) => a - b)
   const median = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0
   return { count: sorted.length, median, max: sorted.at(-1) ?? 0 }
+}
+
+export function geometricMean(values: readonly number[]): number {
+  return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length)
 }
 
 /** The state of the machine during a measurement, to be reported with every result. */
@@ -42,6 +46,27 @@ export function exitedChildrenUs(pid: number): number {
 function statUs(path: string, at: number): number {
   const fields = readFileSync(path, 'latin1').split(') ')[1]?.split(' ') ?? []
   return (Number(fields[at]) + Number(fields[at + 1])) * TICK_US
+}
+
+/**
+ * Returns a clock of the CPU time of all threads of a process, in microseconds. Unlike cpuUs(), it is not rounded to
+ * clock ticks. A thread that has exited counts with the time that it had at the last reading.
+ */
+export function preciseCpuClock(pid: number): () => number {
+  const threadNs = new Map<string, number>()
+  return () => {
+    for (const thread of readdirSync(`/proc/${pid}/task`)) {
+      try {
+        threadNs.set(
+          thread,
+          Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10),
+        )
+      } catch (error) {
+        if (thread === `${pid}`) throw error
+      }
+    }
+    return [...threadNs.values()].reduce((sum, ns) => sum + ns, 0) / 1_000
+  }
 }
 
 /** The current or the peak resident memory of a process, in bytes. */

@@ -6,6 +6,7 @@
  */
 
 import assert from 'node:assert/strict'
+import { geometricMean } from '../../processes/statistics.ts'
 import { interleave } from '../interleave.ts'
 import { type Print, printTable, withCommas } from '../markdown-table.ts'
 import { getRequest } from '../requests.ts'
@@ -112,7 +113,7 @@ function printTimes(scale: number, rows: readonly TpchRow[], print: Print): void
     ]),
     print,
   )
-  const mean = Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length)
+  const mean = geometricMean(ratios)
   const summary = `geometric mean ${mean.toFixed(2)}, highest ${Math.max(...ratios).toFixed(2)}`
   print(`\nScale ${scale}: the answers are equal. Ratios: ${summary}`)
 }
