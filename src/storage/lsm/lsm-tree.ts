@@ -33,6 +33,7 @@ import type { SSTableSet } from './sstable-set.ts'
 import { LsmState } from './state.ts'
 import { storeStatus } from './status.ts'
 import { StoreResources } from './store-resources.ts'
+import { GapDiscovery } from './tombstone-gaps.ts'
 import { GarbageEstimator } from './tombstone-garbage.ts'
 import {
   MISS,
@@ -59,7 +60,7 @@ const SSTABLE_BYTES_MIN = 1024 * 1024
 const OVERSHOOT_BYTES = 32 * 1024 * 1024
 /** A range tombstone is charged as this many memtable bytes. That causes earlier seals, which keeps them few. */
 const DROP_CHARGE = 256 * 1024
-/** The row limit of the scan that discovers tombstone gaps for later listings. */
+/** The row limit of the scan that discovers tombstone gaps for later pins. */
 const GAP_ROWS = 256
 /** Keys that a synchronous range examines before it gives up with MISS. */
 const RANGE_MAX = 20_000
@@ -134,9 +135,8 @@ class LsmTree implements Store {
     this.#fetches = new Fetches(this.#state, this.#pins, resources.fetches, options.clock)
     this.#scans = new LiveScans(this.#state, options.clock)
     const scheduler = options.scheduler ?? new Scheduler(options.clock)
-    this.#statePins = new StatePins(this.#state, scheduler, resources.pins, (from, to) =>
-      this.fetchRange(from, to, GAP_ROWS, () => {}),
-    )
+    const discovery = new GapDiscovery((from, to, done) => this.fetchRange(from, to, GAP_ROWS, done, 0))
+    this.#statePins = new StatePins(this.#state, scheduler, resources.pins, discovery.request)
     this.#index = this.manifestIndex
     this.#term = this.manifestTerm
     this.#compactionRunner = new CompactionRunner({

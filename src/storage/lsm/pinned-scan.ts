@@ -27,8 +27,10 @@ const LONG_READ_AHEAD = 64
 
 /** A scan of consecutive blocks brings this many into the CPU's cache at a time. */
 const TOUCHED_BLOCKS = 8
-/** A range with this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
-const DELETED_MANY = 8_000
+/** After this many consecutive tombstones, and each multiple of it, the scan checks whether it is in a known gap. */
+const GAP_CHECK_INTERVAL = 16
+/** O10: this many consecutive tombstones trigger a scan of the newest state, so that later pins know the gap. */
+const DELETED_MANY = 256
 /** Fewer rows are visited one by one. */
 const SPAN_MIN = 8
 const STOPPED = -1
@@ -40,7 +42,7 @@ type SSTableSource = RunSource | ReverseRunSource
 type AnySource = PinnedMemtableSource | SSTableSource
 
 /** Scans a range of the newest state to discover its tombstone gaps. */
-export type FindGaps = (from: ByteString, to: ByteString | null) => void
+export type FindGaps = (from: ByteString, to: ByteString) => void
 
 export class PinnedScan {
   readonly #pin: PinnedSources
@@ -68,8 +70,11 @@ export class PinnedScan {
   #lastBlock = -2
   readonly #view = new RowView()
   readonly #hasDrops: boolean
-  /** The number of deleted keys that were skipped in the current range. */
+  /** The number of tombstones since the last row or the start of the range. */
   #deleted = 0
+  /** A cursor near the first of those tombstones, once one is known. */
+  #deletedFrom: ByteString | null
+  #isGapCheckDue = false
 
   constructor(pin: PinnedSources, range: ScanRange, visit: VisitBorrowedRow, findGaps: FindGaps) {
     const { from, to, reverse, following = [] } = range
@@ -86,6 +91,7 @@ export class PinnedScan {
     this.#end = (following.at(-1) ?? range).to
     this.#isReverse = reverse
     this.#cursor = reverse ? to : from
+    this.#deletedFrom = this.#cursor
     this.#hasDrops = pin.drops.touches(from, this.#end)
   }
 
@@ -94,12 +100,14 @@ export class PinnedScan {
     slice.keep?.(sizeOfHeld(this.#held))
     this.#missing = []
     const before = this.#cursor
-    if (before !== null) this.#cursor = this.#pin.gaps[this.#isReverse ? 'ahead' : 'behind'](before)
+    this.#skipGap()
     try {
-      const sources = this.#sources()
+      let sources = this.#sources()
       while (this.#missing.length === 0) {
-        if (!this.#walk(sources, slice)) return 'again'
-        if (!this.#nextRange(sources)) return 'done'
+        const outcome = this.#walk(sources, slice)
+        if (outcome === 'again') return outcome
+        if (outcome === 'skipped') sources = this.#sources()
+        else if (!this.#nextRange(sources)) return 'done'
       }
     } catch (error) {
       if (error !== MISS) throw error
@@ -128,14 +136,13 @@ export class PinnedScan {
 
   /** Ends the current range, and moves the sources to the next one, if there is any. May throw MISS. */
   #nextRange(sources: AnySource[]): boolean {
-    if (this.#deleted >= DELETED_MANY) this.#findGaps(this.#from, this.#to)
     const range = this.#isStopped ? undefined : this.#following[this.#begun++]
     if (range === undefined) return false
     const from = this.#pin.gaps.behind(range.from)
     this.#from = range.from
     this.#to = range.to
     this.#cursor = from
-    this.#deleted = 0
+    this.#resetDeleted(range.from)
     this.#loads = 0
     for (let i = sources.length - 1; i >= 0; i--) {
       const source = sources[i] as PinnedMemtableSource | RunSource
@@ -151,17 +158,51 @@ export class PinnedScan {
     return true
   }
 
-  /** Returns false if the slice ran out. Throws MISS after visiting every row before the missing block. */
-  #walk(sources: AnySource[], slice: Slice): boolean {
+  #resetDeleted(from: ByteString | null = null): void {
+    this.#deleted = 0
+    this.#deletedFrom = from
+  }
+
+  /** Counts a tombstone. If it returns true, #walk() must get control before the next record. */
+  #onDeleted(): boolean {
+    this.#isGapCheckDue = ++this.#deleted % GAP_CHECK_INTERVAL === 0
+    return this.#isGapCheckDue
+  }
+
+  /** Like #skipGap(), but also reports a long stretch of tombstones, because the consumer may never finish the scan. */
+  #checkGap(): boolean {
+    const cursor = this.#cursor as ByteString
+    this.#isGapCheckDue = false
+    this.#deletedFrom ??= cursor
+    if (this.#deleted >= DELETED_MANY) {
+      if (this.#isReverse) this.#findGaps(cursor, this.#deletedFrom)
+      else this.#findGaps(this.#deletedFrom, cursor)
+    }
+    return this.#skipGap()
+  }
+
+  /** Moves the cursor out of a known gap. Returns false if it is in none. */
+  #skipGap(): boolean {
+    const before = this.#cursor
+    if (before !== null) this.#cursor = this.#pin.gaps[this.#isReverse ? 'ahead' : 'behind'](before)
+    return this.#cursor !== before
+  }
+
+  /**
+   * 'again' means that the slice ran out, and 'skipped' that the cursor has left the sources behind. Throws MISS after
+   * visiting every row before the missing block.
+   */
+  #walk(sources: AnySource[], slice: Slice): 'ended' | 'again' | 'skipped' {
     let mustFinishKey = false
     while (mustFinishKey || slice.shouldContinue()) {
       mustFinishKey = false
+      if (this.#isGapCheckDue && this.#checkGap()) return 'skipped'
       const top = this.#top(sources)
-      if (top === null || this.#isBeyond(top.key)) return true
+      if (top === null || this.#isBeyond(top.key)) return 'ended'
       const { key } = top
       if (!this.#isReverse && !this.#hasDrops) {
         const outcome = this.#walkAlone(top, sources, slice)
-        if (outcome === 'ended') return true
+        if (outcome === 'ended') return outcome
         if (outcome === 'walked') continue
       }
       const address = top instanceof PinnedMemtableSource ? top.address() : 0
@@ -175,15 +216,18 @@ export class PinnedScan {
       const isDropped = this.#hasDrops && this.#pin.drops.covers(key, top.version(address))
       const value = isDropped ? null : top.value(address)
       this.#cursor = this.#isReverse ? key : `${key}\0`
-      if (value === null) this.#deleted++
-      else this.#isStopped = !this.#visit(this.#view.set(key, value))
-      if (this.#isStopped) return true
+      if (value === null) this.#onDeleted()
+      else {
+        this.#resetDeleted()
+        this.#isStopped = !this.#visit(this.#view.set(key, value))
+        if (this.#isStopped) return 'ended'
+      }
       advance(
         sources,
         sources.filter((source) => source.key === key),
       )
     }
-    return false
+    return 'again'
   }
 
   /**
@@ -209,7 +253,8 @@ export class PinnedScan {
       let staysAlone = false
       try {
         if (!top.moveTo(at)) sources.splice(sources.indexOf(top), 1)
-        else staysAlone = at === count && (limit === null || isBelow(top, limit)) && slice.shouldContinue()
+        else if (at === count && !this.#isGapCheckDue)
+          staysAlone = (limit === null || isBelow(top, limit)) && slice.shouldContinue()
       } finally {
         // The next block moves the cursor anyway, so its key is created only at the end or after a miss.
         if (!staysAlone)
@@ -238,11 +283,14 @@ export class PinnedScan {
         // Rows that the visitor declined are not offered again.
         singleUntil = at + count
         at += consumed
+        if (count > 0) this.#resetDeleted()
         if (consumed > 0) continue
       }
       const isRow = records.view(at++, view)
-      if (isRow === false) this.#deleted++
-      else if (isRow === true && !visit(view)) return STOPPED
+      if (isRow === true) {
+        this.#resetDeleted()
+        if (!visit(view)) return STOPPED
+      } else if (isRow === false && this.#onDeleted()) break
     } while (at < end && slice.shouldContinue())
     return at
   }

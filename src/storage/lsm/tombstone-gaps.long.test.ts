@@ -7,7 +7,7 @@ import { CountedSlice } from '../../testing/counted-slice.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { numberedKey, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { receiveSnapshot } from '../../testing/storage/store-transfer.ts'
-import { TombstoneGaps } from './tombstone-gaps.ts'
+import { GapDiscovery, TombstoneGaps } from './tombstone-gaps.ts'
 import type { Row } from './types.ts'
 
 const MANY = 1_000_000
@@ -153,6 +153,64 @@ for (const reverse of [false, true]) {
     kept.release()
   })
 }
+
+/** Reads two rows and abandons the scan, as a LIMIT does. The scan asks its slice at least once for each record. */
+function poll({ store, world }: StoreFixture, reverse: boolean): { keys: ByteString[]; records: number } {
+  const pin = store.pin()
+  const keys: ByteString[] = []
+  let [records, loads] = [0, 0]
+  const walk = pin.walk(
+    { from: '', to: null, reverse },
+    ({ key }) => keys.push(key) > 0,
+    () => loads++,
+  )
+  while (keys.length < 2) {
+    const before = loads
+    const outcome = walk.step({ shouldContinue: () => ++records > 0 && keys.length < 2 })
+    if (outcome === 'waiting') world.runUntil(() => loads > before, 'blocks')
+    else assert.equal(outcome, 'again')
+  }
+  pin.release()
+  return { keys, records }
+}
+
+for (const reverse of [false, true]) {
+  for (const isFlushed of [false, true]) {
+    test(`O10: polls skip the deleted jobs after one that is stuck (${JSON.stringify({ reverse, isFlushed })})`, () => {
+      const [finished, all] = isFlushed ? [10_000, 15_000] : [100_000, 105_000]
+      const job = (n: number): ByteString => numberedKey(reverse ? all - n : n)
+      const fixture = new StoreFixture({ memtableBytes: 64 * 1024 * 1024, blockCacheBytes: 64 * 1024 * 1024 })
+      const store = fixture.open()
+      for (let n = 0; n <= all; n++) store.put(job(n), Buffer.from('value'))
+      store.endEntry(1, 1)
+      if (isFlushed) fixture.flush(1)
+      for (let index = 2, next = 1, end = finished; end < all; index++, end += 100) {
+        while (next < end) store.put(job(next++), null)
+        store.endEntry(index, 1)
+        const { keys, records } = poll(fixture, reverse)
+        assert.deepEqual(keys, [job(0), job(next)])
+        assert.ok(
+          end === finished ? records > 0.9 * finished : records < 500,
+          `${records} records at job ${end}`,
+        )
+        fixture.settle()
+      }
+    })
+  }
+}
+
+test('O10: one discovery runs at a time, and overlapping requests are combined', () => {
+  const scans: string[] = []
+  const running: (() => void)[] = []
+  const { request } = new GapDiscovery((from, to, done) => {
+    scans.push(from + to)
+    running.push(done)
+  })
+  for (const [from = '', to = ''] of ['bc', 'bd', 'xy', 'be', 'ac']) request(from, to)
+  assert.deepEqual(scans, ['bc'])
+  for (const done of running) done()
+  assert.deepEqual(scans, ['bc', 'ae', 'xy'])
+})
 
 test('an installed snapshot has its own rows where the state before had a gap', () => {
   const world = new SimWorld(1)

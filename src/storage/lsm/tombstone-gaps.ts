@@ -12,6 +12,8 @@ import type { ByteString } from '../../lib/bytes.ts'
 const TOMBSTONES_MIN = 64
 /** Every put searches the gaps, so all are forgotten when there are more than this. */
 const GAPS_MAX = 1_024
+/** Further requests for discovery are dropped. The next scan of such a range repeats its request. */
+const WAITING_MAX = 32
 
 /** No key in [from, to) has a row. */
 interface Gap {
@@ -130,6 +132,37 @@ export class GapFinder {
     if (this.#deleted === 0) return
     this.#gaps.add(this.#isRow ? successor(this.#start) : this.#start, to, this.#deleted)
     this.#deleted = 0
+  }
+}
+
+type ScanNewest = (from: ByteString, to: ByteString, done: () => void) => void
+
+/**
+ * O10: a pinned scan cannot record gaps, because rows may have been put since its state. It requests a scan of the
+ * newest state instead. Those run one at a time, and requests that overlap are combined while they wait.
+ */
+export class GapDiscovery {
+  readonly #scan: ScanNewest
+  readonly #waiting: { from: ByteString; to: ByteString }[] = []
+  #isRunning = false
+
+  constructor(scan: ScanNewest) {
+    this.#scan = scan
+  }
+
+  readonly request = (from: ByteString, to: ByteString): void => {
+    const known = this.#waiting.findLast((range) => range.from <= to && from <= range.to)
+    if (known !== undefined) {
+      known.from = lower(known.from, from)
+      known.to = higher(known.to, to)
+    } else if (this.#waiting.length < WAITING_MAX) this.#waiting.push({ from, to })
+    if (!this.#isRunning) this.#runNext()
+  }
+
+  #runNext(): void {
+    const range = this.#waiting.shift()
+    this.#isRunning = range !== undefined
+    if (range !== undefined) this.#scan(range.from, range.to, () => this.#runNext())
   }
 }
 
