@@ -205,7 +205,7 @@ export const limits = {
   sqlPreparedBytes: 16 * MiB,
   /** Memory for the named prepared statements of all connections of one node. */
   sqlAllPreparedBytes: 256 * MiB,
-  /** Length of a prepared statement whose syntax tree and plan are kept. */
+  /** Length of the longest prepared or repeated statement whose syntax tree and plan are kept. */
   sqlPreparedLength: 32 * KiB,
   /** How long a query may keep its snapshot while it waits for its client. */
   sqlPausedMs: 600_000,
@@ -227,7 +227,7 @@ export const limits = {
   sqlPlanningCost: 150_000_000,
   /** Parsed statements that a node caches. */
   sqlShapes: 2_048,
-  /** Length of the longest statement that a node caches. */
+  /** Length of the longest statement that a node caches at its first use. */
   sqlShapeLength: 2_048,
   /** Namespaces in a cluster. */
   sqlNamespaces: 1_000,

@@ -86,7 +86,7 @@ test('Q11: long expressions count for the plan cache', async (t) => {
 test('Q11: the parser keeps fewer long statements than short ones', () => {
   const keepsFirst = (length: number): boolean => {
     const cache = new ParseCache()
-    for (let at = 0; at < 500; at++) cache.add(`${at}`.padEnd(length), [])
+    for (let at = 0; at < 500; at++) cache.add(`${at}`.padEnd(length), [], length)
     return cache.find('0'.padEnd(length)) !== undefined
   }
   assert.deepEqual([keepsFirst(100), keepsFirst(limits.sqlShapeLength)], [true, false])

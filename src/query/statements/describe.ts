@@ -9,6 +9,8 @@ import { enumTypeOf } from '../../sql/ddl/enums.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
+import { CacheAdmission } from '../../sql/parser/parse-cache.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
@@ -33,12 +35,16 @@ export interface Description {
 const UNKNOWN_OID = 705
 /** The most parameters and columns in the cache. */
 const CACHED_TYPES = 100_000
+/** The total length of its keys. */
+const CACHED_LENGTH = limits.sqlShapes * limits.sqlShapeLength
 
 export class Describer {
   readonly #services: StatementServices
   /** By declared types and text. Some drivers parse a statement each time that they run it. */
   readonly #cache = new Map<string, Description>()
+  readonly #admission = new CacheAdmission()
   #cachedTypes = 0
+  #cachedLength = 0
   #definitions: Definitions | null = null
 
   constructor(services: StatementServices) {
@@ -75,21 +81,25 @@ export class Describer {
 
   #cached(call: StatementCall, oids: readonly number[]): Description {
     const { parsed, definitions, environment } = call
-    if (parsed.text.length > limits.sqlShapeLength) return this.#plan(call, oids)
+    if (!CacheAdmission.isCacheable(parsed.text)) return this.#plan(call, oids)
     if (
       definitions !== this.#definitions ||
       this.#cache.size >= limits.sqlShapes ||
-      this.#cachedTypes > CACHED_TYPES
+      this.#cachedTypes > CACHED_TYPES ||
+      this.#cachedLength > CACHED_LENGTH
     ) {
       this.#definitions = definitions
       this.#cache.clear()
       this.#cachedTypes = 0
+      this.#cachedLength = 0
     }
     const key = `${oids.join()} ${parsed.text}`
     const known = this.#cache.get(key)
     if (known !== undefined && isSameEnvironment(known.environment, environment)) return known
     const description = this.#plan(call, oids)
-    this.#cache.set(key, description)
+    if (!this.#admission.admits(key, parsed.text)) return description
+    this.#cache.set(detachedText(key), description)
+    this.#cachedLength += key.length
     this.#cachedTypes += description.parameters.length + (description.columns?.length ?? 0)
     return description
   }

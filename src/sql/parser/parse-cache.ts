@@ -24,17 +24,42 @@ export interface ParsedShape {
 /** The placeholder for each kind of literal in a key. These characters are invalid outside of quotes. */
 const MARKS = ['\x01', '\x02', '\x03', '\x04', '\x05']
 
-/** The total length of the keys of a generation. A tree can take 80 bytes for each character. */
-const GENERATION_LENGTH = 256 * 1024
+/** The total weight of a generation, in characters of keys. A tree can take 80 bytes for each character. */
+const GENERATION_WEIGHT = 256 * 1024
+/** A tree also keeps the text that it was parsed from, and its literals, at up to 4 bytes for each character. */
+const TEXT_WEIGHT = 4 / 80
+
+interface CachedShapes {
+  readonly shapes: readonly ParsedShape[]
+  readonly weight: number
+}
+
+/** O11: a cache admits a long statement at its second use, so that those that never return do not evict the rest. */
+export class CacheAdmission {
+  /** The hashes of keys that were seen once. A collision only admits a statement early. */
+  readonly #seen = new Set<number>()
+
+  static isCacheable(text: string): boolean {
+    return text.length <= limits.sqlPreparedLength
+  }
+
+  /** Call it after a miss of a cacheable text. */
+  admits(key: string, text: string): boolean {
+    if (text.length <= limits.sqlShapeLength) return true
+    let hash = 0
+    for (let at = 0; at < key.length; at++) hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0
+    if (this.#seen.delete(hash)) return true
+    if (this.#seen.size >= limits.sqlShapes) this.#seen.clear()
+    this.#seen.add(hash)
+    return false
+  }
+}
 
 export class ParseCache {
-  #young = new Map<string, readonly ParsedShape[]>()
-  #old = new Map<string, readonly ParsedShape[]>()
-  #youngLength = 0
-
-  static isCacheable(tokens: SqlTokens): boolean {
-    return tokens.text.length <= limits.sqlShapeLength
-  }
+  readonly admission = new CacheAdmission()
+  #young = new Map<string, CachedShapes>()
+  #old = new Map<string, CachedShapes>()
+  #youngWeight = 0
 
   static keyOf(tokens: SqlTokens): string {
     const { text, kinds, starts, ends, count } = tokens
@@ -52,21 +77,25 @@ export class ParseCache {
 
   find(key: string): readonly ParsedShape[] | undefined {
     const young = this.#young.get(key)
-    if (young !== undefined) return young
+    if (young !== undefined) return young.shapes
     const old = this.#old.get(key)
-    if (old !== undefined) this.add(key, old)
-    return old
+    if (old !== undefined) this.#put(key, old)
+    return old?.shapes
   }
 
   /** Only for texts whose literal tokens are all inputs. Any other literal is part of the statement's meaning. */
-  add(key: string, shapes: readonly ParsedShape[]): void {
-    if (this.#young.size >= limits.sqlShapes / 2 || this.#youngLength >= GENERATION_LENGTH) {
-      this.#youngLength = 0
+  add(key: string, shapes: readonly ParsedShape[], textLength: number): void {
+    this.#put(key, { shapes, weight: key.length + TEXT_WEIGHT * textLength })
+  }
+
+  #put(key: string, entry: CachedShapes): void {
+    if (this.#young.size >= limits.sqlShapes / 2 || this.#youngWeight >= GENERATION_WEIGHT) {
+      this.#youngWeight = 0
       this.#old = this.#young
       this.#young = new Map()
     }
-    this.#young.set(detachedText(key), shapes)
-    this.#youngLength += key.length
+    this.#young.set(detachedText(key), entry)
+    this.#youngWeight += entry.weight
   }
 }
 

@@ -6,7 +6,7 @@ import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { detachedText } from '../functions/characters.ts'
 import { SqlTokens } from './lexer.ts'
-import { ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
+import { CacheAdmission, ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
 import type { QuerySyntax } from './query-syntax.ts'
 import { grammar, parseStatement } from './statements.ts'
 import type { ParsedStatement } from './syntax.ts'
@@ -24,14 +24,15 @@ export function parse(text: string, dialect: Dialect = 'classic'): readonly Pars
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
   tokens.read(text, dialect)
   const shapes = caches[dialect]
-  const key = ParseCache.isCacheable(tokens) ? ParseCache.keyOf(tokens) : null
+  const key = CacheAdmission.isCacheable(text) ? ParseCache.keyOf(tokens) : null
   const known = key === null ? undefined : shapes.find(key)
   if (known !== undefined) return known.map((shape) => statementOf(shape, tokens, false))
+  const isAdmitted = key !== null && shapes.admission.admits(key, text)
   // The text may be a substring of a long message, which a cached tree and its key must not keep in memory.
-  if (key !== null) tokens.read(detachedText(text), dialect)
+  if (isAdmitted) tokens.read(detachedText(text), dialect)
   const found = read(dialect)
   const inputs = found.reduce((sum, shape) => sum + countInputs(shape), 0)
-  if (key !== null && inputs === tokens.literals && !found.some(holdsText)) shapes.add(key, found)
+  if (isAdmitted && inputs === tokens.literals && !found.some(holdsText)) shapes.add(key, found, text.length)
   return found.map((shape) => statementOf(shape, tokens, true))
 }
 
