@@ -48,7 +48,7 @@ export interface QueryBlock {
   readonly limit: Expression | null
   readonly offset: Expression | null
   readonly withTies: boolean
-  /** The order of magnitude of LIMIT plus OFFSET, or Infinity. */
+  /** LIMIT plus OFFSET, each rounded up to a power of two, or Infinity. */
   readonly take: number
 }
 

@@ -13,6 +13,16 @@ export const REWRITES = [
   'reused hash tables',
 
   // Order, limits and grouping
+  'ordered plans',
+  'ordered joins',
+  'ordered unions',
+  'incremental sorts',
+  'streamed groups',
+  'restarts',
+  'several probes',
+  'limits in subqueries',
+  'late joins',
+  'late subqueries',
   'window order',
   'aggregate shortcuts',
 

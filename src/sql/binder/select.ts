@@ -255,7 +255,15 @@ function estimatedLimit({ limit, offset }: QuerySyntax, inputs: StatementInputs)
   const [taken = 0, skipped = 0] = [limit, offset].map((syntax) => {
     if (syntax?.kind !== 'literal' && syntax?.kind !== 'parameter') return 0
     const index = syntax.kind === 'literal' ? syntax.index : inputs.literals + syntax.number - 1
-    return 10 ** Number(assume(inputs, index, (value) => Math.ceil(Math.log10(Number(value) + 1))))
+    return Number(assume(inputs, index, syntax === limit ? roundedLimit : roundedCount))
   })
-  return Math.max(1, taken + skipped) || 1
+  return Math.max(1, taken + skipped)
+}
+
+function roundedCount(value: unknown): number {
+  return 2 ** Math.ceil(Math.log2(Number(value))) || 0
+}
+
+function roundedLimit(value: unknown): number {
+  return value === null ? Number.POSITIVE_INFINITY : roundedCount(value)
 }

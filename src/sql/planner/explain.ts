@@ -225,13 +225,15 @@ class Explainer {
       case 'lateral':
         return [`Lateral ${node.type === 'left' ? 'left ' : ''}join`]
       case 'aggregate':
-        return [aggregateText(node, print)]
+        return [`${aggregateText(node, print)}${presortedText(node.presorted, print)}`]
       case 'expand':
         return [`Expand ${node.calls.map((call) => callText(call, print)).join(', ')}`]
       case 'window':
         return [windowText(node, print)]
       case 'sort':
-        return [`Sort by ${node.keys.map((key) => sortText(key, print)).join(', ')}`]
+        return [`Sort by ${orderText(node.keys, print)}${presortedText(node.presorted, print)}`]
+      case 'restart':
+        return ['Restart with the second input if the first takes too long']
       case 'distinct':
         return [`Distinct ${list(node.keys)}`]
       case 'limit': {
@@ -244,6 +246,7 @@ class Explainer {
       case 'write':
         return [`${WRITE_TEXTS[node.write.verb]} ${tableText(node.write.table)}`]
       case 'set':
+        if (node.mergeKeys.length > 0) return [`Merge by ${orderText(node.mergeKeys, print)}`]
         if (node.operator === 'union') return ['Append']
         return [`${node.operator === 'except' ? 'Except' : 'Intersect'}${node.isAll ? ' all' : ''}`]
       case 'common table':
@@ -336,7 +339,7 @@ function joinText(
 function windowText({ partition, order, calls }: WindowNode, print: Print): string {
   const clauses = [
     ...(partition.length === 0 ? [] : [`PARTITION BY ${partition.map(print).join(', ')}`]),
-    ...(order.length === 0 ? [] : [`ORDER BY ${order.map((key) => sortText(key, print)).join(', ')}`]),
+    ...(order.length === 0 ? [] : [`ORDER BY ${orderText(order, print)}`]),
   ]
   const results = calls.map(({ type, column }) => print(columnAt(type, column)))
   return `Window ${results.join(', ')} over (${clauses.join(' ')})`
@@ -370,6 +373,14 @@ export function nameOf(table: TableDefinition, column: number): string {
       'column',
     ).name,
   )
+}
+
+function presortedText(keys: readonly SortKey[], print: Print): string {
+  return keys.length === 0 ? '' : `, presorted by ${orderText(keys, print)}`
+}
+
+function orderText(keys: readonly SortKey[], print: Print): string {
+  return keys.map((key) => sortText(key, print)).join(', ')
 }
 
 function sortText({ expression, isDescending, nullsFirst }: SortKey, print: Print): string {

@@ -6,7 +6,7 @@ import { type CallExpression, columnsOf, type Expression, nodesOf } from '../exp
 import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
 import { hasSubquery, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
-import { SORT_COST } from './access-path.ts'
+import { withImpliedByOr } from './alternatives.ts'
 import { withComputedKeys } from './computed-keys.ts'
 import {
   isMovable,
@@ -19,17 +19,12 @@ import {
 } from './conjuncts.ts'
 import { equivalences, type JoinItem, joinItems } from './join-items.ts'
 import { lateralJoin, planJoin } from './join-methods.ts'
-import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
-import type { LateralNode, PlanNode } from './plan.ts'
-import { planScan } from './plan-scan.ts'
+import { type DependentItem, orderJoins, type Part } from './join-order.ts'
+import { orderedJoins } from './ordered-sources.ts'
+import { sortedOn } from './ordering.ts'
+import type { ColumnOrder, LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
 import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
-
-export interface PlannedFrom {
-  readonly node: PlanNode
-  /** The rows come in the requested order. */
-  readonly isOrdered: boolean
-}
 
 /** A guess of how often a LATERAL source runs, which is planned before the join order is known. */
 const LATERAL_RUNS = 100
@@ -39,16 +34,15 @@ export function planFrom(
   where: readonly Expression[],
   request: OrderRequest,
   scope: PlanScope,
-): PlannedFrom {
-  if (!scope.planning.allows('join planning'))
-    return { node: filtered(planAsWritten(from, scope), where), isOrdered: false }
+): PlanNode {
+  if (!scope.planning.allows('join planning')) return filtered(planAsWritten(from, scope), where)
   const resolved = where.map((one) => resolveOuter(one, scope))
   const { conjuncts, parameters } = withComputedKeys(from, resolved, request, scope)
   if (parameters.length === 0) return planItems(from, conjuncts, request, scope)
   // A condition on outer values can guard a calculation, as in o.n <> 0 AND id = 10 / o.n.
   const [guards, own] = partition(conjuncts, (one) => isMovable(one) && columnsOf(one).size === 0)
-  const { node, isOrdered } = planItems(from, own, request, scope)
-  return { node: lateralJoin('inner', filtered(ONE_ROW, guards), node, parameters), isOrdered }
+  const node = planItems(from, own, request, scope)
+  return lateralJoin('inner', filtered(ONE_ROW, guards), node, parameters)
 }
 
 function planItems(
@@ -56,7 +50,7 @@ function planItems(
   where: readonly Expression[],
   request: OrderRequest,
   scope: PlanScope,
-): PlannedFrom {
+): PlanNode {
   const { items, conjuncts: given } = joinItems(from, where, scope)
   const [first] = items as [JoinItem]
   if (items.length === 1 && first.source.kind !== 'join') return planOnly(first.source, given, request, scope)
@@ -82,16 +76,13 @@ function planItems(
   })
   const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
   const problem = { parts, dependents, conjuncts: rest, classes }
-  const node = orderJoins(problem, scope)
-  const ordered = inRequestedOrder(
-    problem,
-    independent.map((item) => ({ source: item.source, filters: own.get(item) ?? [] })),
-    node,
-    request,
-    scope,
-  )
-  const isOrdered = ordered !== null
-  return { node: withRangeJoins(ordered ?? node, parts, isOrdered, scope), isOrdered }
+  // The copy differs from the node of a single part, which has its own entry.
+  const node = { ...withRangeJoins(orderJoins(problem, scope), parts, false, scope) }
+  scope.planning.reorders.set(node, (goal) => {
+    const found = orderedJoins(problem, goal, scope)
+    return found && { ...found, node: withRangeJoins(found.node, parts, true, scope) }
+  })
+  return node
 }
 
 function planOnly(
@@ -99,12 +90,12 @@ function planOnly(
   conjuncts: readonly Expression[],
   request: OrderRequest,
   scope: PlanScope,
-): PlannedFrom {
+): PlanNode {
   const staysAbove = (one: Expression): boolean =>
     hasSubquery(one) || (isVolatile(one) && (source.kind !== 'table' || scope.runs > 1))
   const [above, pushed] = partition(conjuncts, staysAbove)
   const node = planSource(source, pushed, request, scope)
-  return { node: filtered(node, above), isOrdered: node.kind === 'scan' && node.access.isOrdered }
+  return filtered(node, above)
 }
 
 /** Gives each inner item the conditions that refer to nothing else. Those without columns go to the first one. */
@@ -126,7 +117,7 @@ function distribute(
 }
 
 function planFullJoin({ left, right, on }: JoinSource, scope: PlanScope): PlanNode {
-  const [first, second] = [left, right].map((side) => planFrom(side, [], ANY_ORDER, scope).node) as [
+  const [first, second] = [left, right].map((side) => planFrom(side, [], ANY_ORDER, scope)) as [
     PlanNode,
     PlanNode,
   ]
@@ -143,7 +134,7 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
   const on = item.on.map((one) => resolveOuter(one, scope))
   if (lateralColumns(source, scope).length > 0) {
     const { inner, parameters } = lateralScope(source, on, scope)
-    const { node } = planFrom(source, [...on, ...filters], ANY_ORDER, inner)
+    const node = planFrom(source, [...on, ...filters], ANY_ORDER, inner)
     const requires = parameters.flatMap(({ expression }) => relationsIn(expression))
     return {
       relations,
@@ -159,7 +150,7 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
     on,
     (one) => !isVolatile(one) && isWithin(one, relations) && !runsForEachRow(one),
   )
-  const { node: right } = planFrom(source, pushed, ANY_ORDER, scope)
+  const right = planFrom(source, pushed, ANY_ORDER, scope)
   const conditions = joinConditions(shared, relations)
   const requires = shared.flatMap(relationsIn).filter((relation) => !relations.has(relation))
   return {
@@ -195,31 +186,21 @@ function lateralScope(
   return { inner: { planning, outer, runs: LATERAL_RUNS * scope.runs }, parameters }
 }
 
-/**
- * With ORDER BY and LIMIT, it can be cheaper to read one table in that order and stop early. `sources` correspond to
- * the parts of `problem`. Returns null if `unordered` and a sort are cheaper.
- */
-function inRequestedOrder(
-  problem: JoinProblem,
-  sources: readonly { readonly source: Source; readonly filters: readonly Expression[] }[],
-  unordered: PlanNode,
-  { order, take }: OrderRequest,
+/** O9: adds left joins to the rows that a limit has left, which are sorted by `keys`. */
+export function withLateJoins(
+  rows: PlanNode,
+  joins: readonly JoinSource[],
+  keys: readonly ColumnOrder[],
   scope: PlanScope,
-): PlanNode | null {
-  const key = order?.[0]?.expression
-  if (key?.kind !== 'column' || take >= unordered.rows) return null
-  const at = sources.findIndex(
-    ({ source }) => source.kind === 'table' && source.relation === relationOf(key.column),
-  )
-  const { source, filters = [] } = sources[at] ?? {}
-  if (source?.kind !== 'table') return null
-  const scan = planScan(source, filters, { order, take }, scope.planning)
-  if (!scan.access.isOrdered) return null
-  const share = take / unordered.rows
-  const node = { ...scan, rows: Math.max(1, share * scan.rows), cost: share * scan.cost }
-  const driver = { node, relations: relationsOfSource(source) }
-  const ordered = orderJoins({ ...problem, parts: problem.parts.with(at, driver) }, scope, driver)
-  return ordered.cost < unordered.cost + SORT_COST * unordered.rows ? ordered : null
+): PlanNode {
+  return joins.reduce((left: PlanNode, { right, on }) => {
+    const { joinTo } = planDependent({ type: 'left', source: right, on: withImpliedByOr(on) }, [], scope)
+    const ordered = joinTo(left, true)
+    // A hash table of the few rows can narrow the other side by its keys, which is worth sorting them again.
+    const isHashed = ordered.kind === 'join' && ordered.lookups === null
+    const node = isHashed ? sortedOn({ node: joinTo(left, false), sorted: 0 }, keys, null) : ordered
+    return { ...node, rows: left.rows }
+  }, rows)
 }
 
 /** A smaller table is as quickly compared row by row as it is searched. */
@@ -258,7 +239,7 @@ function withRangeJoins(
     } as const
     chargeCopies(scope.planning.statement.context.inputs, nodesOf(condition))
     const { inner, parameters } = lateralScope(source, on, scope)
-    const { node: ranges } = planFrom(source, on, ANY_ORDER, { ...inner, runs: 1 })
+    const ranges = planFrom(source, on, ANY_ORDER, { ...inner, runs: 1 })
     return ranges.cost < scan.cost ? { ...lateralJoin(type, outer, ranges, parameters), rows, cost } : null
   }
   if (type === 'left' || keepsOrder) return rangeJoin(left, right) ?? join

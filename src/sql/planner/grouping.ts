@@ -2,7 +2,7 @@
 
 import { type BoundQuery, type Grouping, mapAggregate, type NamedExpression } from '../binder/bound-query.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
-import type { Expression, SortKey } from '../expression/expression.ts'
+import type { Expression } from '../expression/expression.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
 import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -10,12 +10,17 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { isOwned } from '../schema/definition.ts'
 import { correlatedConditions } from './conjuncts.ts'
 import { planFrom } from './from-clause.ts'
+import { lateralJoin } from './join-methods.ts'
+import { cheapest, inOrder } from './ordering.ts'
 import type { AggregateNode, PlanNode } from './plan.ts'
 import { expanded, filtered, type PlanScope, projected } from './planning.ts'
+import { cheaperPlan, isSmallPlan } from './restarts.ts'
 import { ANY_ORDER, HASHED_RUNS, isIndexed, probedByOuter } from './sources.ts'
 
-/** The assumed number of rows in a group. */
-const GROUP_ROWS = 10
+/** With more groups than this, it is worth looking for an order in which they need not all be in memory. */
+const MANY_GROUPS = 10_000
+const ALL_ROWS = { keys: [], share: 1, isLimited: false, top: null }
+const MAX_PROBES = 8
 
 /** Returns the groups that pass HAVING. */
 export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanScope): PlanNode {
@@ -25,15 +30,15 @@ export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanSco
       ? (storedCount(query, grouping) ?? groupedByOuter(query, grouping, scope))
       : null
   if (shortcut !== null) return filtered(shortcut, grouping.having)
-  const extreme = isPlain ? orderOfExtreme(grouping) : null
-  const { node, isOrdered } = planFrom(
-    query.from,
-    query.where,
-    extreme === null ? ANY_ORDER : { order: [extreme], take: 1 },
-    scope,
-  )
-  const input = expanded(node, grouping.expansions)
-  return filtered(aggregated(input, grouping, extreme !== null && isOrdered, scope), grouping.having)
+  const input = expanded(planFrom(query.from, query.where, ANY_ORDER, scope), grouping.expansions)
+  const groups = aggregated(input, grouping, false, scope)
+  const probes = isPlain ? probedExtremes(query, grouping, input, scope) : null
+  const other = probes ?? (groups.rows > MANY_GROUPS ? inOrder(groups, ALL_ROWS, scope.planning)?.node : null)
+  const risk = { share: probes === null ? 1 : 1 / input.rows, isVolatile: query.isVolatile }
+  const node = cheaperPlan(groups, other ?? null, risk, scope.planning)
+  // Another order starts again from the plain plan, whose scans can still be replaced.
+  if (node !== groups) scope.planning.reorders.set(node, (goal) => inOrder(groups, goal, scope.planning))
+  return filtered(node, grouping.having)
 }
 
 function aggregated(
@@ -64,17 +69,19 @@ function aggregated(
   }
   const keys = grouping.keys.map((key) => ({ ...key, expression: below(key.expression) }))
   const aggregates = grouping.aggregates.map((one) => mapAggregate(one, (part) => below(part, one.filter)))
-  const sizes = sets?.keys.map(({ length }) => length) ?? [keys.length]
-  const rows = sizes.reduce((sum, size) => sum + (size === 0 ? 1 : Math.max(1, input.rows / GROUP_ROWS)), 0)
+  const expressions = grouping.keys.map(({ expression }) => expression)
+  const each = sets?.keys.map((set) => set.map((key) => expressions[key] as Expression)) ?? [expressions]
+  const rows = each.reduce((sum, set) => sum + planning.groupsOf(set, input.rows), 0)
   const node = {
     input: projected(input, computed),
     keys,
     relation: grouping.relation,
     aggregates,
     isFirst,
+    presorted: [],
     sets,
   }
-  return { kind: 'aggregate', ...node, rows, cost: input.cost + sizes.length * input.rows }
+  return { kind: 'aggregate', ...node, rows, cost: input.cost + each.length * input.rows }
 }
 
 function isNamed({ aggregate }: Aggregate, ...names: readonly string[]): boolean {
@@ -92,14 +99,36 @@ function storedCount({ from, where }: BoundQuery, { keys, relation, aggregates }
   return { kind: 'count', table: from.table, columns, rows: 1, cost: 1 }
 }
 
-/** The order that puts the result first: ascending for MIN(x), descending for MAX(x); otherwise null. */
-function orderOfExtreme({ keys, aggregates }: Grouping): SortKey | null {
-  const [first] = aggregates
-  if (first === undefined || aggregates.length > 1 || keys.length > 0 || first.filter !== null) return null
-  const [expression] = first.args
-  const isDescending = isNamed(first, 'max')
-  if (!isDescending && !isNamed(first, 'min')) return null
-  return expression?.kind === 'column' ? { expression, isDescending, nullsFirst: isDescending } : null
+/** O8: if all aggregates are MIN or MAX, each reads `input` in the order that puts its result first. */
+function probedExtremes(
+  query: BoundQuery,
+  grouping: Grouping,
+  input: PlanNode,
+  scope: PlanScope,
+): PlanNode | null {
+  const { planning } = scope
+  const { keys, aggregates } = grouping
+  const isExtreme = (one: Aggregate): boolean => isNamed(one, 'min', 'max') && one.filter === null
+  const most = query.isVolatile || !isSmallPlan(input, aggregates.length) ? 1 : MAX_PROBES
+  if (keys.length > 0 || aggregates.length > most || !aggregates.every(isExtreme)) return null
+  let all: PlanNode | null = null
+  for (const [i, aggregate] of aggregates.entries()) {
+    if (i > 0 && !planning.allows('several probes')) return null
+    const key = { expression: aggregate.args[0] as Expression, isDescending: isNamed(aggregate, 'max') }
+    const goal = { share: 1 / input.rows, isLimited: true, top: null }
+    const found = cheapest(
+      [false, true].map((nullsFirst) =>
+        inOrder(input, { ...goal, keys: [{ ...key, nullsFirst }] }, planning),
+      ),
+    )
+    if (found === null) return null
+    const relation = planning.statement.newRelation()
+    const first = aggregated(found.node, { ...grouping, relation, aggregates: [aggregate] }, true, scope)
+    const expression = columnAt(aggregate.type, columnNumber(relation, 0))
+    const probe = projected(first, [{ column: columnNumber(grouping.relation, i), expression }])
+    all = all === null ? probe : lateralJoin('inner', all, probe, [])
+  }
+  return all
 }
 
 /**
@@ -126,7 +155,7 @@ function groupedByOuter(
     return null
   const [keyRelation, relation] = [planning.statement.newRelation(), planning.statement.newRelation()]
   const groupKeys = keys.map(([, expression], i) => ({ column: columnNumber(keyRelation, i), expression }))
-  const { node } = planFrom(from, rest, ANY_ORDER, { ...scope, runs: 1 })
+  const node = planFrom(from, rest, ANY_ORDER, { ...scope, runs: 1 })
   const groups = aggregated(node, { ...grouping, keys: groupKeys, relation }, false, scope)
   const probes = keys.map(
     ([outer, { type }], i) => [outer, columnAt(type, columnNumber(keyRelation, i))] as const,

@@ -76,6 +76,8 @@ export interface SubqueryPlan extends Omit<Subquery, 'query'> {
 export interface Estimate {
   readonly rows: number
   readonly cost: number
+  /** Set on the root of a block whose rows depend on their order, which the blocks around it must then leave alone. */
+  readonly sortedBy?: readonly ColumnOrder[]
 }
 
 export type PlanNode =
@@ -106,6 +108,8 @@ export type PlanNode =
         | { readonly kind: 'project'; readonly input: PlanNode; readonly items: readonly NamedExpression[] }
         /** Keeps the first of the rows that have equal keys. */
         | { readonly kind: 'distinct'; readonly input: PlanNode; readonly keys: readonly ColumnExpression[] }
+        /** O4: two plans for the same rows. The second runs if the first takes too long. They may share nodes. */
+        | { readonly kind: 'restart'; readonly inputs: readonly [early: PlanNode, whole: PlanNode] }
         | { readonly kind: 'common table'; readonly relation: number; readonly table: SharedTable }
         | {
             readonly kind: 'work table'
@@ -182,6 +186,8 @@ export interface AggregateNode extends Estimate {
   readonly aggregates: readonly Aggregate[]
   /** MIN or MAX of the column that the input is ordered by: the first non-NULL value is the result. */
   readonly isFirst: boolean
+  /** The keys that the input is sorted by. A group is complete once they change. */
+  readonly presorted: readonly ColumnOrder[]
   readonly sets: GroupingSets | null
 }
 
@@ -213,6 +219,8 @@ export interface SortNode extends Estimate {
   readonly kind: 'sort'
   readonly input: PlanNode
   readonly keys: readonly ColumnOrder[]
+  /** The leading keys that the input is already sorted by, which make the sort incremental. */
+  readonly presorted: readonly ColumnOrder[]
   /** If set, only the rows up to this limit are needed. */
   readonly top: RowLimit | null
 }
@@ -248,6 +256,8 @@ export interface SetNode extends Estimate {
   readonly operator: 'union' | 'intersect' | 'except'
   readonly isAll: boolean
   readonly inputs: readonly PlanNode[]
+  /** The inputs of a union are sorted by these keys, and so is its result. */
+  readonly mergeKeys: readonly ColumnOrder[]
   readonly columns: readonly ColumnExpression[]
 }
 
@@ -281,7 +291,7 @@ export interface RecursiveNode extends Estimate {
 export function inputsOf(node: PlanNode): readonly PlanNode[] {
   if (node.kind === 'with') return [...node.tables.map(({ root }) => root), node.input]
   if (node.kind === 'recursive') return [node.anchor, node.step]
-  if (node.kind === 'set') return node.inputs
+  if ('inputs' in node) return node.inputs
   if ('left' in node) return [node.left, node.right]
   return 'input' in node ? [node.input] : []
 }

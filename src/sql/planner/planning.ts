@@ -16,6 +16,7 @@ import { hoist, rewriteExpression, usesStatementContext } from '../expression-bi
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { ROW_COST } from './costs.ts'
+import type { Reorder } from './ordering.ts'
 import { expressionsOf, inputsOf, type PlanNode, type SharedTable } from './plan.ts'
 import { DEFAULT_ESTIMATOR, type Estimator, selectivityOf } from './selectivity.ts'
 
@@ -60,6 +61,8 @@ export class Planning {
   readonly sizes = new Map<number, RelationSize>()
   /** For a column that inner joins make equal to others: all of these columns. */
   readonly equalColumns = new Map<number, readonly ColumnExpression[]>()
+  /** How inOrder() plans the nodes again that it cannot derive from their inputs. */
+  readonly reorders = new Map<PlanNode, Reorder>()
   readonly shared = new Map<CommonTable, SharedTable>()
   /** The subquery that is being planned is in a branch of CASE or COALESCE, so its constants must not fail early. */
   isInBranch = false

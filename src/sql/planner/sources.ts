@@ -9,6 +9,7 @@ import { plainIndexes } from '../schema/index-keys.ts'
 import type { AccessRequest } from './access-path.ts'
 import { correlatedConditions, partition } from './conjuncts.ts'
 import { hashJoin } from './join-methods.ts'
+import { orderedScan } from './ordered-sources.ts'
 import type { JoinKey, PlanNode } from './plan.ts'
 import { planScan } from './plan-scan.ts'
 import {
@@ -60,10 +61,12 @@ function planRelation(...[source, conjuncts, request, scope]: Parameters<typeof 
     case 'table': {
       const scan = planScan(source, conjuncts, request, planning)
       const { tableRows, points } = scan.access
-      if (points.flat().some(usesOuterValue)) return scan
-      return (
-        hashedByOuter((own) => planScan(source, own, request, planning), tableRows, conjuncts, scope) ?? scan
-      )
+      const plan = (own: readonly Expression[]): PlanNode => planScan(source, own, request, planning)
+      const isLookedUp = points.flat().some(usesOuterValue)
+      const node = (isLookedUp ? null : hashedByOuter(plan, tableRows, conjuncts, scope)) ?? scan
+      const planned = { scan, source, conjuncts, order: request.order }
+      planning.reorders.set(node, (goal) => orderedScan(planned, goal, planning))
+      return node
     }
     case 'query': {
       const { query } = source
@@ -160,7 +163,7 @@ function planSet(
   const rows =
     operator === 'union' ? inputs.reduce((sum, input) => sum + input.rows, 0) : (inputs[0] as PlanNode).rows
   const cost = inputs.reduce((sum, input) => sum + input.cost + input.rows, 0)
-  const set = { kind: 'set', operator, isAll, inputs, columns, rows, cost } as const
+  const set = { kind: 'set', operator, isAll, inputs, mergeKeys: [], columns, rows, cost } as const
   return filtered(operator === 'union' && !isAll ? distinctOn(set, columns) : set, above)
 }
 

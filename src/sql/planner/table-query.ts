@@ -80,7 +80,8 @@ export function tableQueryOf(query: BoundQuery, root: PlanNode): TableQuery | nu
   }
 }
 
+/** A point read supplies rows only in key order, so a scan that needs an index stands for all scans of the plan. */
 function leafOf(node: PlanNode): PlanNode {
-  const [input] = inputsOf(node)
-  return input === undefined ? node : leafOf(input)
+  const leaves = inputsOf(node).map(leafOf)
+  return leaves.find((leaf) => leaf.kind === 'scan' && leaf.access.index !== null) ?? leaves[0] ?? node
 }

@@ -7,51 +7,60 @@ import type { Expression, SortKey } from '../expression/expression.ts'
 import { isSameExpression } from '../expression-binder/conditions.ts'
 import { isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { SORT_COST } from './access-path.ts'
-import type { PlannedFrom } from './from-clause.ts'
+import { type OrderedPlan, sortedOn } from './ordering.ts'
 import type { PlanNode } from './plan.ts'
 import { type Planning, projected } from './planning.ts'
-import type { OrderRequest } from './sources.ts'
 
-/**
- * Plans the windows of a query above the rows that `planRows` returns. `request` is the order that the query would like
- * for the result.
- */
-export function planWindows(
-  query: BoundQuery,
-  request: OrderRequest,
-  planRows: (request: OrderRequest) => PlannedFrom,
-  planning: Planning,
-): PlannedFrom {
-  // A sort also serves the windows whose keys are a prefix of its own, so the longest keys come first.
-  const left = query.windows
+/** A sort also serves the windows whose keys are a prefix of its own, so the longest keys come first. */
+function windowsOf({ windows }: BoundQuery): { window: BoundWindow; keys: readonly SortKey[] }[] {
+  return windows
     .filter(({ calls }) => calls.length > 0)
     .map((window) => ({ window, keys: windowKeys(window) }))
     .sort((a, b) => b.keys.length - a.keys.length)
-  const [first] = left
-  if (first === undefined) return planRows(request)
-  const isLimited =
-    left.length === 1 && first.window.calls.every(isStreamed) && isPrefix(request.order, first.keys, planning)
-  const rows = planRows({ order: first.keys, take: isLimited ? request.take : Number.POSITIVE_INFINITY })
-  let { node } = rows
-  let sorted = rows.isOrdered ? first.keys : []
+}
+
+/** The order that a query with ORDER BY `order` needs below its windows, and whether a limit can stop those rows early. */
+export function orderBelowWindows(
+  query: BoundQuery,
+  order: readonly SortKey[],
+  planning: Planning,
+): { readonly keys: readonly SortKey[]; readonly mayStop: boolean } {
+  const [first, second] = windowsOf(query)
+  if (first === undefined) return { keys: order, mayStop: true }
+  const { window, keys } = first
+  return {
+    keys,
+    mayStop: second === undefined && window.calls.every(isStreamed) && isPrefix(order, keys, planning),
+  }
+}
+
+/** `rows` counts its sorted keys among those of orderBelowWindows(), and the result among those of `order`. */
+export function planWindows(
+  query: BoundQuery,
+  order: readonly SortKey[],
+  rows: OrderedPlan,
+  planning: Planning,
+): OrderedPlan {
+  const left = windowsOf(query)
+  const first = left.shift()
+  if (first === undefined) return rows
+  let node = planWindow(rows, first.window, planning)
+  let sorted = first.keys
   while (left.length > 0) {
     const served = left.findIndex(({ keys }) => isPrefix(keys, sorted, planning))
     const [{ window, keys }] = left.splice(Math.max(served, 0), 1) as [typeof first]
     if (served < 0) sorted = keys
-    node = planWindow(node, window, served < 0, planning)
+    node = planWindow({ node, sorted: served < 0 ? 0 : keys.length }, window, planning)
   }
-  return { node, isOrdered: planning.allows('window order') && isPrefix(request.order, sorted, planning) }
+  return {
+    node,
+    sorted: isPrefix(order, sorted, planning) && planning.allows('window order') ? order.length : 0,
+  }
 }
 
 /** Whether rows that are sorted by `sorted` are also sorted by `keys`. */
-function isPrefix(
-  keys: readonly SortKey[] | null,
-  sorted: readonly SortKey[],
-  { statement }: Planning,
-): boolean {
+function isPrefix(keys: readonly SortKey[], sorted: readonly SortKey[], { statement }: Planning): boolean {
   const { meter } = statement.context.inputs
-  if (keys === null) return false
   return keys.every((key, i) => {
     const other = sorted[i]
     return (
@@ -78,9 +87,8 @@ export function isPartitionKey(
 
 /** Keys and arguments are computed below the node, once for each row. */
 function planWindow(
-  input: PlanNode,
+  { node: input, sorted }: OrderedPlan,
   window: BoundWindow,
-  needsSort: boolean,
   { statement }: Planning,
 ): PlanNode {
   const relation = statement.newRelation()
@@ -106,9 +114,7 @@ function planWindow(
   })
   const keys = windowKeys(window).map((key) => ({ ...key, expression: columnOf(key.expression) }))
   const { rows } = input
-  let node = projected(projected(input, early), late)
-  if (needsSort)
-    node = { kind: 'sort', input: node, keys, top: null, rows, cost: node.cost + SORT_COST * rows }
+  const node = sortedOn({ node: projected(projected(input, early), late), sorted }, keys, null)
   const partition = keys.slice(0, window.partition.length).map(({ expression }) => expression)
   const order = keys.slice(partition.length)
   return { kind: 'window', input: node, partition, order, calls, rows, cost: node.cost + rows * calls.length }

@@ -1,6 +1,6 @@
 /**
- * Grouping and sorting, which need their whole input before they can yield a row. They feed it to the row operators
- * that write plans use too, so that a query gives the same result inside a transaction.
+ * Grouping and sorting, which need their whole input, or a segment of a sorted one, before they can yield a row. They
+ * feed it to the row operators that write plans use too, so that a query gives the same result inside a transaction.
  */
 
 import { columnNumber } from '../../binder/column-numbers.ts'
@@ -25,6 +25,7 @@ import {
   type Steps,
 } from './operator-run.ts'
 import { batchesOf } from './scan.ts'
+import { inSegments } from './sorted-inputs.ts'
 import { compileCounts } from './streaming.ts'
 import { compileVector, type EvaluateBatch } from './vectors.ts'
 
@@ -54,18 +55,16 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
   }
   const wanted = isFirst ? 1 : Number.POSITIVE_INFINITY
   const vectors = isFirst ? null : compileVectors(node, layout)
-  return {
-    node,
-    columns,
-    run: (operator) =>
-      throughSink(
-        operator,
-        operator.open(input, wanted),
-        columns.length,
-        (next) => new HashAggregate(grouped, operator, next),
-        vectors === null ? addRows : (_operator, sink, rows) => addBatches(operator, sink, rows, vectors),
-      ),
-  }
+  const group = (operator: OperatorRun, all: Input): Steps =>
+    throughSink(
+      operator,
+      all,
+      columns.length,
+      (next) => new HashAggregate(grouped, operator, next),
+      vectors === null ? addRows : (_operator, sink, rows) => addBatches(operator, sink, rows, vectors),
+    )
+  if (node.presorted.length > 0) return { node, columns, run: inSegments(input, node.presorted, group) }
+  return { node, columns, run: (operator) => group(operator, operator.open(input, wanted)) }
 }
 
 /** The keys and the arguments of a grouping that can take whole columns. */
@@ -140,36 +139,35 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
   const spec = { keys: keys.map(layout.compile), directions: node.keys, order: rowOrder(node.keys), values }
   const counts = node.top && compileCounts(node.top)
   const [first] = node.keys
-  const distance = node.top && distanceKeyOf(node)
+  const distance = node.top === null || node.presorted.length > 0 ? null : distanceKeyOf(node)
   const query = distance && layout.compile(distance.query)
   const minuend = distance?.minuend && layout.compile(distance.minuend)
-  return {
-    node,
-    columns,
-    *run(operator) {
-      const { limit = Number.POSITIVE_INFINITY, offset = 0 } = counts === null ? {} : yield* counts(operator)
-      const nearest = distance && limit < Number.POSITIVE_INFINITY ? new DistanceFilter(distance) : undefined
-      // A small first batch gives the filter its bound early.
-      const rows = nearest ? operator.open(input, offset + limit + 1, { nearest }) : operator.open(input)
-      // A bound that is a number has been computed from these expressions, so they are not NULL and do not fail.
-      const onBound: OnBound = (bound, row) => {
-        if (nearest === undefined || !query) return
-        if (!nearest.isStarted)
-          nearest.start(query(row, operator.frame) as Float32Array, minuend?.(row, operator.frame) ?? null)
-        nearest.bound = bound
-      }
-      const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending, onBound)
-      yield* limit === Number.POSITIVE_INFINITY
-        ? throughSink(operator, rows, columns.length, (next) => new FullSort(spec, operator, next))
-        : throughSink(
-            operator,
-            rows,
-            columns.length,
-            (next) => new TopN(offset + limit, spec, operator, next),
-            addTop,
-          )
-    },
+  function* sort(operator: OperatorRun, segment?: Input): Steps {
+    const { limit = Number.POSITIVE_INFINITY, offset = 0 } = counts === null ? {} : yield* counts(operator)
+    const nearest = distance && limit < Number.POSITIVE_INFINITY ? new DistanceFilter(distance) : undefined
+    // A small first batch gives the filter its bound early.
+    const rows = nearest
+      ? operator.open(input, offset + limit + 1, { nearest })
+      : (segment ?? operator.open(input))
+    // A bound that is a number has been computed from these expressions, so they are not NULL and do not fail.
+    const onBound: OnBound = (bound, row) => {
+      if (nearest === undefined || !query) return
+      if (!nearest.isStarted)
+        nearest.start(query(row, operator.frame) as Float32Array, minuend?.(row, operator.frame) ?? null)
+      nearest.bound = bound
+    }
+    const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending, onBound)
+    yield* limit === Number.POSITIVE_INFINITY
+      ? throughSink(operator, rows, columns.length, (next) => new FullSort(spec, operator, next))
+      : throughSink(
+          operator,
+          rows,
+          columns.length,
+          (next) => new TopN(offset + limit, spec, operator, next),
+          addTop,
+        )
   }
+  return { node, columns, run: node.presorted.length > 0 ? inSegments(input, node.presorted, sort) : sort }
 }
 
 type OnBound = (bound: number, row: Tuple) => void

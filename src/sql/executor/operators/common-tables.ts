@@ -14,7 +14,7 @@ import { rowsWhere } from './streaming.ts'
 /** The memory of a batch and of each of its columns, without their values. */
 const ARRAY_BYTES = 150
 
-function sizeOfBatch({ count, columns }: Batch): number {
+export function sizeOfBatch({ count, columns }: Batch): number {
   let bytes = ARRAY_BYTES * (1 + columns.length)
   for (const column of columns) for (let i = 0; i < count; i++) bytes += sizeOfValue(column[i] as Value)
   return bytes
@@ -41,7 +41,7 @@ export function compileWith(node: WithNode, needed: Needed, compile: CompileNode
       const rows: SharedRows = {
         owner,
         batches: [],
-        open: (wanted) => owner.open(compiled, wanted),
+        open: (wanted) => owner.open(compiled, wanted, { budget: null }),
         producer: null,
         failure: null,
       }

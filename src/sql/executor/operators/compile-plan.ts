@@ -15,6 +15,7 @@ import { compileLateral } from './lateral.ts'
 import type { CompileNode, Needed } from './layout.ts'
 import { compileLock } from './lock-rows.ts'
 import { type CompiledNode, type Execution, eachRow, OperatorRun, type PauseReason } from './operator-run.ts'
+import { compileRestart } from './restart.ts'
 import { compileCount, compileScan } from './scan.ts'
 import { compileDistinct, compileExactly, compileSet } from './sets.ts'
 import { compileFilter, compileLimit, compileProject, compileValues } from './streaming.ts'
@@ -107,6 +108,8 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
       return compileProject(node, needed, compile)
     case 'limit':
       return compileLimit(node, needed, compile)
+    case 'restart':
+      return compileRestart(node, needed, compile)
     case 'lock':
       return compileLock(node, needed, compile)
     case 'write':

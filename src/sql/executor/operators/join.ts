@@ -29,6 +29,7 @@ import {
   type SubqueryCall,
   stateOf,
 } from './operator-run.ts'
+import { rowsBetween } from './streaming.ts'
 
 const OPERATOR = 'JOIN'
 /** The memory for the chunks of all lookup joins of one execution. A chunk takes half of what the others leave. */
@@ -39,6 +40,8 @@ const HASH_CHUNK_BYTES = 32 * 1024 * 1024
 const MIN_FILTERED_COST = 1_000
 const MAX_KEY_FILTERS = 2
 const RANGE_BYTES = 96
+/** With more rows for each key, a join that keeps its order looks up one key at a time. */
+const MANY_MATCHES = 8
 
 interface Side {
   readonly input: CompiledNode
@@ -62,7 +65,10 @@ interface Join {
   readonly lookupKeys: readonly Evaluate[]
 }
 
-export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode): CompiledNode {
+export function compileJoin(planned: JoinNode, needed: Needed, compile: CompileNode): CompiledNode {
+  const isRowByRow =
+    planned.builds === 'right' && (planned.lookups?.access.rows ?? 0) > MANY_MATCHES * planned.left.rows
+  const node = isRowByRow ? ({ ...planned, builds: 'left' } as const) : planned
   const { keys, builds, lookups } = node
   const used = withColumnsOf([node.condition], needed)
   const all = withColumnsOf(keys.flat(), used)
@@ -88,9 +94,10 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
     filtered: filtered.map(([probed, built]) => [probed, inTable.positionOf(built)]),
     lookupKeys: holdsChunks ? keys.map(([key]) => inTable.compile(key)) : probe.keys,
   }
-  const run = lookups === null ? hashJoin : holdsChunks ? lookupJoin : orderedLookupJoin
+  const lookingUp = isRowByRow ? rowByRowJoin : holdsChunks ? lookupJoin : orderedLookupJoin
+  const run = lookups === null ? hashJoin : lookingUp
   return {
-    node,
+    node: planned,
     columns: [...fromProbe.columns, ...fromTable.columns],
     run: (operator) => run(operator, join),
   }
@@ -123,12 +130,13 @@ function* hashJoin(operator: OperatorRun, join: Join): Steps {
   const { node, build, probe } = join
   const { state, memory, isRecheck } = operator.execution
   const isReused = node.isReused && isRecheck !== true
-  let table = isReused ? (state.get(node) as HashTable | undefined) : undefined
+  let table = isReused ? (state.get(join) as HashTable | undefined) : undefined
   // Filters are made only with the table, because a run that reuses it must not take time for all of its rows.
   let filters: readonly KeyFilter[] = []
   if (table === undefined) {
     table = newTable(join, isReused ? memory : operator)
-    for (const batch of operator.open(build.input)) {
+    // A restart must not abandon a table that later runs would begin again.
+    for (const batch of operator.open(build.input, undefined, isReused ? { budget: null } : undefined)) {
       if (typeof batch === 'string') {
         yield batch
         continue
@@ -141,7 +149,7 @@ function* hashJoin(operator: OperatorRun, join: Join): Steps {
       }
       yield* addRows(operator, join, table, [batch])
     }
-    if (isReused) state.set(node, table)
+    if (isReused) state.set(join, table)
     filters = filtersOf(join, table)
   }
   if (table.count === 0 && !keepsUnmatched(node, 'probe')) return
@@ -175,7 +183,7 @@ function* lookupJoin(operator: OperatorRun, join: Join): Steps {
   }
 }
 
-function* joinChunk(operator: OperatorRun, join: Join, table: HashTable): Steps {
+function* joinChunk(operator: OperatorRun, join: Join, table: HashTable, wanted = operator.wanted): Steps {
   if (table.count === 0) return
   const { scan, maxKeys } = join.node.lookups as JoinLookups
   const { count, columns, keyCount } = table
@@ -183,7 +191,7 @@ function* joinChunk(operator: OperatorRun, join: Join, table: HashTable): Steps 
     keyCount > maxKeys
       ? { options: { access: scan, filters: filtersOf(join, table) }, bytes: 0 }
       : yield* lookupsOf(operator, join, { count, columns, bytes: 0 })
-  yield* probeTable(operator, join, table, operator.open(join.probe.input, operator.wanted, options))
+  yield* probeTable(operator, join, table, operator.open(join.probe.input, wanted, options))
   table.release()
   operator.take(-bytes, OPERATOR)
 }
@@ -201,6 +209,23 @@ function* orderedLookupJoin(operator: OperatorRun, join: Join): Steps {
     yield* probeTable(operator, join, table, [batch])
     table.release()
     operator.take(-bytes, OPERATOR)
+  }
+}
+
+/** Keeps the order of the left side with chunks of one row, so that it reads no more matches than are consumed. */
+function* rowByRowJoin(operator: OperatorRun, join: Join): Steps {
+  const { type } = join.node
+  const wanted = type === 'semi' || type === 'anti' ? 1 : operator.wanted
+  for (const batch of operator.open(join.build.input, operator.wanted)) {
+    if (typeof batch === 'string') {
+      yield batch
+      continue
+    }
+    for (let i = 0; i < batch.count; i++) {
+      const table = newTable(join, operator)
+      yield* addRows(operator, join, table, [rowsBetween(batch, i, i + 1)])
+      yield* joinChunk(operator, join, table, wanted)
+    }
   }
 }
 
@@ -270,6 +295,7 @@ function* probeTable(operator: OperatorRun, join: Join, table: HashTable, input:
   for (const batch of input) {
     if (typeof batch === 'string') yield batch
     else yield* operator.drive(out, probe.begin(batch))
+    if (probe.isDecided) return
   }
   if (keepsUnmatched(join.node, 'build') && table.count > 0) yield* operator.drive(out, probe.unmatched())
 }
@@ -313,6 +339,7 @@ class Probe {
   readonly #marks: Uint8Array | null
   #count = 0
   #isMatched = false
+  #marked = 0
 
   constructor(operator: OperatorRun, join: Join, table: HashTable, out: BatchBuilder) {
     const { node } = join
@@ -325,6 +352,11 @@ class Probe {
     this.#keepsUnmatched = keepsUnmatched(node, 'probe')
     this.#isExistence = node.type === 'semi' || node.type === 'anti'
     this.#marks = marksMatches(node.type, node.builds) ? new Uint8Array(table.count) : null
+  }
+
+  /** A semi-join or anti-join has found a match for every row of its table, so further rows change nothing. */
+  get isDecided(): boolean {
+    return this.#marked > 0 && this.#marked === this.#table.count
   }
 
   /** Returns the step for a batch. */
@@ -368,6 +400,7 @@ class Probe {
     if (this.#join.node.type === 'semi') this.#emit(row.index, row.match)
     if (marks === null) return NO_ROW
     marks[row.match] = 1
+    this.#marked++
     return next
   }
 

@@ -44,6 +44,18 @@ export interface InputOptions {
   readonly ranges?: readonly AccessRange[]
   readonly filters?: readonly KeyFilter[]
   readonly nearest?: DistanceFilter | undefined
+  /** Replaces the budget that the input would inherit. */
+  readonly budget?: ScanBudget | null
+}
+
+/**
+ * O4: what the scans below a restart may still spend, in units of the cost model. Subqueries and WITH queries do not
+ * inherit it, because they cannot be abandoned halfway.
+ */
+export interface ScanBudget {
+  left: number
+  /** A scan has paused because nothing is left, and expects to be closed. */
+  isExhausted: boolean
 }
 
 export type RunSubquery = (execution: Execution, args: readonly Value[]) => Pauses<Value>
@@ -105,7 +117,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   readonly frame: Execution['frame']
   /** How many rows the consumer expects to need. It is only a hint. */
   readonly wanted: number
-  /** Set only below a join or a sort. */
+  /** Set only below a join, a sort or a restart. */
   readonly scanned: InputOptions | undefined
   readonly counts: NodeCounts | null = null
   readonly #node: PlanNode | null
@@ -148,6 +160,11 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#bytes += bytes
   }
 
+  spend(cost: number): void {
+    const budget = this.scanned?.budget
+    if (budget) budget.left -= cost
+  }
+
   /** Counts stored data that a scan keeps reachable. The largest amount stays counted until the scan ends. */
   holdInput(bytes: number): void {
     if (bytes <= this.#inputBytes) return
@@ -155,7 +172,9 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#inputBytes = bytes
   }
 
-  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, scanned?: InputOptions): OperatorRun {
+  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, options?: InputOptions): OperatorRun {
+    const budget = this.scanned?.budget
+    const scanned = budget ? { budget, ...options } : options
     if (this.filters.length === 0) return new OperatorRun(this.execution, input, wanted, scanned)
     const filters = [...(scanned?.filters ?? []), ...filtersBelow(this.#node, input.node, this.filters)]
     return new OperatorRun(this.execution, input, wanted, { ...scanned, filters })

@@ -9,6 +9,7 @@ import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { conjunctsOf } from '../../expression-binder/conditions.ts'
+import { GET_COST, LOOKUP_COST } from '../../planner/costs.ts'
 import type { NodeOf, ScanNode } from '../../planner/plan.ts'
 import { StoredRow } from '../../rows/row-codec.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
@@ -19,7 +20,7 @@ import { BatchBuilder } from './batch.ts'
 import type { DistanceFilter } from './distance-filter.ts'
 import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import type { Needed } from './layout.ts'
-import type { CompiledNode, OperatorRun, Steps } from './operator-run.ts'
+import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
 import type { RowReader } from './row-source.ts'
 import { type SpanFilter, spanFilterOf } from './span-filters.ts'
 
@@ -55,10 +56,12 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
       memory,
       visitSpan: (span: RowSpan) => scan.visitSpan(span),
     }
+    if (request.access.index !== null) scan.rowCost = LOOKUP_COST
+    operator.spend(GET_COST * (scanned?.ranges?.length ?? 1))
     const reader = execution.sources(table, node.relation).read(request, (row) => scan.visit(row))
     // The meter holds the key ranges, at twice their size.
     operator.holdInput(Math.floor((frame.context.meter?.heldBytes ?? 0) / 2))
-    return batchesOf(operator, scan.out, reader)
+    return batchesOf(operator, scan.out, reader, scanned?.budget)
   }
   return { node, columns, run }
 }
@@ -71,6 +74,8 @@ interface SplitFilter {
 
 class Scan {
   readonly out: BatchBuilder
+  /** What a row outside a span takes from the budget of a restart. */
+  rowCost = 1
   readonly #operator: OperatorRun
   readonly #table: TableDefinition
   readonly #ids: readonly number[]
@@ -100,6 +105,7 @@ class Scan {
     const { counts } = this.#operator
     const ids = this.#ids
     if (counts !== null) counts.read++
+    this.#operator.spend(this.rowCost)
     for (const { column, keys } of this.#keyFilters) if (!keys.mayHave(row.at(indexOf(column)))) return
     if (!this.#matches(row, this.#conjuncts)) return
     for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(row.at(ids[i] as number)))
@@ -119,6 +125,7 @@ class Scan {
     const consumed = this.#select(rows, rest, stored) ?? offered
     if (!this.#decode(rows, stored)) return 0
     if (counts !== null) counts.read += consumed
+    this.#operator.spend(consumed)
     return consumed
   }
 
@@ -190,11 +197,17 @@ function splitFilter(conjuncts: readonly Conjunct[], values: readonly Value[]): 
   return { loops, rest }
 }
 
-/** Runs a reader that adds rows to `out`. Its slice also ends whenever a batch is full. */
-export function* batchesOf(operator: OperatorRun, out: BatchBuilder, reader: RowReader): Steps {
+/** Runs a reader that adds rows to `out`. Its slice also ends whenever a batch is full, or `budget` is spent. */
+export function* batchesOf(
+  operator: OperatorRun,
+  out: BatchBuilder,
+  reader: RowReader,
+  budget: ScanBudget | null = null,
+): Steps {
   const { execution } = operator
   const slice: Slice = {
-    shouldContinue: () => !out.isFull && execution.slice.shouldContinue(),
+    shouldContinue: () =>
+      !out.isFull && (budget === null || budget.left > 0) && execution.slice.shouldContinue(),
     weigh: (bytes) => execution.slice.weigh?.(bytes),
     keep: (bytes) => operator.holdInput(bytes),
   }
@@ -205,6 +218,8 @@ export function* batchesOf(operator: OperatorRun, out: BatchBuilder, reader: Row
     } catch (error) {
       outcome = error as Error
     }
+    if (budget !== null && budget.left <= 0 && outcome === 'again' && out.count === 0)
+      budget.isExhausted = true
     if (outcome !== 'waiting' && out.count > 0) yield out.take()
     else if (outcome === 'again' || outcome === 'waiting') yield outcome
     if (outcome === 'done') return

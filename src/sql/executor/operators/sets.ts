@@ -8,6 +8,7 @@ import { SeenKeys, sizeOfKey } from '../pipeline/distinct.ts'
 import { type HashKey, hashKeyOfRow } from '../pipeline/hash-key.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import { type BatchRow, type CompiledNode, eachRow, type OperatorRun, type Steps } from './operator-run.ts'
+import { merged } from './sorted-inputs.ts'
 import { picked, rowsWhere } from './streaming.ts'
 
 /** Compiles a node so that its batches have exactly these columns, in this order. */
@@ -47,10 +48,15 @@ export function compileDistinct(
 }
 
 export function compileSet(node: SetNode, needed: Needed, compile: CompileNode): CompiledNode {
+  const used = withColumnsOf(
+    node.mergeKeys.map(({ expression }) => expression),
+    needed,
+  )
   const wanted =
-    node.operator === 'union' ? node.columns.filter(({ column }) => needed.has(column)) : node.columns
+    node.operator === 'union' ? node.columns.filter(({ column }) => used.has(column)) : node.columns
   const columns = wanted.map(({ column }) => column)
   const inputs = node.inputs.map((input) => compileExactly(input, wanted, compile))
+  if (node.mergeKeys.length > 0) return { node, columns, run: merged(inputs, node.mergeKeys) }
   if (node.operator === 'union') {
     return {
       node,

@@ -181,7 +181,7 @@ function* limited(input: Input, start: number, end: number): Steps {
 }
 
 /** The other rows are cut off, because an operator that keeps the batch does not count them. */
-function rowsBetween({ columns }: Batch, from: number, to: number): Batch {
+export function rowsBetween({ columns }: Batch, from: number, to: number): Batch {
   return {
     count: to - from,
     columns: columns.map((column) => column.slice(from, to)),

@@ -1,0 +1,77 @@
+/**
+ * The restart operator (O4). It runs a plan that expects to find its rows early, and holds them back. If that plan
+ * spends what the other one is estimated to cost, the other one runs instead, on the same snapshot.
+ */
+
+import type { NodeOf } from '../../planner/plan.ts'
+import { type Batch, pickColumns } from './batch.ts'
+import { sizeOfBatch } from './common-tables.ts'
+import { type CompileNode, Layout, type Needed } from './layout.ts'
+import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
+
+const OPERATOR = 'LIMIT'
+/** A plan that has returned this much runs to its end. */
+const MAX_HELD_BYTES = 1024 * 1024
+/** The estimate of the second plan can be wrong too, so the plans alternate, with budgets that grow by this factor. */
+const GROWTH = 8
+/** Starting a plan costs about this much. */
+const MIN_BUDGET = 200
+
+interface Alternative {
+  readonly input: CompiledNode
+  readonly positions: readonly number[]
+}
+
+export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile: CompileNode): CompiledNode {
+  const inputs = node.inputs.map((input) => compile(input, needed))
+  const { columns } = new Layout((inputs[0] as CompiledNode).columns).keep(needed)
+  const [early, whole] = inputs.map(
+    (input): Alternative => ({
+      input,
+      positions: columns.map(new Layout(input.columns).positionOf),
+    }),
+  ) as [Alternative, Alternative]
+  function* run(operator: OperatorRun): Steps {
+    for (let cost = Math.max(MIN_BUDGET, node.inputs[1].cost); ; cost *= GROWTH) {
+      if (yield* attempt(operator, early, cost)) return
+      if (yield* attempt(operator, whole, GROWTH * cost)) return
+    }
+  }
+  return { node, columns, run }
+}
+
+/** Either yields all rows and returns true, or yields none. */
+function* attempt(operator: OperatorRun, { input, positions }: Alternative, cost: number): Steps<boolean> {
+  const budget: ScanBudget = { left: cost, isExhausted: false }
+  const held: Batch[] = []
+  let bytes = 0
+  let rows = 0
+  try {
+    for (const batch of operator.open(input, operator.wanted, { budget })) {
+      if (budget.isExhausted) {
+        operator.take(-bytes, OPERATOR)
+        return false
+      }
+      if (typeof batch === 'string') {
+        yield batch
+        continue
+      }
+      held.push(pickColumns(batch, positions))
+      rows += batch.count
+      const isKept = budget.left < Number.POSITIVE_INFINITY && rows < operator.wanted
+      const size = isKept ? sizeOfBatch(batch) : Number.POSITIVE_INFINITY
+      if (bytes + size <= MAX_HELD_BYTES) {
+        operator.take(size, OPERATOR)
+        bytes += size
+      } else {
+        budget.left = Number.POSITIVE_INFINITY
+        yield* held.splice(0)
+      }
+    }
+  } catch (error) {
+    yield* held
+    throw error
+  }
+  yield* held
+  return true
+}
