@@ -84,7 +84,7 @@ const NOT_FROZEN_SQL = ['functions/set-returning.ts', 'types/postgres/binary-for
 /** The parts of query/, from the bottom. A part may import those of earlier lines, but none of its own line. */
 const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['runtime', 'effect.ts', 'parse-message.ts'],
-  ['locks'],
+  ['locks', 'statistics'],
   ['host.ts'],
   ['scans'],
   ['transactions'],

@@ -13,10 +13,12 @@ import type { Scheduler } from '../lib/scheduler.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { groupOfOwner } from '../protocol/shards.ts'
+import type { EstimateSource } from '../sql/planner/statistics.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { SqlMemoryPool } from './runtime/query-memory.ts'
+import { StatisticsCache } from './statistics/statistics-cache.ts'
 
 export interface QueryHost extends TopicHost {
   readonly group: Group
@@ -80,6 +82,8 @@ export class GroupHosts {
   readonly meta: QueryHost
   /** What statements are planned against, whatever their home. */
   readonly tables: CatalogView
+  readonly statistics: StatisticsCache
+  readonly estimates: EstimateSource
   readonly #all: QueryHost[]
   /** A statement asks for the shard of its owner several times. */
   #last: { readonly owner: string; readonly host: QueryHost } | null = null
@@ -88,6 +92,12 @@ export class GroupHosts {
     this.meta = { ...meta, hosts: this }
     this.#all = [this.meta]
     this.tables = new ClusterTables(meta.group, this.#all)
+    this.statistics = new StatisticsCache(meta)
+    this.estimates = {
+      rowsOf: (table) => this.tables.rowsOf(table),
+      statisticsOf: (table, isNeeded) => this.statistics.of(table, isNeeded),
+      nowMicros: () => 1000 * meta.group.state.wallTime.toWall(Math.floor(meta.group.logTimeMs())),
+    }
   }
 
   /** Indexed by group. */

@@ -1,7 +1,8 @@
 /**
  * Plan cache. Statements that differ only in their literals have the same syntax tree. They share a plan as long as the
- * schema is unchanged and their literals satisfy the plan's assumptions. A plan lives as long as its tree, and the
- * parser bounds the number of those. All accounts share the plans, so each use of one is authorized.
+ * schema is unchanged and their literals satisfy the plan's assumptions. Other literals get another variant (O2).
+ * A plan lives as long as its tree, and the parser bounds the number of those.
+ * All accounts share the plans, so each use of one is authorized.
  */
 
 import type { Meter } from '../protocol/cost-meter.ts'
@@ -21,11 +22,21 @@ import {
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
+import type { Value } from '../sql/types/value.ts'
 import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
 const CACHE_BYTES = 32 * 1024 * 1024
+const MAX_VARIANTS = 8
+
+/** Whether a plan that would give the right answer is also a good one. */
+export interface PlanChecks<Plan> {
+  /** If false, the plan is discarded. */
+  readonly isCurrent?: (plan: Plan) => boolean
+  /** If false, it is kept for other values. */
+  readonly suits?: (plan: Plan, values: readonly Value[]) => boolean
+}
 
 interface CacheEntry<Plan> {
   readonly plan: Plan
@@ -52,28 +63,26 @@ export interface BoundPlan<Plan> {
 export class PlanCache<Plan> {
   readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
   readonly #usesOf: (plan: Plan) => StatementUses | null
-  readonly #isUsable: (plan: Plan) => boolean
+  readonly #checks: PlanChecks<Plan>
   readonly #maxBytes: number
   /** The definitions of all cached plans. Installing a snapshot creates an equal one with new objects. */
   #definitions: Definitions | null = null
-  #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>>()
+  /** The most recently used variant is first. */
+  #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>[]>()
   /** The estimated memory of the plans made since the cache was last emptied. */
   #bytes = 0
 
-  /**
-   * `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. `sharers` is the number of
-   * caches that divide the memory of one.
-   */
+  /** `make` throws SqlFailure. `sharers` is the number of caches that divide the memory of one. */
   constructor(
     make: (call: PlannedCall, inputs: StatementInputs) => Plan,
     usesOf: (plan: Plan) => StatementUses | null,
-    isUsable: (plan: Plan) => boolean = () => true,
+    checks: PlanChecks<Plan> = {},
     sharers = 1,
   ) {
     this.#maxBytes = CACHE_BYTES / sharers
     this.#make = make
     this.#usesOf = usesOf
-    this.#isUsable = isUsable
+    this.#checks = checks
   }
 
   /**
@@ -96,14 +105,11 @@ export class PlanCache<Plan> {
       this.#definitions = definitions
       this.#entries = new WeakMap()
     }
-    const cached = this.#entries.get(parsed.statement)
-    if (
-      cached !== undefined &&
-      cached.namespace === namespace &&
-      isSameEnvironment(cached.environment, environment) &&
-      fitsInputs(cached.key, inputs) &&
-      this.#isUsable(cached.plan)
-    ) {
+    const variants = this.#entries.get(parsed.statement) ?? []
+    for (let at = 0; at < variants.length; at++) {
+      const cached = variants[at] as CacheEntry<Plan>
+      if (!this.#serves(cached, call, inputs)) continue
+      if (at > 0) variants.unshift(...variants.splice(at, 1))
       // Each statement of a transaction encodes its plan, so repeating a large one must not be free.
       inputs.meter.hold(cached.bytes)
       addInputs(inputs, cached.added.types, cached.added.values)
@@ -114,14 +120,34 @@ export class PlanCache<Plan> {
     const plan = planWithValues(parsed.statement, inputs, (typed) => this.#make(call, typed))
     const bytes = inputs.meter.heldBytes - held
     // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
-    const keptLength = environment.dialect === 'postgres' ? limits.sqlPreparedLength : limits.sqlShapeLength
     // The closures of a plan may keep the values with which it was made.
     this.#bytes +=
-      bytes + (parsed.text.length <= keptLength ? bytesOfBound(inputs) + sizeOfValues(inputs.values) : 0)
+      bytes +
+      (parsed.text.length <= limits.sqlPreparedLength
+        ? bytesOfBound(inputs) + sizeOfValues(inputs.values)
+        : 0)
     const key = keyOfInputs(inputs, given)
     const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
-    if (key.isCacheable)
-      this.#entries.set(parsed.statement, { plan, namespace, environment, key, added, bytes })
+    if (key.isCacheable) {
+      const kept = variants.filter((one) => this.#checks.isCurrent?.(one.plan) !== false)
+      const entry = { plan, namespace, environment, key, added, bytes }
+      this.#entries.set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
+    }
     return { plan, inputs }
+  }
+
+  #serves(
+    { plan, namespace, environment, key, added }: CacheEntry<Plan>,
+    call: PlannedCall,
+    inputs: StatementInputs,
+  ): boolean {
+    const { isCurrent, suits } = this.#checks
+    return (
+      namespace === call.namespace &&
+      isSameEnvironment(environment, call.environment) &&
+      fitsInputs(key, inputs) &&
+      isCurrent?.(plan) !== false &&
+      suits?.(plan, added.values.length === 0 ? inputs.values : [...inputs.values, ...added.values]) !== false
+    )
   }
 }

@@ -102,7 +102,7 @@ export class LivePlans {
     this.#templates = new PlanCache(
       (call, inputs) => this.#bind(call, inputs),
       ({ uses }) => uses,
-      ({ select, table }) => fitsTableSize(select.access.tableRows, tables.rowsOf(table.id)),
+      { isCurrent: ({ select, table }) => fitsTableSize(select.access.tableRows, tables.rowsOf(table.id)) },
       // A template has its shard's own definition, with the `_seq` from which a client can resume.
       sharding.isShard ? sharding.count : 1,
     )

@@ -35,21 +35,24 @@ export type SelectPlans = PlanCache<CompiledPlan>
 
 /** Creates the plan cache for SELECT, and for the writes that run as queries. */
 export function selectPlans(host: QueryHost): SelectPlans {
-  const rowsOf = (table: number): number => host.hosts.tables.rowsOf(table)
+  const { estimates } = host.hosts
   return new PlanCache(
     ({ parsed: { statement }, definitions, namespace }, inputs) => {
       const held = inputs.meter.heldBytes
       return new CompiledPlan(
-        planStatement(queryOf(statement), { definitions, namespace, inputs, rowsOf }),
+        planStatement(queryOf(statement), { definitions, namespace, inputs, ...estimates }),
         inputs,
         held,
       )
     },
     ({ plan }) => plan.uses,
-    ({ plan }) => {
-      for (const [{ kind, id }, rows] of plan.tables)
-        if (kind !== 'system' && !fitsTableSize(rows, rowsOf(id))) return false
-      return true
+    {
+      isCurrent: ({ plan }) => {
+        for (const [{ kind, id }, rows] of plan.tables)
+          if (kind !== 'system' && !fitsTableSize(rows, estimates.rowsOf(id))) return false
+        return plan.basis.isCurrent
+      },
+      suits: ({ plan }, values) => plan.basis.fits(values),
     },
   )
 }

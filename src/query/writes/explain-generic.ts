@@ -22,7 +22,12 @@ export function explainGeneric(host: QueryHost, call: StatementCall): readonly s
   const { parsed, definitions, namespace } = call
   const { statement } = parsed
   const rowsOf = (table: number): number => host.hosts.tables.rowsOf(table)
-  const contextOf = (inputs: StatementInputs): PlanContext => ({ definitions, namespace, inputs, rowsOf })
+  const contextOf = (inputs: StatementInputs): PlanContext => ({
+    definitions,
+    namespace,
+    inputs,
+    ...host.hosts.estimates,
+  })
   const context = new GatewayContext(host, call)
   /** Hoisted expressions are evaluated, unless they depend on a parameter. */
   const valuesOf = (

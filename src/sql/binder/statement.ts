@@ -10,7 +10,7 @@ import type { NameScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
-import type { TableStatistics } from '../planner/statistics.ts'
+import type { EstimateSource } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
 import type { ViewSource } from '../schema/objects.ts'
 import {
@@ -29,15 +29,11 @@ import type { NamedColumn, SourceNames } from './source-names.ts'
 import type { RelationUse, StatementUses } from './uses.ts'
 import type { ViewInput } from './view-inputs.ts'
 
-export interface PlanContext {
+export interface PlanContext extends EstimateSource {
   readonly definitions: Definitions
   /** The default namespace for unqualified names. */
   readonly namespace: string
   readonly inputs: StatementInputs
-  /** Returns the row count of a table. */
-  readonly rowsOf: (table: number) => number
-  /** Returns null for a table that has no statistics. */
-  readonly statisticsOf?: (table: TableDefinition) => TableStatistics | null
   /** Tests turn rewrites off with this, and compare the results. */
   readonly allows?: (rewrite: Rewrite) => boolean
   /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */

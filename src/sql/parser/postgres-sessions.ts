@@ -146,19 +146,17 @@ function parseDiscard(reader: TokenReader): SessionAction {
   }
 }
 
-/** P26: VACUUM and ANALYZE are accepted without effect. */
+/** P26: of the options and columns, only ANALYZE has an effect. */
 function parseMaintenance(reader: TokenReader): SessionAction {
   const kind = reader.word === 'vacuum' ? 'vacuum' : 'analyze'
   reader.advance()
-  if (reader.is('(')) {
-    // The options are separated from their values by spaces, which parseOptions() accepts.
-    parseOptions(reader)
-  }
-  while (VACUUM_WORDS.includes(reader.word)) reader.advance()
+  // The options are separated from their values by spaces, which parseOptions() accepts.
+  const words = reader.is('(') ? parseOptions(reader).map(({ name }) => name) : []
+  for (; VACUUM_WORDS.includes(reader.word); reader.advance()) words.push(reader.word)
   const tables: QualifiedName[] = []
   while (!reader.isEnd() && (tables.length === 0 || reader.take(','))) {
     tables.push(reader.qualified())
     if (reader.is('(')) reader.names()
   }
-  return { kind, tables }
+  return { kind, tables, analyzes: [kind, ...words].some((word) => /^analy[sz]e$/.test(word)) }
 }

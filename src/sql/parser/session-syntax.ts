@@ -95,6 +95,10 @@ export type SessionAction =
   | { readonly kind: 'deallocate'; readonly name: string | null }
   | { readonly kind: 'show all' | 'reset all' }
   | { readonly kind: 'discard all' | 'discard plans' | 'discard sequences' | 'discard temp' }
-  | { readonly kind: 'vacuum' | 'analyze'; readonly tables: readonly QualifiedName[] }
+  | {
+      readonly kind: 'vacuum' | 'analyze'
+      readonly analyzes: boolean
+      readonly tables: readonly QualifiedName[]
+    }
   /** P26: DDL that has nothing to do here. `tag` is its command tag. */
   | { readonly kind: 'no effect'; readonly tag: string }

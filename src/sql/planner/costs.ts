@@ -1,4 +1,4 @@
-/** The cost model, which access paths, joins and sorts share. The unit is the work of reading one row in a table scan. */
+/** The cost model, which access paths, joins and sorts share. The unit is one row of a table scan. */
 
 /** Passing one row through an operator. */
 export const ROW_COST = 0.3

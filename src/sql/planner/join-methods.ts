@@ -1,19 +1,17 @@
 /** Join methods: the cheapest way to join two given plans, and the estimated size of the result. */
 
-import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import { columnAt, indexOf } from '../binder/column-numbers.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
-import { columnsOf, type Expression } from '../expression/expression.ts'
+import type { Expression } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
-import { conjunction, conjunctsOf, isOr, usesOuterValue } from '../expression-binder/conditions.ts'
+import { conjunction, conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import type { TableDefinition } from '../schema/definition.ts'
-import { plainIndexes } from '../schema/index-keys.ts'
 import { chooseAccessPath } from './access-path.ts'
-import { type JoinConditions, relationsIn } from './conjuncts.ts'
+import type { JoinConditions } from './conjuncts.ts'
 import { BUILD_COST, GET_COST, OVERFLOW_COST, PROBE_COST, ROW_COST, SEEK_COST } from './costs.ts'
-import { type JoinKey, type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
+import { distinctKeys, isFixedIn, joinedRows } from './join-estimates.ts'
+import { type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
 import { distinctOn, type Planning, type PlanScope } from './planning.ts'
-import { selectivityOf } from './selectivity.ts'
 
 /** The cost of a row found in an index. */
 const INDEXED_ROW_COST = 30
@@ -125,7 +123,13 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const used = keys.filter((_key, i) => access.points.some(([point]) => point === values[i]))
   // Each key must have one range, so that a batch of keys has a bounded number of them.
   if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
-  const rowsPerKey = Math.max(1, tableRows / distinctKeys(used, planning))
+  const estimator = planning.estimatorOf(right.table)
+  const ofKeys = 1 / distinctKeys(used, planning)
+  // Other conditions may narrow the range of each key, and a key that the filter fixes may be a common one.
+  const rowsPerKey = Math.max(
+    used.every(([, key]) => isFixedIn(right, key)) && estimator.hasStatistics ? right.rows : 1,
+    tableRows * (estimator.hasStatistics ? Math.min(ofKeys, estimator.ofRanges(access)) : ofKeys),
+  )
   const keyCost = isPointLookup(right.table, access)
     ? GET_COST
     : SEEK_COST + rowsPerKey * (access.index === null ? 1 : INDEXED_ROW_COST)
@@ -134,7 +138,7 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     ...right,
     // The join itself decides between lookups and a scan, so the index scan must not switch.
     access: { ...access, isOrdered: true, rows: read },
-    rows: Math.max(1, (read * right.rows) / Math.max(1, tableRows)),
+    rows: Math.max(1, left.rows * Math.max(ofKeys, 1 / Math.max(1, tableRows)) * right.rows),
     cost: left.rows * keyCost,
   }
   // To keep the order, the join holds the matches of a chunk instead of the chunk, so it must not read all rows.
@@ -189,69 +193,4 @@ export function lateralJoin(
     rows,
     cost: left.cost + left.rows * (SEEK_COST + right.cost),
   }
-}
-
-const OR_SELECTIVITY = 0.5
-const ROWS_PER_INDEXED_VALUE = 20
-/** Keeps the estimates of large cross joins finite. */
-const MAX_ROWS = 1e15
-
-function joinedRows(request: JoinInputs, planning: Planning): number {
-  const { type, left, right, rest } = request
-  // Most of what an OR discards is gone already, because the inputs are filtered by what it implies.
-  const selectivity = rest.reduce((all, one) => all * (isOr(one) ? OR_SELECTIVITY : selectivityOf(one)), 1)
-  const matches = (right.rows * selectivity) / distinctKeys(request.keys, planning)
-  const perRow = {
-    inner: matches,
-    left: Math.max(1, matches),
-    full: Math.max(1, matches),
-    semi: Math.min(1, matches),
-    anti: Math.max(0.5, 1 - matches),
-  }
-  return Math.min(MAX_ROWS, Math.max(1, left.rows * perRow[type], type === 'full' ? right.rows : 0))
-}
-
-/**
- * The number of distinct values of the keys. Keys that equal a unique key of a table are assumed to refer to it, and to
- * be independent of the other keys. If there are none, the smaller relation is assumed to have a different value in
- * each row, and an index to have few rows for each value.
- */
-function distinctKeys(keys: readonly JoinKey[], { sizes, equalColumns }: Planning): number {
-  const keyOf = new Map<number, JoinKey>()
-  for (const key of keys) {
-    for (const side of key.filter((one) => one.kind === 'column'))
-      for (const { column } of equalColumns.get(side.column) ?? [side]) keyOf.set(column, key)
-  }
-  const rowsOf = (relation: number): number => Math.max(1, sizes.get(relation)?.rows ?? 1)
-  const relations = [...new Set([...keyOf.keys()].map(relationOf))].sort((a, b) => rowsOf(b) - rowsOf(a))
-  const left = new Set<JoinKey | undefined>(keys)
-  let distinct = 1
-  for (const relation of relations) {
-    const covered = uniqueKeysOf(sizes.get(relation)?.table ?? null)
-      .map((ids) => ids.map((id) => keyOf.get(columnNumber(relation, id))))
-      .find((unique) => unique.length > 0 && unique.every((key) => left.has(key)))
-    if (covered === undefined) continue
-    for (const key of covered) left.delete(key)
-    distinct *= rowsOf(relation)
-  }
-  if (left.size < keys.length) return distinct
-  const mostRows = (side: Expression): number => Math.max(1, ...relationsIn(side).map(rowsOf))
-  const atLeast = (side: Expression): number => {
-    const indexes = side.kind === 'column' ? sizes.get(relationOf(side.column))?.table?.indexes : undefined
-    const isIndexed = indexes?.some(
-      ({ columns }) => side.kind === 'column' && columns[0] === indexOf(side.column),
-    )
-    return isIndexed === true ? mostRows(side) / ROWS_PER_INDEXED_VALUE : 1
-  }
-  const distinctOf = ([a, b]: JoinKey): number =>
-    columnsOf(a).size === 0
-      ? mostRows(b)
-      : Math.max(Math.min(mostRows(a), mostRows(b)), atLeast(a), atLeast(b))
-  return keys.reduce((most, key) => Math.max(most, distinctOf(key)), 1)
-}
-
-function uniqueKeysOf(table: TableDefinition | null): readonly (readonly number[])[] {
-  if (table === null) return []
-  const indexes = plainIndexes(table).filter(({ isUnique }) => isUnique)
-  return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
 }

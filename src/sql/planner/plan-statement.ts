@@ -48,6 +48,7 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
     views,
     tableQuery: hasSubqueries || views.length + locked.length > 0 ? null : tableQueryOf(prepared, root),
     taken: planning.taken,
+    basis: planning.basis,
     isVolatile: query.isVolatile,
     labels: statement.labels,
     isSimple: statement.isSimple,

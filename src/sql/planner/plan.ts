@@ -26,10 +26,12 @@ import type { TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { AccessPath } from './access-path.ts'
+import type { EstimateBasis } from './estimate-basis.ts'
 
 export interface QueryPlan {
   readonly columns: readonly OutputColumn[]
   readonly uses: StatementUses
+  readonly basis: EstimateBasis
   readonly root: PlanNode
   /** The result columns are the first columns of this relation. */
   readonly relation: number

@@ -7,18 +7,30 @@ import {
   mapExpressions,
   type NamedExpression,
 } from '../binder/bound-query.ts'
-import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
+import {
+  type ColumnExpression,
+  columnAt,
+  columnNumber,
+  indexOf,
+  relationOf,
+  renumbered,
+} from '../binder/column-numbers.ts'
 import type { Rewrite } from '../binder/rewrites.ts'
 import type { StatementBinding } from '../binder/statement.ts'
-import type { Expression } from '../expression/expression.ts'
+import { tablesIn } from '../binder/uses.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
 import { conjunction, conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
 import { hoist, rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { ROW_COST } from './costs.ts'
+import { EstimateBasis } from './estimate-basis.ts'
+import { testOfInputs } from './index-matching.ts'
 import type { Reorder } from './ordering.ts'
 import { expressionsOf, inputsOf, type PlanNode, type SharedTable } from './plan.ts'
 import { DEFAULT_ESTIMATOR, type Estimator, selectivityOf } from './selectivity.ts'
+import type { Distribution } from './statistics.ts'
+import { TableEstimator } from './table-estimator.ts'
 
 /** Where a part of the plan runs. */
 export interface PlanScope {
@@ -69,6 +81,9 @@ export class Planning {
   /** The conditions without which the subquery that is being planned does not run, and those of every subquery. */
   guards: readonly Expression[] = []
   readonly subqueryGuards = new Map<number, readonly Expression[]>()
+  readonly basis: EstimateBasis
+  readonly #estimators = new Map<number, Estimator>()
+  readonly #distributions = new Map<Expression, Distribution | null>()
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
 
@@ -76,6 +91,11 @@ export class Planning {
     this.hasLocks = hasLocks
     this.statement = statement
     this.planQuery = planQuery
+    const shared = tablesIn(statement.used).filter(({ kind }) => kind === 'shared')
+    this.basis = new EstimateBasis(
+      statement.context,
+      shared.map(({ id }) => id),
+    )
   }
 
   /** Ask this last, once the rewrite is known to apply: tests plan a query again for each rewrite that it asks about. */
@@ -88,13 +108,51 @@ export class Planning {
     this.statement.context.inputs.meter.charge(units)
   }
 
-  estimatorOf(_table: TableDefinition): Estimator {
-    return DEFAULT_ESTIMATOR
+  estimatorOf(table: TableDefinition): Estimator {
+    if (table.kind !== 'shared') return DEFAULT_ESTIMATOR
+    const { taken, basis } = this
+    const { inputs } = this.statement.context
+    const estimator =
+      this.#estimators.get(table.id) ??
+      new TableEstimator(table, basis, { inputs: inputs.values, taken, holds: testOfInputs(inputs, taken) })
+    this.#estimators.set(table.id, estimator)
+    return estimator
+  }
+
+  /** Of a column or an indexed expression of a table that has been planned. */
+  distributionOf(key: Expression): Distribution | null {
+    const known = this.#distributions.get(key)
+    if (known !== undefined) return known
+    const table = this.#sizeOf(key)?.table
+    if (table == null) return null
+    const found = this.estimatorOf(table).distributionOf(renumbered(key, indexOf))
+    this.#distributions.set(key, found)
+    return found
+  }
+
+  /** That of the only relation which the expression uses. */
+  #sizeOf(expression: Expression): RelationSize | undefined {
+    if (expression.kind === 'column') return this.sizes.get(relationOf(expression.column))
+    const [relation = -1, other] = new Set([...columnsOf(expression)].map(relationOf))
+    return other === undefined ? this.sizes.get(relation) : undefined
   }
 
   /** The number of distinct values of `keys` among `rows` rows. Their sources must have been planned. */
   groupsOf(keys: readonly Expression[], rows: number): number {
-    return keys.length === 0 ? 1 : Math.max(1, rows / GROUP_ROWS)
+    const byRelation = new Map<RelationSize, number>()
+    let least = 1
+    for (const key of keys) {
+      const [size, found] = [this.#sizeOf(key), this.distributionOf(key)]
+      if (size === undefined || found === null) least = Math.max(1, rows / GROUP_ROWS)
+      else byRelation.set(size, Math.min(size.rows, (byRelation.get(size) ?? 1) * found.distinct))
+    }
+    return Math.max(
+      least,
+      Math.min(
+        rows,
+        [...byRelation.values()].reduce((all, one) => all * one, 1),
+      ),
+    )
   }
 
   newSlot(): number {

@@ -1,13 +1,14 @@
-/** Selectivity: the fraction of rows that a condition is expected to keep. There are no statistics, only defaults. */
+/** Selectivity: the fraction of rows that a condition is expected to keep. These defaults apply without statistics. */
 
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { IndexDefinition } from '../schema/definition.ts'
 import type { RangeBound } from './constraints.ts'
+import type { Distribution } from './statistics.ts'
 
 const EQUAL = 0.05
 const INEQUALITY = 0.33
-const PATTERN = 0.1
+export const PATTERN = 0.1
 const OTHERS = 0.5
 
 export function selectivityOf(condition: Expression): number {
@@ -56,20 +57,31 @@ export interface Estimator {
   ofConditions(conjuncts: readonly Expression[]): number
   /** The fraction in the ranges, which allows for the predicate of a partial index but not for uniqueness. */
   ofRanges(ranges: EstimatedRanges): number
+  /** Of a column or an indexed expression. */
+  distributionOf(operand: Expression): Distribution | null
 }
 
 const POINT = 0.01
 const BETWEEN = 0.1
 const BOUND = 0.3
 /** A partial index is made for the few rows that matter. */
-const PARTIAL = 0.1
+export const PARTIAL = 0.1
+
+export function defaultOfPoints(count: number): number {
+  return Math.min(1, POINT * count)
+}
+
+export function defaultOfRange(isClosed: boolean): number {
+  return isClosed ? BETWEEN : BOUND
+}
 
 /** For a table without statistics. */
 export const DEFAULT_ESTIMATOR: Estimator = {
   hasStatistics: false,
+  distributionOf: () => null,
   ofConditions: (conjuncts) => conjuncts.reduce((all, one) => all * selectivityOf(one), 1),
   ofRanges: ({ index, points, low, high }) =>
-    points.reduce((all, { length }) => all * Math.min(1, POINT * length), 1) *
+    points.reduce((all, { length }) => all * defaultOfPoints(length), 1) *
     (index?.predicate === undefined ? 1 : PARTIAL) *
-    (low === null && high === null ? 1 : low === null || high === null ? BOUND : BETWEEN),
+    (low === null && high === null ? 1 : defaultOfRange(low !== null && high !== null)),
 }

@@ -16,9 +16,18 @@ import type { MemtableBudget } from './memtable-budget.ts'
 import { PinnedLookup } from './pinned-lookup.ts'
 import { type FindGaps, PinnedScan } from './pinned-scan.ts'
 import type { RangeTombstoneSet } from './range-tombstones.ts'
+import { sampleRanges } from './sample-ranges.ts'
 import type { LsmState } from './state.ts'
 import type { TombstoneGaps } from './tombstone-gaps.ts'
-import type { PinnedState, ScanRange, SlicedRead, VisitBorrowedRow, VisitRow, VisitValue } from './types.ts'
+import type {
+  PinnedState,
+  RangeSample,
+  ScanRange,
+  SlicedRead,
+  VisitBorrowedRow,
+  VisitRow,
+  VisitValue,
+} from './types.ts'
 import { type BlockHolder, type LsmVersion, loadMissing, type MissingBlock } from './version.ts'
 
 /** A reader that works in time slices and returns the blocks that it needs for the next one. */
@@ -95,6 +104,11 @@ export class StatePin implements PinnedState {
 
   get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): SlicedRead {
     return this.#reading(new PinnedLookup(this, keys, visit), ready)
+  }
+
+  sample(...request: Parameters<PinnedState['sample']>): RangeSample {
+    if (this.#hasEnded) throw new SnapshotGoneError()
+    return sampleRanges(this, ...request)
   }
 
   /** Runs `reader` in slices, and loads the blocks that it needs between them. */

@@ -8,6 +8,7 @@ import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { LogFields } from '../../lib/logger.ts'
+import type { Random } from '../../lib/random.ts'
 import type { RowSpan } from '../../lib/row-span.ts'
 import type { Priority, Scheduler } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -105,11 +106,23 @@ export interface SlicedRead {
   step(slice: Slice): 'done' | 'again' | 'waiting' | Error
 }
 
+/** Disjoint ranges, which hold each row with the probability `fraction`. */
+export interface RangeSample {
+  readonly fraction: number
+  readonly ranges: Iterable<ScanRange>
+}
+
 /** A read snapshot as of one entry. It is evicted when the state is replaced or pins hold too much memory. */
 export interface PinnedState {
   walk(range: ScanRange, visit: VisitBorrowedRow, ready: () => void): SlicedRead
   /** Reads the values of `keys`, in the given order. */
   get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): SlicedRead
+  /** Chooses random parts of a range that have about `bytes` on disk, or all of a range that is not much larger. */
+  sample(
+    range: { readonly from: ByteString; readonly to: ByteString },
+    bytes: number,
+    random: Random,
+  ): RangeSample
   /** Runs walk() as a task of the scheduler. `done` gets null at the end, or GONE or CORRUPT. */
   scan(range: ScanRange, visit: VisitRow, done: Callback, priority?: Priority): void
   /** Runs get() in the same way. */

@@ -72,6 +72,7 @@ export class FakeExecutor implements Executor {
   readonly effects: EffectsHub
   readonly watches: WatchHub
   readonly listings: Listings
+  readonly statistics: NodeServices['hosts']['statistics']
   readonly sql: QueryService
   readonly live: LiveService
   readonly topics: TopicApi
@@ -139,6 +140,8 @@ export class FakeExecutor implements Executor {
         throw error
       },
     })
+    this.statistics = services.hosts.statistics
+    this.statistics.isAutomatic = false
     this.watches = services.watches
     this.listings = services.listings
     this.accounts = services.accounts

@@ -161,6 +161,7 @@ export class MapStore implements EngineStore, StateView {
         )
       },
       get: (keys, visit) => reading(keys, (key, index) => visit(find(key), index)),
+      sample: (range) => ({ fraction: 1, ranges: [{ ...range, reverse: false }] }),
       scan({ from, to, reverse }, visit, done) {
         if (isGone) return done(new SnapshotGoneError())
         const range = between(from, to)

@@ -2,11 +2,12 @@
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { notify } from '../../../sql/expression/gateway-state.ts'
-import { type StatementCall, type SyntaxOf, tableOf } from '../../call.ts'
+import type { StatementCall, SyntaxOf } from '../../call.ts'
 import type { QueryHost } from '../../host.ts'
 import { messageResult, type StatementCallback } from '../../runtime/outcome.ts'
 import { set } from '../../schema/session-settings.ts'
 import { WIDE_STATEMENTS } from '../../session/setting-table.ts'
+import { analyze } from '../../session-statements/analyze.ts'
 import { deallocate, discardAll } from '../../session-statements/discard.ts'
 import { lockTable } from '../../session-statements/lock-table.ts'
 import { setOffset, setParameters, showAll, showParameter } from '../../session-statements/parameters.ts'
@@ -49,11 +50,6 @@ function refuseInRequest(what: string, hint = "connect with PostgreSQL's protoco
 
 function fetchTag({ isMove }: SyntaxOf<'fetch'>): string {
   return isMove ? 'MOVE' : 'FETCH'
-}
-
-/** P26: VACUUM and ANALYZE have no effect, but their tables must exist. */
-function checkTables(call: StatementCall, { tables }: SyntaxOf<'vacuum' | 'analyze'>): void {
-  for (const name of tables) tableOf(call, name)
 }
 
 export const SESSION_ROWS = {
@@ -124,10 +120,10 @@ export const SESSION_ROWS = {
   'discard temp': { ...UTILITY, ...immediate('DISCARD TEMP'), isConnectionAction: true },
   vacuum: {
     ...UTILITY,
-    ...immediate('VACUUM', checkTables),
+    run: analyze,
     refusedIn: [...UTILITY.refusedIn, 'connection block'],
   },
-  analyze: { ...NESTABLE, ...immediate('ANALYZE', checkTables) },
+  analyze: { ...NESTABLE, run: analyze },
   'no effect': { ...UTILITY, ...immediate<SyntaxOf<'no effect'>>(({ tag }) => tag), transaction: 'optional' },
 
   declare: { ...connectionAction('DECLARE CURSOR'), transaction: 'optional' },

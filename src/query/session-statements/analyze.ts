@@ -1,0 +1,30 @@
+/** ANALYZE and VACUUM. ANALYZE waits until this node has sampled the committed rows of the tables (O1). */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
+import { mayWrite } from '../authorization.ts'
+import { type RunnerOf, tableOf } from '../call.ts'
+import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
+
+export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
+  const { definitions, environment, actor, options, control } = call
+  const named = statement.tables.map((name) => tableOf(call, name))
+  const result = messageResult(statement.kind.toUpperCase())
+  if (!statement.analyzes) return done(result)
+  const database = canonicalDatabase(environment.database)
+  const all =
+    named.length > 0
+      ? named
+      : definitions.tables.filter(({ namespace }) => databaseOf(namespace) === database)
+  // As in PostgreSQL, a table that the user may not maintain is skipped.
+  const tables = [...new Set(all)].filter((table) => table.kind === 'shared' && mayWrite(actor.role, table))
+  const next = (): void => {
+    const table = tables.pop()
+    if (table === undefined) done(result)
+    else if (control.failure !== null) done(failed(control.failure))
+    else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
+      done(failed(new SqlFailure('QUERY_TIMEOUT')))
+    else hosts.statistics.analyze(table.id, next)
+  }
+  hosts.meta.group.readBarrier(options, (error) => (error === null ? next() : done(refusedWith(error))))
+}
