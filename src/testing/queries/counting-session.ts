@@ -16,12 +16,18 @@ export interface RecordsRead {
 
 type AnswerRows = readonly (readonly (string | null)[])[]
 
-export class CountingSession extends LocalSession {
+export class CountingSession {
+  readonly node: SqlNode
+  readonly query: LocalSession['query']
+  readonly connection: LocalSession['connection']
   #tableRows = 0
   #indexEntries = 0
 
   constructor(node = new SqlNode().withBackfill()) {
-    super(node)
+    const session = new LocalSession(node)
+    this.node = node
+    this.query = (text) => session.query(text)
+    this.connection = () => session.connection()
     const { store } = node.executor
     const [get, range, pin] = [store.get.bind(store), store.range.bind(store), store.pin.bind(store)]
     store.get = (key) => {
