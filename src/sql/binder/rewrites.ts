@@ -30,6 +30,28 @@ export const REWRITES = [
   'inlined WITH',
   'cached subqueries',
   'hashed subqueries',
+  'merged views',
+  'join removal',
+  'parameterized joins',
+  'semi-joins',
+  'lifted conditions',
+  'join constants',
+  'reduced outer joins',
+  'implied by OR',
 ] as const
 
 export type Rewrite = (typeof REWRITES)[number]
+
+/** These can multiply the work of planning. A statement that exceeds a limit with them is planned again without. */
+export const COSTLY_REWRITES: ReadonlySet<Rewrite> = new Set([
+  'ordered joins',
+  'incremental sorts',
+  'streamed groups',
+  'restarts',
+  'several probes',
+  'limits in subqueries',
+  'merged views',
+  'parameterized joins',
+  'lifted conditions',
+  'join constants',
+] as const)

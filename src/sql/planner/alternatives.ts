@@ -8,11 +8,13 @@ import { condition } from '../expression-binder/coerce.ts'
 import { conjunction, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { equalSides, isMovable, relationsIn } from './conjuncts.ts'
+import type { Planning } from './planning.ts'
 
 /** The given conjuncts, each after those that it implies. */
-export function withImpliedByOr(conjuncts: readonly Expression[]): readonly Expression[] {
+export function withImpliedByOr(conjuncts: readonly Expression[], planning: Planning): readonly Expression[] {
   return conjuncts.flatMap((conjunct) => {
     if (!isOr(conjunct) || !isMovable(conjunct) || relationsIn(conjunct).length < 2) return [conjunct]
+    if (!planning.allows('implied by OR')) return [conjunct]
     const branches = branchesOf(conjunct).map(conjunctsOf)
     const equalities = sharedGroups(branches, equalityName).map(([first]) => first?.[0] as Expression)
     const filters = sharedGroups(branches, onlyRelation).map((groups) =>

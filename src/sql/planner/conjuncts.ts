@@ -7,7 +7,7 @@ import { usesOuterValue } from '../expression-binder/conditions.ts'
 import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { JoinKey } from './plan.ts'
-import type { PlanScope } from './planning.ts'
+import type { Planning, PlanScope } from './planning.ts'
 
 export function relationsIn(expression: Expression): readonly number[] {
   return [...new Set([...columnsOf(expression)].map(relationOf))]
@@ -26,6 +26,18 @@ export function isWithin(expression: Expression, relations: ReadonlySet<number>)
 /** Whether the expression may be evaluated elsewhere, or more than once for a row. */
 export function isMovable(expression: Expression): boolean {
   return !isVolatile(expression) && !hasSubquery(expression)
+}
+
+/** Whether a source or its join conditions call a volatile function, or lock or write rows. */
+export function hasVolatileParts(source: Source, on: readonly Expression[], planning: Planning): boolean {
+  const { subqueries } = planning.statement
+  const hasVolatileQuery = (part: Expression): boolean =>
+    part.kind === 'call' &&
+    (subqueries[part.subquery ?? -1]?.query.isVolatile === true || part.args.some(hasVolatileQuery))
+  const expressions = source.kind === 'values' ? on.concat(source.rows.flat()) : on
+  if (expressions.some((one) => isVolatile(one) || hasVolatileQuery(one))) return true
+  if (source.kind !== 'join') return queriesOf(source).some((query) => query.isVolatile)
+  return hasVolatileParts(source.left, source.on, planning) || hasVolatileParts(source.right, [], planning)
 }
 
 export function partition<Item>(items: readonly Item[], test: (item: Item) => boolean): [Item[], Item[]] {

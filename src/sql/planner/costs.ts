@@ -15,5 +15,7 @@ export const LOOKUP_COST = 10
 export const GET_COST = 20
 /** Computing a key range and finding its start. */
 export const SEEK_COST = 35
+/** Starting the operators of a lateral join's right side for one row. */
+export const RUN_COST = 100
 /** Added for each row of a hash table that is not expected to fit in memory, so that almost any other plan wins. */
 export const OVERFLOW_COST = 100

@@ -223,7 +223,7 @@ class Explainer {
       case 'join':
         return [joinText(node, print)]
       case 'lateral':
-        return [`Lateral ${node.type === 'left' ? 'left ' : ''}join`]
+        return [`Lateral ${node.type === 'inner' ? '' : `${node.type} `}join`]
       case 'aggregate':
         return [`${aggregateText(node, print)}${presortedText(node.presorted, print)}`]
       case 'expand':

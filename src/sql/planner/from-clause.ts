@@ -22,6 +22,7 @@ import { lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, orderJoins, type Part } from './join-order.ts'
 import { orderedJoins } from './ordered-sources.ts'
 import { sortedOn } from './ordering.ts'
+import { type Parameterize, type ParameterizedPlan, parameterizer } from './parameterized.ts'
 import type { ColumnOrder, LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
 import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
@@ -72,7 +73,11 @@ function planItems(
       source.kind === 'join'
         ? filtered(planFullJoin(source, scope), filters)
         : planSource(source, filters, ANY_ORDER, scope)
-    return { node, relations: relationsOfSource(source) }
+    return {
+      node,
+      relations: relationsOfSource(source),
+      parameterize: parameterizerOf(item, node, filters, scope),
+    }
   })
   const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
   const problem = { parts, dependents, conjuncts: rest, classes }
@@ -152,12 +157,32 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
   )
   const right = planFrom(source, pushed, ANY_ORDER, scope)
   const conditions = joinConditions(shared, relations)
+  const parameterize = parameterizerOf(item, right, [], scope)
   const requires = shared.flatMap(relationsIn).filter((relation) => !relations.has(relation))
   return {
     relations,
     requires,
-    joinTo: (left, keepsOrder) => planJoin({ type, left, right, keepsOrder, ...conditions }, scope),
+    joinTo: (left, keepsOrder) =>
+      parameterize(planJoin({ type, left, right, keepsOrder, ...conditions }, scope), left, on),
   }
+}
+
+function parameterizerOf(
+  item: JoinItem,
+  whole: PlanNode,
+  filters: readonly Expression[],
+  scope: PlanScope,
+): Parameterize {
+  const { type, source } = item
+  const request = type === 'semi' || type === 'anti' ? { ...ANY_ORDER, take: 1 } : ANY_ORDER
+  const planRun = (on: readonly Expression[]): ParameterizedPlan => {
+    const where = [...filters, ...on]
+    for (const one of where) chargeCopies(scope.planning.statement.context.inputs, nodesOf(one))
+    const { inner, parameters } = lateralScope(source, on, scope)
+    // The cost must be that of a single run, without hash tables that only many runs would pay for.
+    return { right: planFrom(source, where, request, { ...inner, runs: 1 }), parameters }
+  }
+  return parameterizer(item, whole, planRun, scope.planning)
 }
 
 /** Assigns slots to the columns of other sources that a LATERAL source or its join conditions refer to. */
@@ -194,7 +219,11 @@ export function withLateJoins(
   scope: PlanScope,
 ): PlanNode {
   return joins.reduce((left: PlanNode, { right, on }) => {
-    const { joinTo } = planDependent({ type: 'left', source: right, on: withImpliedByOr(on) }, [], scope)
+    const { joinTo } = planDependent(
+      { type: 'left', source: right, on: withImpliedByOr(on, scope.planning) },
+      [],
+      scope,
+    )
     const ordered = joinTo(left, true)
     // A hash table of the few rows can narrow the other side by its keys, which is worth sorting them again.
     const isHashed = ordered.kind === 'join' && ordered.lookups === null

@@ -4,22 +4,33 @@
  * EXISTS or IN, becomes a dependent item, which keeps its own conditions.
  */
 
-import { type BoundQuery, leavesOf, type Source, type Subquery } from '../binder/bound-query.ts'
+import {
+  type BoundQuery,
+  leavesOf,
+  mapExpressions,
+  type Source,
+  type Subquery,
+} from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
 import { type CallExpression, columnsOf, type Expression } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
+import { usesOuterValue } from '../expression-binder/conditions.ts'
 import { assume } from '../expression-binder/inputs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { withImpliedByOr } from './alternatives.ts'
+import { replaceColumns } from './column-uses.ts'
 import {
   equalSides,
   isMovable,
   joinConditions,
   lateralColumns,
   nullRejected,
+  partition,
+  relationsIn,
   relationsOfSource,
 } from './conjuncts.ts'
-import { columnsOfRelation, type Planning, type PlanScope, prepareBlock } from './planning.ts'
+import { columnsOfRelation, type Planning, type PlanScope } from './planning.ts'
+import { prepareBlock } from './prepare-block.ts'
 import { onlyFilters } from './table-query.ts'
 
 export interface JoinItem {
@@ -38,10 +49,12 @@ export interface JoinItems {
 const MAX_SEMI_JOINS = 16
 
 export function joinItems(from: Source, where: readonly Expression[], scope: PlanScope): JoinItems {
+  const { planning } = scope
   const items: JoinItem[] = []
   let joined: readonly Expression[] = []
   const rejected = new Set(where.flatMap(nullRejected))
-  const isRejected = (side: Source): boolean => leavesOf(side).some(({ relation }) => rejected.has(relation))
+  const isRejected = (side: Source): boolean =>
+    leavesOf(side).some(({ relation }) => rejected.has(relation)) && planning.allows('reduced outer joins')
   const add = (source: Source): void => {
     if (source.kind !== 'join') {
       items.push({ type: 'inner', source, on: [] })
@@ -54,7 +67,7 @@ export function joinItems(from: Source, where: readonly Expression[], scope: Pla
     if (fillsLeft && fillsRight) items.push({ type: 'inner', source, on: [] })
     else if (fillsLeft || fillsRight) {
       add(fillsRight ? left : right)
-      items.push({ type: 'left', source: fillsRight ? right : left, on: withImpliedByOr(on) })
+      items.push({ type: 'left', source: fillsRight ? right : left, on: withImpliedByOr(on, planning) })
     } else {
       joined = on.concat(joined)
       for (const relation of on.flatMap(nullRejected)) rejected.add(relation)
@@ -64,18 +77,68 @@ export function joinItems(from: Source, where: readonly Expression[], scope: Pla
   }
   add(from)
   const most = items.length + MAX_SEMI_JOINS
-  const conjuncts = joined.concat(where).filter((conjunct) => {
+  const remainsOf = (conjunct: Expression): readonly Expression[] => {
     const item = items.length < most ? semiJoinOf(conjunct, scope) : null
-    if (item !== null) items.push(item)
-    return item === null
+    if (item === null) return [conjunct]
+    // A subquery within EXISTS that uses only the outer query's columns is a condition of that query.
+    const own = relationsOfSource(item.source)
+    const isLifted = (one: Expression): boolean =>
+      item.type === 'semi' &&
+      isExists(one, planning) &&
+      !relationsIn(one).some((relation) => own.has(relation)) &&
+      planning.allows('lifted conditions')
+    const [lifted, on] = partition(item.on, isLifted)
+    items.push({ ...item, on })
+    return lifted.flatMap(remainsOf)
+  }
+  const conjuncts = withImpliedByOr(joined.concat(where).flatMap(remainsOf), planning)
+  return { items: withConstants(items, conjuncts, planning), conjuncts }
+}
+
+function withoutNot(conjunct: Expression): Expression {
+  return conjunct.kind === 'call' && conjunct.function === FUNCTION.not
+    ? (conjunct.args[0] as Expression)
+    : conjunct
+}
+
+function isExists(conjunct: Expression, { statement }: Planning): boolean {
+  const call = withoutNot(conjunct)
+  return call.kind === 'call' && statement.subqueries[call.subquery ?? -1]?.kind === 'exists'
+}
+
+/**
+ * From WHERE a.x = 1 and LEFT JOIN b ON b.x = a.x follows that only rows with b.x = 1 can match. The same holds for a
+ * semi-join or anti-join. A plain table is left alone, because a lookup join finds those rows as well.
+ */
+function withConstants(
+  items: readonly JoinItem[],
+  conjuncts: readonly Expression[],
+  planning: Planning,
+): readonly JoinItem[] {
+  if (items.every(({ type, source }) => type === 'inner' || source.kind === 'table')) return items
+  const relations = new Set(items.flatMap(({ source }) => [...relationsOfSource(source)]))
+  const constants = new Map<number, Expression>()
+  for (const [a, b] of equivalences(conjuncts, relations).conjuncts.flatMap(equalSides))
+    if (a.kind === 'column' && b.kind === 'value') constants.set(a.column, b)
+  return items.map((item) => {
+    const implied = joinConditions(item.on, relationsOfSource(item.source)).keys.flatMap(([a, b]) => {
+      const constant = a.kind === 'column' ? constants.get(a.column) : undefined
+      if (constant === undefined || b.kind !== 'column') return []
+      // The column is now that constant or NULL, which is enough for later joins on it.
+      constants.set(b.column, constant)
+      // A value of an outer row would make the source run again for each of them.
+      if (item.source.kind === 'table' || usesOuterValue(constant) || !planning.allows('join constants'))
+        return []
+      return [condition(FUNCTION.equal, [b, constant])]
+    })
+    return { ...item, on: [...item.on, ...implied] }
   })
-  return { items, conjuncts: withImpliedByOr(conjuncts) }
 }
 
 /** Turns [NOT] EXISTS or IN into a join item. NOT IN stays a hashed subquery, which knows whether it has a NULL. */
 function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
-  const isNegated = conjunct.kind === 'call' && conjunct.function === FUNCTION.not
-  const call = (isNegated ? conjunct.args[0] : conjunct) as CallExpression
+  const call = withoutNot(conjunct) as CallExpression
+  const isNegated = call !== conjunct
   if (call.subquery === undefined) return null
   const { statement } = scope.planning
   const { kind, comparison, operands: count, query: bound } = statement.subqueries[call.subquery] as Subquery
@@ -90,10 +153,16 @@ function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
   const equalTo = (values: readonly Expression[]): Expression[] =>
     operands.map((operand, i) => condition(FUNCTION.equal, [operand, values[i] as Expression]))
   const isCorrelated = query.outer.some(({ column }) => !scope.outer.has(column))
-  if (!isIn && !isCorrelated) return null
-  if (!query.isVolatile && onlyFilters(query) && !isLateral(query.from, scope)) {
-    const { from, where, items } = prepareBlock(isIn ? query : { ...query, items: [] }, scope)
-    const on = [...withImpliedByOr(where), ...equalTo(items)]
+  if ((!isIn && !isCorrelated) || !scope.planning.allows('semi-joins')) return null
+  const flat = !query.isVolatile && onlyFilters(query) ? withoutLateral(query, scope) : null
+  if (flat !== null) {
+    // The arguments differ from the outer columns where those belonged to a merged view.
+    const args = new Map(query.outer.map(({ column }, i) => [column, call.args[count + i] as Expression]))
+    const { from, where, items } = mapExpressions(
+      prepareBlock(isIn ? flat : { ...flat, items: [] }, scope),
+      (one) => replaceColumns(one, args),
+    )
+    const on = [...withImpliedByOr(where, scope.planning), ...equalTo(items)]
     const hasKey = joinConditions(on, relationsOfSource(from)).keys.length > 0
     if (hasKey) return { type: isNegated ? 'anti' : 'semi', source: from, on }
   }
@@ -116,6 +185,22 @@ export function withoutLimit(query: BoundQuery, { statement }: Planning): BoundQ
     /^[1-9]\d{0,8}$/.test(`${value}`),
   )
   return isPositive === true ? unlimited : query
+}
+
+/** The subquery in a form in which only WHERE and the select list refer to the query around it, or else null. */
+function withoutLateral(query: BoundQuery, scope: PlanScope): BoundQuery | null {
+  if (!isLateral(query.from, scope)) return query
+  let { where } = query
+  const lift = (source: Source): Source => {
+    if (source.kind !== 'join' || source.type === 'full') return source
+    if (source.type === 'left') return { ...source, left: lift(source.left) }
+    where = source.on.concat(where)
+    return { ...source, right: lift(source.right), left: lift(source.left), on: [] }
+  }
+  const from = lift(query.from)
+  return !isLateral(from, scope) && scope.planning.allows('lifted conditions')
+    ? { ...query, from, where }
+    : null
 }
 
 /** Whether anything in the FROM clause of a subquery refers to the query around it. */

@@ -9,6 +9,7 @@ import type { Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { joinConditions, partition, relationsIn } from './conjuncts.ts'
 import { planJoin } from './join-methods.ts'
+import type { Parameterize } from './parameterized.ts'
 import type { PlanNode } from './plan.ts'
 import { filtered, type PlanScope } from './planning.ts'
 
@@ -16,6 +17,8 @@ import { filtered, type PlanScope } from './planning.ts'
 export interface Part {
   readonly node: PlanNode
   readonly relations: ReadonlySet<number>
+  /** Only a single source has this. */
+  readonly parameterize?: Parameterize
 }
 
 /** An item that can only be joined to a part that has the relations which it requires. */
@@ -214,7 +217,9 @@ class JoinOrder {
       right: right.node,
       keepsOrder: this.#driver !== null,
     } as const
-    return planJoin({ ...request, ...conditions }, this.#scope)
+    const join = planJoin({ ...request, ...conditions }, this.#scope)
+    const best = right.parameterize?.(join, left.node, needed) ?? join
+    return request.keepsOrder ? best : (left.parameterize?.(best, right.node, needed) ?? best)
   }
 
   #take(step: Step): void {

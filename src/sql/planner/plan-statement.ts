@@ -2,21 +2,42 @@
 
 import { type BoundStatement, bindStatement } from '../binder/bind-query.ts'
 import type { BoundQuery, Subquery } from '../binder/bound-query.ts'
+import { COSTLY_REWRITES, type Rewrite } from '../binder/rewrites.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { locksRows, tablesIn, viewsIn } from '../binder/uses.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TypeKind } from '../types/sql-type.ts'
 import { withoutLimit } from './join-items.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
-import { columnsOfRelation, Planning, prepareBlock } from './planning.ts'
+import { columnsOfRelation, Planning } from './planning.ts'
+import { prepareBlock } from './prepare-block.ts'
 import { planPrepared, planQuery } from './query-block.ts'
 import { onlyFilters, tableQueryOf } from './table-query.ts'
 
+const SIZE_ERRORS: readonly SqlFailure['code'][] = ['PLAN_TOO_COMPLEX', 'TOO_MANY_RELATIONS']
+
 /** Throws SqlFailure. */
 export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanContext): QueryPlan {
-  return planBound(bindStatement(syntax, context))
+  const { meter } = context.inputs
+  const { heldBytes } = meter
+  let isCostly = false
+  const plan = (allowsCostly: boolean): QueryPlan => {
+    const allows = (rewrite: Rewrite): boolean => {
+      isCostly ||= COSTLY_REWRITES.has(rewrite)
+      return (allowsCostly || !COSTLY_REWRITES.has(rewrite)) && context.allows?.(rewrite) !== false
+    }
+    return planBound(bindStatement(syntax, { ...context, allows }))
+  }
+  try {
+    return plan(true)
+  } catch (error) {
+    if (!isCostly || !(error instanceof SqlFailure) || !SIZE_ERRORS.includes(error.code)) throw error
+    meter.release(meter.heldBytes - heldBytes)
+    return plan(false)
+  }
 }
 
 export function planBound({ query, statement, uses }: BoundStatement): QueryPlan {
@@ -31,6 +52,8 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
   const subqueries = new Map<number, SubqueryPlan>()
   const hasSubqueries = statement.subqueries.length > 0
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
+  // What write plans and live queries accept must not depend on rewrites.
+  const isFlat = query.from.kind === 'table' && !hasSubqueries && views.length + locked.length === 0
   return {
     columns: query.columns,
     uses,
@@ -46,7 +69,7 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
     locked,
     write: prepared.write,
     views,
-    tableQuery: hasSubqueries || views.length + locked.length > 0 ? null : tableQueryOf(prepared, root),
+    tableQuery: isFlat ? tableQueryOf(prepared, root) : null,
     taken: planning.taken,
     basis: planning.basis,
     isVolatile: query.isVolatile,

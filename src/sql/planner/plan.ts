@@ -173,7 +173,7 @@ export function marksMatches(type: JoinNode['type'], builds: JoinNode['builds'])
 /** Runs `right` once for each row of `left`, with columns of that row in slots. */
 export interface LateralNode extends Estimate {
   readonly kind: 'lateral'
-  readonly type: 'inner' | 'left'
+  readonly type: 'inner' | 'left' | 'semi' | 'anti'
   readonly left: PlanNode
   readonly right: PlanNode
   readonly parameters: readonly { readonly slot: number; readonly expression: Expression }[]

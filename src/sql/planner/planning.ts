@@ -1,12 +1,6 @@
 /** What all parts of one statement share while it is planned, and the constructors of the simplest nodes. */
 
-import {
-  type BoundQuery,
-  type CommonTable,
-  type Expansion,
-  mapExpressions,
-  type NamedExpression,
-} from '../binder/bound-query.ts'
+import type { BoundQuery, CommonTable, Expansion, NamedExpression } from '../binder/bound-query.ts'
 import {
   type ColumnExpression,
   columnAt,
@@ -19,8 +13,8 @@ import type { Rewrite } from '../binder/rewrites.ts'
 import type { StatementBinding } from '../binder/statement.ts'
 import { tablesIn } from '../binder/uses.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
-import { conjunction, conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
-import { hoist, rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
+import { conjunction, usesOuterValue } from '../expression-binder/conditions.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { ROW_COST } from './costs.ts'
@@ -82,6 +76,8 @@ export class Planning {
   guards: readonly Expression[] = []
   readonly subqueryGuards = new Map<number, readonly Expression[]>()
   readonly basis: EstimateBasis
+  /** How often a source has been planned again for a parameterized join. */
+  parameterizedPlans = 0
   readonly #estimators = new Map<number, Estimator>()
   readonly #distributions = new Map<Expression, Distribution | null>()
   readonly #lookupSlots: number[] = []
@@ -98,7 +94,7 @@ export class Planning {
     )
   }
 
-  /** Ask this last, once the rewrite is known to apply: tests plan a query again for each rewrite that it asks about. */
+  /** Ask this last, once the rewrite applies: tests plan a query again for each rewrite that it asks about. */
   allows(rewrite: Rewrite): boolean {
     return this.statement.context.allows?.(rewrite) ?? true
   }
@@ -188,23 +184,6 @@ export function resolveOuter(expression: Expression, { outer }: PlanScope): Expr
   return rewriteExpression(expression, (part) => {
     const slot = part.kind === 'column' ? outer.get(part.column) : undefined
     return slot === undefined ? null : outerValue(part.type, slot)
-  })
-}
-
-/** Hoists the constants of a block and resolves its outer columns. Each block must pass through this exactly once. */
-export function prepareBlock(query: BoundQuery, scope: PlanScope): BoundQuery {
-  const { taken, isInBranch, guards, subqueryGuards } = scope.planning
-  const subqueries = { enclosing: guards, found: subqueryGuards }
-  // NOW() - INTERVAL '1 day' is hoisted even in a branch, so that it can select a key range.
-  const prepare = (expression: Expression): Expression =>
-    resolveOuter(
-      hoist(expression, taken, true, isInBranch && !usesStatementContext(expression), subqueries),
-      scope,
-    )
-  // One conjunct can guard the constants of the next, as in $1 <> '' AND id = CAST($1 AS INT).
-  return mapExpressions(query, prepare, (conjuncts) => {
-    const whole = conjunction(conjuncts)
-    return whole === null ? [] : conjunctsOf(prepare(whole))
   })
 }
 

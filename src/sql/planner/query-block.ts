@@ -6,9 +6,12 @@ import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts
 import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { planResult } from './block-result.ts'
+import { withType } from './column-uses.ts'
 import { isMovable, partition } from './conjuncts.ts'
+import { isInlined } from './merged-views.ts'
 import type { PlanNode, SharedTable } from './plan.ts'
-import { filtered, type PlanScope, prepareBlock, sharedTable } from './planning.ts'
+import { filtered, type PlanScope, sharedTable } from './planning.ts'
+import { prepareBlock } from './prepare-block.ts'
 import { isPartitionKey } from './windows.ts'
 
 /** The largest select list item that is copied into a filter. Copies of copies would grow exponentially. */
@@ -45,13 +48,10 @@ export function planPrepared(
   }
 }
 
-/** A WITH query that is used once is planned where it is used, like a subquery in FROM. */
 function planShared(common: CommonTable, scope: PlanScope): readonly SharedTable[] {
-  const { name, query, references, isMaterialized } = common
+  const { name, query, references } = common
   const { planning } = scope
-  const isInlined =
-    references === 1 && !isMaterialized && !query.isVolatile && planning.allows('inlined WITH')
-  if (isInlined || (references === 0 && query.write === null)) return []
+  if (isInlined(common, planning) || (references === 0 && query.write === null)) return []
   const table = sharedTable(name, query, scope)
   planning.shared.set(common, table)
   return [table]
@@ -106,9 +106,4 @@ function pushFilters(
   )
   const grouped = { ...grouping, having: [...own, ...having] }
   return { query: { ...query, where: [...query.where, ...guards, ...where], grouping: grouped }, rest }
-}
-
-/** A column may have been given a wider type without a cast. */
-function withType(item: Expression, { type }: Expression): Expression {
-  return item.kind === 'call' ? item : { ...item, type }
 }

@@ -23,6 +23,7 @@ export function compileLateral(node: LateralNode, needed: Needed, compile: Compi
   const layout = new Layout(left.columns)
   const parameters: readonly Evaluate[] = expressionsOf(node).map(layout.compile)
   const kept = layout.keep(needed)
+  const needsOneRow = node.type === 'semi' || node.type === 'anti'
   const shown = right.columns.map((_column, position) => position)
 
   function* matchesOf(operator: OperatorRun, row: BatchRow, out: BatchBuilder): Steps {
@@ -34,22 +35,22 @@ export function compileLateral(node: LateralNode, needed: Needed, compile: Compi
     })
     operator.take(bytes, OPERATOR)
     let isMatched = false
-    const emit = (columns: readonly Column[], index: number): boolean => {
+    const emit = (columns: readonly Column[], index: number): void => {
       out.copy(0, row.columns, kept.positions, row.index)
       out.copy(kept.positions.length, columns, shown, index)
       out.endRow()
-      isMatched = true
-      return true
     }
     try {
-      yield* eachRow(operator, operator.open(right, operator.wanted), out, (match) =>
-        emit(match.columns, match.index),
-      )
+      yield* eachRow(operator, operator.open(right, needsOneRow ? 1 : operator.wanted), out, (match) => {
+        isMatched = true
+        if (node.type !== 'anti') emit(match.columns, match.index)
+        return !needsOneRow
+      })
     } finally {
       for (const { slot } of node.parameters) operator.frame.values[slot] = null
     }
     operator.take(-bytes, OPERATOR)
-    if (isMatched || node.type === 'inner') return
+    if (isMatched || node.type === 'inner' || node.type === 'semi') return
     emit([], NO_ROW)
     yield out.take()
   }

@@ -1,0 +1,130 @@
+/**
+ * View merging (O7). A view, subquery or inlined WITH query that only filters, projects and joins becomes part of the
+ * block that reads it. Its tables then take part in the join order, and their indexes serve the outer query.
+ */
+
+import {
+  type BoundQuery,
+  type CommonTable,
+  type JoinSource,
+  leavesOf,
+  type Source,
+} from '../binder/bound-query.ts'
+import { indexOf, relationOf } from '../binder/column-numbers.ts'
+import { type Expression, nodesOf } from '../expression/expression.ts'
+import { hasSubquery } from '../expression-binder/hoist.ts'
+import { chargeCopies } from '../expression-binder/plan-size.ts'
+import { isSameType } from '../types/compatibility.ts'
+import { type ColumnUse, columnUses, hasReplaceableOuter, withColumnsReplaced } from './column-uses.ts'
+import { relationsOfSource } from './conjuncts.ts'
+import type { Planning } from './planning.ts'
+import { onlyFilters } from './table-query.ts'
+
+/** The work of ordering joins grows faster than their number. */
+const MAX_MERGED_SOURCES = 16
+/** The size of all copies of a computed column. Through nested views they would otherwise grow exponentially. */
+const MAX_COPIED_NODES = 100
+
+/** A source, and the conditions of its merged views that no join has taken yet. */
+interface FilteredSource {
+  readonly from: Source
+  readonly where: readonly Expression[]
+}
+
+/** A WITH query that is used once is planned where it is used, like a subquery in FROM. */
+export function isInlined({ references, isMaterialized, query }: CommonTable, planning: Planning): boolean {
+  return references === 1 && !isMaterialized && !query.isVolatile && planning.allows('inlined WITH')
+}
+
+export function withMergedViews(block: BoundQuery, planning: Planning): BoundQuery {
+  const leaves = leavesOf(block.from)
+  const views = new Map<Source, BoundQuery | null>(
+    leaves.map((leaf) => [leaf, simpleView(leaf, block, planning)]),
+  )
+  if (![...views.values()].some((view) => view !== null) || !acceptsViews(block)) return block
+  if (!planning.allows('merged views')) return block
+  const uses = columnUses(block)
+  const items = new Map<number, Expression>()
+  let sources = leaves.length
+  // The conditions of a view come first, because they may guard its calculations.
+  const merge = (source: Source, isNullable: boolean): FilteredSource => {
+    const unchanged = { from: source, where: [] }
+    if (source.kind === 'join') {
+      if (source.type === 'full') return unchanged
+      const isInner = source.type === 'inner'
+      const [left, right] = [merge(source.left, isNullable), merge(source.right, isNullable || !isInner)]
+      const on = [...(isInner ? left.where : []), ...right.where, ...source.on]
+      return { from: { ...source, left: left.from, right: right.from, on }, where: isInner ? [] : left.where }
+    }
+    const written = views.get(source)
+    if (!written) return unchanged
+    const view = withMergedViews(written, planning)
+    const added = leavesOf(view.from)
+    const used = uses.get(source.relation) ?? []
+    chargeCopies(planning.statement.context.inputs, used.length)
+    if (added.length > 1 && sources + added.length - 1 > MAX_MERGED_SOURCES) return unchanged
+    if (!added.some(({ kind }) => kind === 'table') || !areReplaceable(used, view, block, isNullable))
+      return unchanged
+    sources += added.length - 1
+    for (const { column } of used) items.set(column.column, view.items[indexOf(column.column)] as Expression)
+    return view
+  }
+  const { from, where } = merge(block.from, false)
+  for (const item of items.values()) chargeCopies(planning.statement.context.inputs, nodesOf(item))
+  return withColumnsReplaced({ ...block, from, where: [...where, ...block.where] }, items)
+}
+
+/** The query of a source, if it has the form to be merged. Applications rely on the ORDER BY of a subquery. */
+function simpleView(
+  leaf: Exclude<Source, JoinSource>,
+  block: BoundQuery,
+  planning: Planning,
+): BoundQuery | null {
+  const inlined = leaf.kind === 'common table' && isInlined(leaf.table, planning) ? leaf.table.query : null
+  const query = leaf.kind === 'query' ? leaf.query : inlined
+  if (query === null || query.isVolatile || !onlyFilters(query)) return null
+  if (query.distinct !== null || query.order.length > 0) return null
+  const outer = new Set(block.outer.map(({ column }) => column))
+  return query.outer.every(({ column }) => outer.has(column)) ? query : null
+}
+
+/** An insert, and an aggregate such as ARRAY_AGG, show the order in which their only source returns its rows. */
+function acceptsViews({ from, grouping, write }: BoundQuery): boolean {
+  if (grouping === null) return write?.verb !== 'insert'
+  const ignoresOrder = grouping.aggregates.every(({ aggregate }) => !aggregate.dependsOnOrder)
+  return grouping.sets === null && (from.kind === 'join' || ignoresOrder)
+}
+
+/** Whether the select list items of the view can stand wherever the block uses its columns. */
+function areReplaceable(
+  uses: readonly ColumnUse[],
+  view: BoundQuery,
+  { grouping }: BoundQuery,
+  isNullable: boolean,
+): boolean {
+  const own = relationsOfSource(view.from)
+  const keys = new Set(grouping?.keys.map(({ column }) => column))
+  const keyOf = new Map<number, number>()
+  const copies = new Map<Expression, number>()
+  const laterals = new Set(uses.map(({ by }) => by).filter((by) => typeof by !== 'string'))
+  const isReplaceable = ({ column: { column, type }, by }: ColumnUse): boolean => {
+    // There is no item for the marker of a whole row.
+    const item = view.items[indexOf(column)]
+    if (item === undefined) return false
+    if (item.kind === 'column' && own.has(relationOf(item.column))) {
+      if (!keys.has(column)) return true
+      // Two grouping keys must not become the same column.
+      if (!keyOf.has(item.column)) keyOf.set(item.column, column)
+      return keyOf.get(item.column) === column
+    }
+    // Above an outer join, a calculation would not be NULL for a missing row.
+    if (isNullable || keys.has(column) || typeof by !== 'string' || !isSameType(item.type, type)) return false
+    const count = (copies.get(item) ?? 0) + 1
+    copies.set(item, count)
+    return (
+      count * nodesOf(item) <= MAX_COPIED_NODES &&
+      (!hasSubquery(item) || (count === 1 && by === 'expression'))
+    )
+  }
+  return uses.every(isReplaceable) && [...laterals].every(hasReplaceableOuter)
+}

@@ -1,0 +1,136 @@
+/** Tests of the rewrites of views, subqueries and joins: a query for a few rows reads few, at any size of table. */
+import assert from 'node:assert/strict'
+import { before, describe, test } from 'node:test'
+import { CountingSession } from '../../testing/queries/counting-session.ts'
+
+/** Each post has two comments, each comment an author of its own, and every second comment a flag. */
+function schemaOf(posts: number): string[] {
+  return [
+    'CREATE TABLE posts (id int PRIMARY KEY, slug text UNIQUE, kind int, score int)',
+    'CREATE TABLE comments (id int PRIMARY KEY, post int, slug text, author int)',
+    'CREATE TABLE users (id int PRIMARY KEY, name text)',
+    'CREATE TABLE flags (comment int, kind int, PRIMARY KEY (comment, kind))',
+    'CREATE INDEX ON posts (kind)',
+    'CREATE INDEX ON comments (post)',
+    'CREATE INDEX ON comments (slug)',
+    `INSERT INTO posts SELECT g, 'p' || g, g % 5, g % 3 FROM generate_series(1, ${posts}) g`,
+    `INSERT INTO comments SELECT g, g / 2, 'p' || g / 2, g FROM generate_series(2, ${2 * posts + 1}) g`,
+    `INSERT INTO users SELECT g, 'u' || g FROM generate_series(2, ${2 * posts + 1}) g`,
+    `INSERT INTO flags SELECT 2 * g, g % 5 FROM generate_series(1, ${posts}) g`,
+    'CREATE VIEW scored AS SELECT *, 6 / score AS share FROM posts WHERE score <> 0',
+    `CREATE VIEW threads AS SELECT c.id, p.slug, p.share, u.name
+       FROM comments c JOIN scored p ON p.slug = c.slug LEFT JOIN users u ON u.id = c.author`,
+    'CREATE VIEW totals AS SELECT slug, count(*) AS n FROM comments GROUP BY slug',
+    'ANALYZE',
+  ]
+}
+
+const AUTHORS = 'comments c JOIN users u ON u.id = c.author'
+
+/** For each subject: queries, the most records that each may read, and its rows. */
+const CASES: Readonly<Record<string, readonly (readonly [text: string, most: number, rows: string])[]>> = {
+  'O7: a view is read like its tables': [
+    ['SELECT id, name FROM threads ORDER BY id LIMIT 2', 30, '2,u2 3,u3'],
+    [
+      'SELECT p.id FROM comments c LEFT JOIN scored p USING (slug) WHERE c.id IN (4, 6) ORDER BY c.id',
+      8,
+      '2 ',
+    ],
+    ['WITH w AS (SELECT * FROM scored) SELECT min(id) FROM w', 4, '1'],
+    [
+      'SELECT id FROM scored p WHERE EXISTS (SELECT 1 FROM users WHERE id = p.share) ORDER BY id LIMIT 1',
+      12,
+      '1',
+    ],
+    ['SELECT id FROM scored ORDER BY id LIMIT 1 FOR UPDATE', 8, '1'],
+  ],
+  'P9: a join, grouping or union is read only for the keys that it is joined with': [
+    [`SELECT name FROM posts p LEFT JOIN (${AUTHORS}) USING (slug) WHERE p.id = 7 ORDER BY 1`, 8, 'u14 u15'],
+    [
+      `SELECT id FROM posts p WHERE id = 7 AND EXISTS (SELECT 1 FROM ${AUTHORS} WHERE c.slug = p.slug)`,
+      8,
+      '7',
+    ],
+    [
+      `SELECT id FROM posts p WHERE id = 7 AND NOT EXISTS (SELECT 1 FROM ${AUTHORS} AND c.slug = p.slug)`,
+      8,
+      '',
+    ],
+    ['SELECT id, n FROM posts LEFT JOIN totals USING (slug) WHERE id IN (1, 2)', 12, '1,2 2,2'],
+    ['SELECT n FROM posts JOIN totals USING (slug) WHERE id = 7', 6, '2'],
+    ["SELECT n FROM posts LEFT JOIN totals USING (slug) WHERE slug = 'p7'", 6, '2'],
+    [
+      `SELECT count(*) FROM posts JOIN (SELECT slug FROM posts UNION ALL SELECT slug FROM comments) s USING (slug)
+         WHERE id = 7`,
+      8,
+      '3',
+    ],
+  ],
+  'P9: a NOT EXISTS within EXISTS may refer to the outermost table': [
+    [
+      `SELECT id FROM posts p WHERE id = 7 AND EXISTS (SELECT 1 FROM ${AUTHORS} WHERE c.slug = p.slug
+         AND NOT EXISTS (SELECT 1 FROM flags f WHERE f.comment = c.id AND f.kind = p.kind))`,
+      10,
+      '7',
+    ],
+    [
+      `SELECT id FROM posts p WHERE id = 8 AND EXISTS (SELECT 1 FROM posts other WHERE other.kind = p.kind
+         AND NOT EXISTS (SELECT 1 FROM flags f WHERE f.comment = p.id))`,
+      20,
+      '',
+    ],
+  ],
+  'P9: an unused left join is not read, unless it can repeat rows': [
+    [
+      'SELECT c.id FROM comments c LEFT JOIN posts p USING (slug) LEFT JOIN users u ON u.id = p.id WHERE c.id = 7',
+      1,
+      '7',
+    ],
+    ['SELECT id FROM posts LEFT JOIN totals USING (slug) WHERE id = 7', 1, '7'],
+    ['SELECT DISTINCT p.id FROM posts p LEFT JOIN comments USING (slug) WHERE p.id = 7', 1, '7'],
+    ['SELECT p.id FROM posts p LEFT JOIN comments USING (slug) WHERE p.id = 7', 5, '7 7'],
+  ],
+}
+
+for (const posts of [200, 2_000]) {
+  describe(`with ${posts} posts`, () => {
+    const session = new CountingSession()
+    before(() => session.run(...schemaOf(posts)))
+    for (const [subject, cases] of Object.entries(CASES)) {
+      test(subject, async () => {
+        for (const [text, most, rows] of cases)
+          assert.equal((await session.assertReads(text, most)).join(' '), rows, text)
+      })
+    }
+  })
+}
+
+describe('merged views', () => {
+  const session = new CountingSession()
+  const rowsOf = async (text: string): Promise<string> => (await session.run(text)).join(' ')
+  before(() => session.run(...schemaOf(3)))
+
+  test("O7: a view's condition still guards its calculations", async () => {
+    assert.equal(await rowsOf('SELECT id FROM scored WHERE share > 3'), '1')
+    assert.equal(
+      await rowsOf('SELECT p.id FROM users u JOIN scored p ON p.share > 3 AND u.id = p.share'),
+      '1',
+    )
+  })
+
+  test('O7: a computed column is NULL for a row that an outer join fills in', async () => {
+    const text = 'SELECT one FROM posts LEFT JOIN (SELECT id, 1 AS one FROM scored) s USING (id) ORDER BY id'
+    assert.equal(await rowsOf(text), '1 1 ')
+  })
+
+  test('O7: a volatile column is computed once, and an ordered subquery keeps its order', async () => {
+    assert.equal(await rowsOf('SELECT r = r FROM (SELECT random() AS r FROM posts) s'), 't t t')
+    assert.equal(await rowsOf('SELECT id FROM (SELECT id FROM posts ORDER BY id DESC) s'), '3 2 1')
+  })
+
+  test('O7: nested views that repeat a calculation do not grow exponentially', async () => {
+    let text = 'SELECT id::bigint AS n FROM posts WHERE id = 1'
+    for (let depth = 0; depth < 40; depth++) text = `SELECT n + n AS n FROM (${text}) s`
+    assert.equal(await rowsOf(text), `${2 ** 40}`)
+  })
+})
