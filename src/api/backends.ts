@@ -1,5 +1,7 @@
 /** Backends: the PostgreSQL connections of the cluster, which any node can list, cancel and terminate (P24). */
+
 import type { Principal } from './execute.ts'
+import type { StatementEntry, StatementFilter, StatementStatistics } from './statement-statistics.ts'
 
 export type BackendSignal = 'cancel' | 'terminate'
 
@@ -49,7 +51,14 @@ export interface BackendKey {
   readonly secret: number
 }
 
+export interface BackendListing {
+  readonly backends: readonly ListedBackend[]
+  readonly statements: readonly StatementEntry[]
+}
+
 export interface Backends {
+  /** Those of this node. */
+  readonly statements: StatementStatistics
   add(backend: Backend): BackendKey
   remove(key: BackendKey): void
   /** Handles a CancelRequest. `done` is called once it is delivered or given up, and reveals nothing about the key. */
@@ -59,6 +68,8 @@ export interface Backends {
    * forwarded to another node, which then checks it.
    */
   signal(processId: number, action: BackendSignal, by: Principal): 'sent' | 'missing' | 'denied'
-  /** Lists the connections that `by` may signal, on all nodes that answer within a second. */
-  list(by: Principal, done: (backends: readonly ListedBackend[]) => void): void
+  /** Lists the connections that `by` may signal, and their accounts' statements. A node has a second to answer. */
+  list(by: Principal, withStatements: boolean, done: (listing: BackendListing) => void): void
+  /** Discards statement statistics on all nodes that are connected. */
+  resetStatements(filter: StatementFilter): void
 }

@@ -143,7 +143,7 @@ export interface SqlRunResult {
   readonly statements: number
   /** An earlier request with the same idempotency key had already executed some of it. */
   readonly isReplay: boolean
-  /** This node's execution time in ms, without waits. */
+  /** This node's execution time in ms. Of all waits, it includes only those for locks. */
   readonly workMs: number
   /** For a request of an interactive transaction: its state afterward, or null if it is over. */
   readonly transaction?: { readonly id: string; readonly status: 'open' | 'failed' } | null | undefined

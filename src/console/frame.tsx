@@ -1,4 +1,5 @@
 /** The layout around every page: navigation, the current user and node, and notices about that node. */
+
 import type { ComponentType } from 'preact'
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
 import { carried, type HandoverState, memberOrigins } from './cluster/boot.ts'
@@ -13,6 +14,7 @@ import { Members } from './pages/members.tsx'
 import { Overview } from './pages/overview.tsx'
 import { Slow } from './pages/slow.tsx'
 import { Sql } from './pages/sql/sql.tsx'
+import { Statements } from './pages/statements.tsx'
 import { Tables } from './pages/tables/tables.tsx'
 import { useAction, useTask } from './ui/hooks.ts'
 import { Button, Empty, Logo, PageHead, Problem, Text } from './ui/parts.tsx'
@@ -30,6 +32,7 @@ const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
   { name: 'sql', title: 'SQL', letter: 'q', Page: Sql },
   { name: 'accounts', title: 'Accounts', letter: 'a', Page: Accounts },
   { name: 'backups', title: 'Backups', letter: 'b', Page: Backups },
+  { name: 'statements', title: 'Statements', letter: 'r', Page: Statements },
   { name: 'slow', title: 'Slow commands', letter: 's', Page: Slow },
   { name: 'clients', title: 'Clients', letter: 'c', Page: Clients },
 ]

@@ -74,6 +74,8 @@ export interface StartSettings {
   slowlogLogSlowerThan: number
   slowlogMaxLen: number
   /** In milliseconds. */
+  logMinDurationStatement: number
+  /** In milliseconds. */
   latencyMonitorThreshold: number
   /** The flag `--sql-timeout`. */
   sqlTimeoutMs: Milliseconds

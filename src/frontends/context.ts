@@ -27,7 +27,7 @@ import type { FrontendConfig, FrontendOptions, LevelSwitch, LogFunction } from '
 import { Tuning } from './settings/tuning.ts'
 import { LoopClock } from './stats/loop-clock.ts'
 import { RuntimeMonitor } from './stats/runtime-monitor.ts'
-import { SlowCommands } from './stats/slow-commands.ts'
+import { SlowCommands, slowStatementFields } from './stats/slow-commands.ts'
 import { FrontendStats } from './stats/stats.ts'
 
 const SAMPLE_MS = 100
@@ -103,6 +103,8 @@ export class FrontendContext {
     this.loopClock = new LoopClock(options.clock)
     this.runtime = new RuntimeMonitor(options.clock)
     this.slow = new SlowCommands(options.clock)
+    this.executor.backends.statements.onSlow = (execution, processId) =>
+      this.log('warn', 'Slow statement', slowStatementFields(execution, processId))
     this.gate = new Gate({
       executor: this.executor,
       clock: this.clock,

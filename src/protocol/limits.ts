@@ -133,6 +133,8 @@ export const limits = {
   clientConnections: 10_000,
   /** Entries in the slow log of one node, regardless of slowlog-max-len. */
   slowLogEntries: 10_000,
+  /** The entries of pg_stat_statements on one node. Each counts as its text and 512 bytes. */
+  sqlStatementStatisticsBytes: 2 * MiB,
   /** SCAN cursors kept by one node. The oldest is evicted. */
   scanCursors: 16_384,
   /** Keys that one SCAN call examines, regardless of COUNT. */

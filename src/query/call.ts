@@ -7,9 +7,12 @@ import type { KvIdempotency } from '../protocol/kv.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import type { Execution } from '../sql/executor/operators/operator-run.ts'
+import type { EvalFrame } from '../sql/expression/expression.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { Name } from '../sql/parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
+import type { QueryPlan } from '../sql/planner/plan.ts'
 import type { Definitions, TableDefinition } from '../sql/schema/definition.ts'
 import type { NameResolution } from '../sql/schema/resolver.ts'
 import type { CatalogView, QueryHost } from './host.ts'
@@ -56,6 +59,16 @@ export interface StatementCall {
   readonly rows: SqlRequest['rows']
   /** For nested statements. */
   readonly executor: SessionExecutor
+  /** EXPLAIN ANALYZE is told of each run of the plan before it starts. */
+  readonly onRun?: (run: AnalyzedRun) => void
+}
+
+/** What EXPLAIN ANALYZE needs of a SelectRun. */
+export interface AnalyzedRun {
+  readonly plan: QueryPlan
+  readonly frame: EvalFrame
+  readonly peakBytes: number
+  counts: Execution['counts']
 }
 
 /** What a write or a schema change needs of its StepRecord. */

@@ -1,7 +1,7 @@
 /** The writes and row locks that the syntax of a statement shows. */
 
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
-import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
+import { effectsOf, type QueryEffects, queryOf, writesInWith } from '../sql/parser/walk.ts'
 
 /** EXECUTE AS USER counts as the statement that it contains. */
 export function effectiveSyntax({ statement }: ParsedStatement): StatementSyntax {
@@ -16,14 +16,20 @@ export function writeOf(
   return own.kind === 'insert' || own.kind === 'update' || own.kind === 'delete' ? own : null
 }
 
-/** Returns null unless the statement is a SELECT that locks rows, or that has a write among its WITH queries. */
+/**
+ * Returns null unless the statement is a SELECT that locks rows or has a write among its WITH queries, or EXPLAIN
+ * ANALYZE of a statement that locks or writes rows.
+ */
 export function queryEffectsOf(parsed: ParsedStatement): QueryEffects | null {
   const own = effectiveSyntax(parsed)
-  return own.kind === 'select' ? effectsOf(own.query) : null
+  if (own.kind === 'select') return effectsOf(own.query)
+  if (own.kind !== 'explain' || !own.isAnalyze) return null
+  const query = queryOf(own.statement)
+  return query.kind === 'query' ? effectsOf(query) : { writes: [query], locking: null }
 }
 
 /** The result of such a statement does not tell whether it has changed rows. */
-export function hasWritingWith(parsed: ParsedStatement): boolean {
+export function hasUncountedWrites(parsed: ParsedStatement): boolean {
   const write = writeOf(parsed)
   return (write === null ? (queryEffectsOf(parsed)?.writes ?? []) : writesInWith(write)).length > 0
 }

@@ -278,6 +278,12 @@ export const settings = {
     '128',
     'Maximum number of entries in the slow log.',
   ),
+  logMinDurationStatement: visible(
+    'log-min-duration-statement',
+    values.parameter('log-min-duration-statement', 'MS'),
+    '-1',
+    'Log SQL statements that take at least this many milliseconds, without their values. 0 logs all statements, -1 none.',
+  ),
   latencyMonitorThreshold: visible(
     'latency-monitor-threshold',
     values.parameter('latency-monitor-threshold', 'MS'),

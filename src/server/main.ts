@@ -302,6 +302,7 @@ function frontendParameters(config: NodeConfig): Record<string, string> {
     'client-output-buffer-limit': config.clientOutputBufferLimit,
     'slowlog-log-slower-than': config.slowlogLogSlowerThan,
     'slowlog-max-len': config.slowlogMaxLen,
+    'log-min-duration-statement': config.logMinDurationStatement,
     'latency-monitor-threshold': config.latencyMonitorThreshold,
   }
 }

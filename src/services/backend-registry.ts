@@ -3,8 +3,10 @@
  * of a process id come from its node's peer id, so any node knows where to send a request. Nodes may share those bits,
  * and then each of them gets it.
  */
-import type { Backend, BackendKey, BackendSignal, Backends, ListedBackend } from '../api/backends.ts'
+
+import type { Backend, BackendKey, BackendListing, BackendSignal, Backends } from '../api/backends.ts'
 import type { Principal } from '../api/execute.ts'
+import { mergeStatements, type StatementFilter, StatementStatistics } from '../api/statement-statistics.ts'
 import { isAtLeast, ownerOf } from '../engine/accounts/account.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
@@ -18,10 +20,19 @@ const CONNECTION_BITS = 21
 /** How long a request waits for the other nodes. */
 const DELIVERY_MS = 1_000
 
+/** A node of an earlier release sends no statements. */
+type NodeAnswer = Partial<BackendListing>
+
 type BackendMessage =
   | ({ readonly kind: 'cancel'; readonly id: number } & BackendKey)
-  | { readonly kind: 'list'; readonly id: number; readonly owner: string | null }
-  | { readonly kind: 'delivered'; readonly id: number; readonly backends?: readonly ListedBackend[] }
+  | {
+      readonly kind: 'list'
+      readonly id: number
+      readonly owner: string | null
+      readonly withStatements?: boolean
+    }
+  | ({ readonly kind: 'delivered'; readonly id: number } & NodeAnswer)
+  | { readonly kind: 'reset statements'; readonly filter: StatementFilter }
   | SignalMessage
 
 interface SignalMessage {
@@ -44,10 +55,11 @@ export interface BackendRegistryOptions {
 }
 
 export class BackendRegistry implements Backends {
+  readonly statements = new StatementStatistics()
   readonly #options: BackendRegistryOptions
   readonly #backends = new Map<number, { readonly backend: Backend; readonly secret: number }>()
   /** By request id: called for each node that confirms. */
-  readonly #waiting = new Map<number, (backends: readonly ListedBackend[]) => void>()
+  readonly #waiting = new Map<number, (answer: NodeAnswer) => void>()
   #lastId = 0
 
   constructor(options: BackendRegistryOptions) {
@@ -85,12 +97,25 @@ export class BackendRegistry implements Backends {
     return outcome === 'missing' && this.#forward(message) > 0 ? 'sent' : outcome
   }
 
-  list(by: Principal, done: (backends: readonly ListedBackend[]) => void): void {
+  list(by: Principal, withStatements: boolean, done: (listing: BackendListing) => void): void {
     const owner = reachOf(by)
-    if (owner === undefined) return done([])
+    if (owner === undefined) return done({ backends: [], statements: [] })
     const id = ++this.#lastId
-    const asked = this.#options.peers().filter((peer) => this.#send(peer, { kind: 'list', id, owner }))
-    this.#collect(id, asked.length, (others) => done([...this.#listHere(owner), ...others]))
+    const asked = this.#options
+      .peers()
+      .filter((peer) => this.#send(peer, { kind: 'list', id, owner, withStatements }))
+    this.#collect(id, asked.length, (others) => {
+      const all = [this.#listHere(owner, withStatements), ...others]
+      done({
+        backends: all.flatMap(({ backends = [] }) => backends),
+        statements: mergeStatements(all.flatMap(({ statements = [] }) => statements)),
+      })
+    })
+  }
+
+  resetStatements(filter: StatementFilter): void {
+    this.statements.reset(filter)
+    for (const peer of this.#options.peers()) this.#send(peer, { kind: 'reset statements', filter })
   }
 
   receive(from: PeerId, payload: Buffer): void {
@@ -100,7 +125,10 @@ export class BackendRegistry implements Backends {
         this.#signalHere(message)
         break
       case 'delivered':
-        this.#waiting.get(message.id)?.(message.backends ?? [])
+        this.#waiting.get(message.id)?.(message)
+        break
+      case 'reset statements':
+        this.statements.reset(message.filter)
         break
       case 'cancel':
         this.#cancelHere(message)
@@ -110,34 +138,35 @@ export class BackendRegistry implements Backends {
         // A long list must not delay heartbeats.
         this.#send(
           from,
-          { kind: 'delivered', id: message.id, backends: this.#listHere(message.owner) },
+          { kind: 'delivered', id: message.id, ...this.#listHere(message.owner, message.withStatements) },
           'bulk',
         )
     }
   }
 
   /** Waits until `count` nodes have answered a request, or its time is up. */
-  #collect(id: number, count: number, done: (backends: readonly ListedBackend[]) => void): void {
+  #collect(id: number, count: number, done: (answers: readonly NodeAnswer[]) => void): void {
     if (count === 0) return done([])
-    const answers: (readonly ListedBackend[])[] = []
+    const answers: NodeAnswer[] = []
     const end = (): void => {
       timer.cancel()
       this.#waiting.delete(id)
-      done(answers.flat())
+      done(answers)
     }
     const timer = this.#options.clock.setTimer(DELIVERY_MS, end)
-    this.#waiting.set(id, (backends) => {
-      if (answers.push(backends) === count) end()
+    this.#waiting.set(id, (answer) => {
+      if (answers.push(answer) === count) end()
     })
   }
 
-  #listHere(owner: string | null): ListedBackend[] {
+  #listHere(owner: string | null, withStatements = false): BackendListing {
     const node = this.#options.nodeName
-    return [...this.#backends].flatMap(([processId, { backend }]) => {
+    const backends = [...this.#backends].flatMap(([processId, { backend }]) => {
       const activity = belongsTo(backend, owner) ? backend.activity() : null
       const user = backend.principal.account?.name ?? 'root'
       return activity === null ? [] : [{ ...activity, processId, user, node }]
     })
+    return { backends, statements: withStatements ? this.statements.list(owner) : [] }
   }
 
   #cancelHere({ processId, secret }: BackendKey): boolean {

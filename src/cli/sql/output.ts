@@ -48,7 +48,12 @@ export class ResultPrinter {
       const cells = rows.map((row) => row.map((cell, at) => cellText(cell, schema[at]?.data_type ?? null)))
       const width = process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY
       if (hasPlan && columns.length === 1 && /^(?:plan|QUERY PLAN)$/.test(columns[0]?.name ?? ''))
-        print(formatPlan(cells.map(String), width))
+        print(
+          formatPlan(
+            cells.flatMap((cell) => String(cell).split('\n')),
+            width,
+          ),
+        )
       else if (columns.length > 0) print(formatGrid(columns, cells, width, this.isExpanded))
       print(`(${count} ${count === 1 ? 'row' : 'rows'})`)
     }

@@ -21,7 +21,7 @@ const get = localCommand('slowlog|get', {
   ...row,
   syntax: '[count:integer]',
   summary: 'Returns the latest slow log entries. The default count is 10, and -1 returns all entries.',
-  note: 'Records the execution time on this node, which excludes queueing and replication.',
+  note: 'Records the execution time on this node, which excludes queueing and replication, but includes waits for SQL locks.',
   run: ({ principal }, args, frontend) => {
     const count = args.length === 0 ? DEFAULT_COUNT : parseInteger(args[0] as Buffer)
     if (count === null || count < -1 || args.length > 1) {

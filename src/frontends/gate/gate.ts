@@ -48,7 +48,8 @@ import { Pause } from './pause.ts'
 import { ReplyBudget } from './reply-budget.ts'
 
 /** Matches a single statement that is certainly read-only, which CLIENT PAUSE WRITE lets through. */
-const READS_ONLY = /^[\s(]*(?:select|with|values|table|show|describe|desc|explain)\b[^;]*(?:;\s*)?$/i
+const READS_ONLY =
+  /^[\s(]*(?:select|with|values|table|show|describe|desc|explain(?![^;]*analy[sz]e))\b[^;]*(?:;\s*)?$/i
 
 /** The sender of a command. */
 export type Requester = Pick<ConnectedClient, 'principal' | 'peer'>

@@ -3,7 +3,7 @@
 import type { BackendActivity, CopyProgress } from '../../api/backends.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import type { Clock } from '../../lib/clock.ts'
-import { redactSql } from '../security/redaction.ts'
+import { redactSql } from '../../sql/parser/redact.ts'
 
 /** PostgreSQL's default of track_activity_query_size. */
 const QUERY_LENGTH = 1_024

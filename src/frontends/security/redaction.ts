@@ -1,6 +1,4 @@
 /** Redaction of commands and SQL for MONITOR and SLOWLOG. Passwords are removed, as in Redis (R19). */
-import { SqlFailure } from '../../sql/errors/failure.ts'
-import { INTEGER, SqlTokens } from '../../sql/parser/lexer.ts'
 
 const REDACTED = Buffer.from('(redacted)')
 const SECRET_SETTINGS = new Set([
@@ -43,28 +41,4 @@ export function outlineOfSql([sql = Buffer.alloc(0), ...words]: readonly Buffer[
   const keyword = /^\w+/.exec(text)?.[0] ?? '…'
   const [, table = ''] = /\b(?:from|into|update|table)\s+([\w.]+)/i.exec(text) ?? []
   return [sql, Buffer.from(`${keyword} ${table} …`.replace('  ', ' '))]
-}
-
-/** Longer SQL text is truncated. */
-const SQL_CHARACTERS = 4_000
-
-/** Returns the SQL text with '?' for every literal, and without comments. */
-export function redactSql(text: string): string {
-  const tokens = new SqlTokens()
-  try {
-    tokens.read(text.slice(0, SQL_CHARACTERS))
-  } catch (error) {
-    // Text that cannot be tokenized is omitted, since it may be the start of a literal.
-    if (!(error instanceof SqlFailure)) throw error
-  }
-  let shown = ''
-  for (let at = 0; at < tokens.count; at++) {
-    const isApart = at > 0 && (tokens.starts[at] as number) > (tokens.ends[at - 1] as number)
-    shown += `${isApart ? ' ' : ''}${(tokens.kinds[at] as number) >= INTEGER ? '?' : tokens.slice(at)}`
-  }
-  // A password without single quotes is a syntax error, but still a secret.
-  shown = shown.replace(/(\b(?:create|alter) (?:user|role) .*?\bpassword )[^?].*/is, '$1?')
-  // Collapse the identical rows of an INSERT.
-  shown = shown.replace(/(\((?:\?, ?)*\?\))(?:, ?\1)+/g, '$1, …')
-  return text.length > SQL_CHARACTERS ? `${shown} …` : shown
 }

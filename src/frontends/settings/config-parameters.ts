@@ -208,6 +208,14 @@ const parameters: readonly ConfigParameter[] = [
   fixed('save', '', ALWAYS_DURABLE),
   fixed('slave-read-only', 'no', 'followers forward writes to the leader'),
   number(
+    'log-min-duration-statement',
+    { from: -1, to: 2 ** 31 - 1 },
+    ({ executor }) => executor.backends.statements.logFromMs,
+    ({ executor }, value) => {
+      executor.backends.statements.logFromMs = value
+    },
+  ),
+  number(
     'slowlog-log-slower-than',
     { from: -1, to: 1e15 },
     (frontend) => frontend.slow.slowMicros,

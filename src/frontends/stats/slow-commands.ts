@@ -2,9 +2,11 @@
  * Slow command reporting: execution time goes to the slow log, and the client's total wait to the latency monitor. Two
  * thresholds keep fast commands away from all of this.
  */
+import type { StatementEntry } from '../../api/statement-statistics.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
-import { redactSql } from '../security/redaction.ts'
+import { redactSql } from '../../sql/parser/redact.ts'
 import { LatencyMonitor } from './latency.ts'
 import { SlowLog } from './slow-log.ts'
 
@@ -71,7 +73,7 @@ export class SlowCommands {
     this.latency.note(spec.flags.includes('fast') ? 'fast-command' : 'command', times.waitMs, atSeconds)
   }
 
-  /** Records a SQL request on which this node spent `workMs` in total. */
+  /** Records a SQL request on which this node spent `workMs` in total, including its waits for locks. */
   noteSql(text: string, { peer, user }: Pick<SlowClient, 'peer' | 'user'>, workMs: number): void {
     if (workMs < this.workFromMs) return
     const atSeconds = Math.floor(this.#clock.wallMs() / 1000)
@@ -87,5 +89,18 @@ export class SlowCommands {
   #updateThresholds(): void {
     this.workFromMs = this.#slowMicros < 0 ? Number.POSITIVE_INFINITY : this.#slowMicros / 1000
     this.waitFromMs = this.latencyMs === 0 ? Number.POSITIVE_INFINITY : this.latencyMs
+  }
+}
+
+/** The log line of a statement that has reached log_min_duration_statement. */
+export function slowStatementFields({ identity, counters }: StatementEntry, processId: number): LogFields {
+  const { query, queryId, user, database } = identity
+  return {
+    event: 'slow_statement',
+    durationMs: Number(counters.totalMs.toFixed(3)),
+    lockWaitMs: Number(counters.lockWaitMs.toFixed(3)),
+    rows: counters.rows,
+    ...(counters.interrupted > 0 && { interrupted: true }),
+    ...{ user, database, processId, queryId, query },
   }
 }

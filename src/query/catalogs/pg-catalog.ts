@@ -48,6 +48,7 @@ export const pgCatalogRows: Readonly<
       | 'pg_locks'
       | 'pg_stat_activity'
       | 'pg_stat_progress_copy'
+      | 'pg_stat_statements'
       | 'pg_roles'
       | 'pg_authid'
       | 'pg_user'

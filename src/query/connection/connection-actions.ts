@@ -9,7 +9,7 @@ import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
-import { hasWritingWith } from '../effect.ts'
+import { hasUncountedWrites } from '../effect.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { isChange } from '../statements/changes.ts'
 import { isRefusedIn } from '../statements/table.ts'
@@ -76,7 +76,7 @@ function blockFor({ state: { block } }: ActionCall, command: string): Connection
 function declare(action: SyntaxOf<'declare'>, call: ActionCall): void {
   const { state, parsed, control } = call
   const query = innerStatement(action.query, parsed.values)
-  if (query.statement.kind !== 'select' || hasWritingWith(query))
+  if (query.statement.kind !== 'select' || hasUncountedWrites(query))
     throw new SqlFailure('NOT_SUPPORTED', ['a cursor for a write', ''])
   if (action.isHoldable && isChange(query))
     throw new SqlFailure('NOT_SUPPORTED', ['a locking clause in a cursor WITH HOLD', ''])

@@ -18,7 +18,7 @@ import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
-import type { StepOutcome } from '../runtime/outcome.ts'
+import { ENDED_WAIT, type StepOutcome } from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
@@ -51,8 +51,6 @@ export type RunKind = 'query' | 'sync' | 'open' | 'pipeline' | 'cursor'
 const SLICE_MS = 5
 /** The objects of a run whose rows wait. */
 const RUN_BYTES = 2_048
-/** Cancellations, timeouts and deadlocks: errors of a wait, which a second attempt must not begin again. */
-const ENDED_WAIT = /^(57|55P03|40)/
 const FOREIGN_KEY_VIOLATION = '23503'
 
 export class ConnectionRun implements StatementRun {
@@ -572,7 +570,7 @@ export class ConnectionRun implements StatementRun {
     state.block.afterReleases(() => {
       // An idle connection must not keep its last message in memory.
       if (state.output === this.#output) state.output = null
-      if (!state.isClosed) this.#output.end(this.#error, this.#workMs)
+      if (!state.isClosed) this.#output.end(this.#error, this.#workMs + this.#control.waits.lockMs)
     })
   }
 }

@@ -84,7 +84,7 @@ export class ConnectionState {
     this.describer = describer
     this.options = executeOptionsOf(client)
     this.statements = new PreparedStatements(prepared, client.principal)
-    const session = new SessionState(client.principal, {
+    const session = new SessionState(client.principal, host.backends.statements, {
       processId: client.processId,
       terminate: client.terminate,
       onLockWait: client.onLockWait,

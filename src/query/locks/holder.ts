@@ -368,6 +368,7 @@ export class Holder implements RegisteredHolder {
     const end = (error: StatementError | null): void => {
       timer?.cancel()
       memory.release()
+      control.waits.lockMs += clock.monotonicMs() - nowMs
       this.#wake = null
       control.onCancel = null
       done(error)

@@ -1,17 +1,19 @@
 /**
- * The rows of pg_locks, pg_stat_activity and pg_stat_progress_copy, and the functions that go with them. All cover the
- * whole cluster. An account that is not an administrator sees only its own connections and locks, and no row shows a
- * key (P13). The locks of shards are shown as this node has applied them, so that they need no quorum there.
+ * The rows of pg_locks, pg_stat_activity, pg_stat_progress_copy and pg_stat_statements, and the functions that go with
+ * them. All cover the whole cluster. An account that is not an administrator sees only what is its own, and no row
+ * shows a key (P13). The locks of shards are shown as this node has applied them, so that they need no quorum there.
  */
 
-import type { ListedBackend } from '../../api/backends.ts'
+import type { BackendListing, ListedBackend } from '../../api/backends.ts'
 import type { Group } from '../../api/group.ts'
+import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest } from '../../engine/locks/lock-request.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { BackendAccess } from '../../sql/expression/lock-access.ts'
+import { PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { readInet } from '../../sql/types/inet.ts'
@@ -42,6 +44,11 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.advisory]: 'advisory',
   [LOCK_KINDS.privateTable]: 'extend',
 }
+
+/** The counters of PostgreSQL's buffers, temporary files and compiler, and those that it tracks only on request. */
+const ZERO_COUNTERS: SystemRow = Object.fromEntries(
+  (PG_CATALOG_COLUMNS.pg_stat_statements.match(/\w*(?:plan|blk|jit)\w*/g) ?? []).map((name) => [name, 0]),
+)
 
 type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options'>
 
@@ -75,6 +82,7 @@ export function activitySource(
     pg_locks: () => lockRows(host, call),
     pg_stat_activity: () => activity().rows(),
     pg_stat_progress_copy: () => activity().copyRows(),
+    pg_stat_statements: () => activity().statementRows(),
   }
   const rows = views[table.name]
   if (rows === undefined) return null
@@ -123,21 +131,25 @@ export class ClusterActivity implements BackendAccess {
   readonly #reader: Reader
   readonly #backends: ReadonlyMap<number, ListedBackend>
   readonly #holders: ReadonlyMap<number, GroupHolder>
+  readonly #statements: readonly StatementEntry[]
 
   /** Asks the other nodes for their connections, and then waits for the locks that those have taken. */
   static gather(
     host: QueryHost,
     reader: Reader,
+    withStatements: boolean,
     done: (activity: ClusterActivity | FailedOutcome) => void,
   ): void {
-    host.backends.list(reader.options.principal, (backends) =>
+    host.backends.list(reader.options.principal, withStatements, (listing) =>
       host.group.readBarrier(reader.options, (error) =>
-        done(error === null ? new ClusterActivity(host, reader, backends) : refusedWith(error)),
+        done(error === null ? new ClusterActivity(host, reader, listing) : refusedWith(error)),
       ),
     )
   }
 
-  private constructor(host: QueryHost, reader: Reader, backends: readonly ListedBackend[]) {
+  private constructor(host: QueryHost, reader: Reader, { backends, statements }: BackendListing) {
+    const { role, owner } = reader.actor
+    this.#statements = statements.filter(({ identity }) => isAtLeast(role, 'dba') || identity.owner === owner)
     this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
@@ -165,6 +177,51 @@ export class ClusterActivity implements BackendAccess {
     return [...this.#backends.values()].filter(
       ({ user }) => isAtLeast(actor.role, 'dba') || user === actor.user,
     )
+  }
+
+  get statementBytes(): number {
+    return bytesOfStatements(this.#statements)
+  }
+
+  resetStatements(userId: number, databaseId: number, queryId: string): void {
+    const { actor, definitions } = this.#reader
+    if (!isAtLeast(actor.role, 'dba')) throw new SqlFailure('ADMIN_ONLY', ['pg_stat_statements_reset()'])
+    const match = this.#statements.find(
+      ({ identity }) =>
+        (queryId === '0' || identity.queryId === queryId) &&
+        (userId === 0 || roleOid(identity.user) === userId) &&
+        (databaseId === 0 || databaseOid(definitions, identity.database) === databaseId),
+    )
+    if (match === undefined) return
+    const { user, database } = match.identity
+    this.#host.backends.resetStatements({
+      ...(userId !== 0 && { user }),
+      ...(databaseId !== 0 && { database }),
+      ...(queryId !== '0' && { queryId }),
+    })
+  }
+
+  *statementRows(): Generator<SystemRow> {
+    for (const { identity, counters } of this.#statements) {
+      const { calls, totalMs } = counters
+      yield {
+        ...ZERO_COUNTERS,
+        userid: roleOid(identity.user),
+        dbid: databaseOid(this.#reader.definitions, identity.database),
+        toplevel: true,
+        queryid: Number(identity.queryId),
+        query: identity.query,
+        calls,
+        total_exec_time: totalMs,
+        min_exec_time: counters.minMs,
+        max_exec_time: counters.maxMs,
+        mean_exec_time: totalMs / calls,
+        stddev_exec_time: Math.sqrt(counters.deviations / calls),
+        rows: counters.rows,
+        lock_wait_time: counters.lockWaitMs,
+        interrupted_calls: counters.interrupted,
+      }
+    }
   }
 
   *copyRows(): Generator<SystemRow> {

@@ -1,56 +1,91 @@
-/** EXPLAIN for queries. EXPLAIN ANALYZE also runs the query, and reports the actual rows of each operator. */
+/** The results of EXPLAIN, as text or JSON, and the measurements of EXPLAIN ANALYZE. */
 
-import { assert } from '../../lib/assert.ts'
-import type { NodeCounts } from '../../sql/executor/operators/operator-run.ts'
-import type { StatementSyntax } from '../../sql/parser/syntax.ts'
-import { explainSelect, rowsText } from '../../sql/planner/explain.ts'
-import type { PlanNode } from '../../sql/planner/plan.ts'
-import type { RunStatement, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
-import type { SqlReads } from '../scans/reads.ts'
-import { answerOf } from '../system/small-answer.ts'
-import { executeSelect, prepare, type SelectPlans } from './select.ts'
-import { SelectRun } from './select-run.ts'
+import { must } from '../../lib/assert.ts'
+import type { Clock } from '../../lib/clock.ts'
+import type { ExplainOptions } from '../../sql/parser/syntax.ts'
+import { explainSelect, rowsText, withoutEstimate } from '../../sql/planner/explain.ts'
+import { explainAsJson } from '../../sql/planner/explain-json.ts'
+import type { QueryPlan } from '../../sql/planner/plan.ts'
+import type { PrintedValue } from '../../sql/printer/expression.ts'
+import type { AnalyzedRun, RunStatement, StatementCall } from '../call.ts'
+import type { StatementCallback, StatementOutcome } from '../runtime/outcome.ts'
+import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
 
-export const POSTGRES_PLAN_COLUMN = 'QUERY PLAN'
-
-export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {
-  return (call, done) => {
-    const { statement, isAnalyze } = call.parsed.statement as Extract<
-      StatementSyntax,
-      { readonly kind: 'explain' }
-    >
-    assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
-    const explained = { ...call, parsed: { ...call.parsed, statement } }
-    const { prepared, frame } = prepare(host, reads, plans, explained)
-    if (!isAnalyze) return done(explainResult(call, explainSelect(prepared.plan, frame.values)))
-    let workMs = 0
-    const measured: StatementCall = {
-      ...explained,
-      rows: () => ({ add: () => 0 }),
-      worked: (ms) => {
-        workMs += ms
-        call.worked(ms)
-      },
-    }
-    const run = new SelectRun(measured, prepared, frame, reads.memory)
-    const counted = new Map<PlanNode, NodeCounts>()
-    run.counts = counted
-    executeSelect(host, reads, run, (outcome) => {
-      if (outcome.kind !== 'result') return done(outcome)
-      const read = [...counted.values()].reduce((sum, { read }) => sum + read, 0)
-      const counts = `Returned ${rowsText(run.resultRows)}, read ${rowsText(read)}`
-      const summary = `${counts}, peak memory ${run.peakBytes} bytes, execution time ${workMs.toFixed(3)} ms`
-      done(explainResult(call, [...explainSelect(prepared.plan, frame.values, counted), summary]))
-    })
-  }
+/** What follows the plan, in each format. */
+interface PlanSummary {
+  readonly line: string
+  readonly properties: Readonly<Record<string, unknown>>
 }
 
-export function explainResult(call: StatementCall, lines: readonly string[]): StatementOutcome {
-  return answerOf(
-    call,
-    { [call.environment.dialect === 'postgres' ? POSTGRES_PLAN_COLUMN : 'plan']: 'text' },
-    lines.map((line) => [line]),
-  )
+export function planColumn({ environment }: StatementCall, { format }: ExplainOptions): ColumnSpec {
+  return { [environment.dialect === 'postgres' ? 'QUERY PLAN' : 'plan']: format }
+}
+
+export function linesResult(
+  call: StatementCall,
+  options: ExplainOptions,
+  lines: readonly string[],
+): StatementOutcome {
+  const rows = lines.map((line) => [options.showsCosts ? line : withoutEstimate(line)])
+  return answerOf(call, planColumn(call, options), rows)
+}
+
+export function planResult(
+  call: StatementCall,
+  options: ExplainOptions,
+  plan: QueryPlan,
+  values: readonly PrintedValue[],
+  summary: PlanSummary | null = null,
+  counts: AnalyzedRun['counts'] = null,
+): StatementOutcome {
+  if (options.format === 'text')
+    return linesResult(call, options, explainSelect(plan, values, counts).concat(summary?.line ?? []))
+  const json = [{ Plan: explainAsJson(plan, values, counts, options.showsCosts), ...summary?.properties }]
+  return answerOf(call, planColumn(call, options), [[JSON.stringify(json, null, 2)]])
+}
+
+/** Runs the statement of `call` and discards its rows. If it needs several attempts, the last one is shown. */
+export function analyze(
+  clock: Clock,
+  runQuery: RunStatement,
+  call: StatementCall,
+  options: ExplainOptions,
+  done: StatementCallback,
+): void {
+  const { waits } = call.control
+  const [beganMs, earlierLockMs] = [clock.monotonicMs(), waits.lockMs]
+  let last: AnalyzedRun | undefined
+  const onRun = (run: AnalyzedRun): void => {
+    run.counts = new Map()
+    last = run
+  }
+  runQuery({ ...call, resultType: undefined, rows: () => ({ add: () => 0 }), onRun }, (outcome) => {
+    if (outcome.kind !== 'result') return done(outcome)
+    const { plan, frame, counts, peakBytes } = must(last, 'run of the explained statement')
+    const { kind, count } = outcome.result
+    const verb = kind === 'changed' ? 'Changed' : 'Returned'
+    const read = [...(counts?.values() ?? [])].reduce((sum, each) => sum + each.read, 0)
+    const time = (clock.monotonicMs() - beganMs).toFixed(3)
+    const lockMs = Number((waits.lockMs - earlierLockMs).toFixed(3))
+    const waited = lockMs > 0 ? `, including ${lockMs} ms of lock waits` : ''
+    const rows = `${verb} ${rowsText(count)}, read ${rowsText(read)}`
+    const line = `${rows}, peak memory ${peakBytes} bytes, execution time ${time} ms${waited}`
+    const properties = {
+      [`Rows ${verb}`]: count,
+      'Rows Read': read,
+      'Peak Memory Bytes': peakBytes,
+      'Lock Wait Time': lockMs,
+      'Execution Time': Number(time),
+    }
+    done(
+      planResult(
+        call,
+        options,
+        plan,
+        frame.values,
+        options.showsSummary ? { line, properties } : null,
+        counts,
+      ),
+    )
+  })
 }

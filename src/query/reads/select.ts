@@ -96,6 +96,7 @@ export function runSelect(
   const run: RunStatement = (own, end) => {
     const select = new SelectRun(own, prepared, frame, reads.memory)
     select.openWriter = openWriter
+    own.onRun?.(select)
     executeSelect(host, reads, select, end)
   }
   const { sequences = false, advisoryLocks } = prepared.plan.uses
@@ -113,7 +114,7 @@ export function runSelect(
   else runDrawingQuery(query, done)
 }
 
-export function executeSelect(
+function executeSelect(
   host: QueryHost,
   reads: SqlReads,
   run: SelectRun,
@@ -139,9 +140,10 @@ function readSource(
   const { tableQuery, views, uses } = run.plan
   const { context } = run.frame
   if (uses.backends && context.backends === undefined) {
-    ClusterActivity.gather(host.hosts.meta, run.call, (activity) => {
+    ClusterActivity.gather(host.hosts.meta, run.call, uses.statementStatistics === true, (activity) => {
       if (!(activity instanceof ClusterActivity)) return end(activity)
       context.backends = activity
+      run.storedBytes += activity.statementBytes
       readSource(host, reads, run, done)
     })
   } else if (views.length > 0) readViews(host, reads, run, end)

@@ -274,7 +274,7 @@ export class InteractiveTransaction {
         failed: results.length,
         statements: statements.length,
         isReplay: false,
-        workMs,
+        workMs: workMs + running.control.waits.lockMs,
         transaction: this.summary,
       })
       if (this.#isDoomed) this.#close(NOTHING)

@@ -19,7 +19,7 @@ import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
-import { hasWritingWith, writeOf } from '../effect.ts'
+import { hasUncountedWrites, writeOf } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
 import type { StepCallback, StepOutcome } from '../runtime/outcome.ts'
@@ -77,7 +77,7 @@ export class RequestRun {
     statements: readonly ExecutableStatement[],
     done: AnswerCallback,
   ) {
-    const session = new SessionState(options.principal)
+    const session = new SessionState(options.principal, services.host.backends.statements)
     const scope = { services, session, client: request, options, isRequest: true }
     this.#host = services.host
     this.#executor = new StatementExecutor(scope, new RunControl(), request.rows)
@@ -243,7 +243,7 @@ export class RequestRun {
   }
 
   #answer(ended: StatementError | null, inner?: number): void {
-    const { session, workMs } = this.#executor
+    const { session, workMs, control } = this.#executor
     const lost = this.#lostAt < 0 ? null : clusterError('REPLY_NOT_KEPT')
     const error = ended ?? lost
     const at = ended === null && lost !== null ? this.#lostAt : this.#at
@@ -257,7 +257,7 @@ export class RequestRun {
       failed: this.#failedIndex(error, at, inner),
       statements: this.#statements.length,
       isReplay: this.#isReplay,
-      workMs,
+      workMs: workMs + control.waits.lockMs,
     }
     // The advisory locks of the request end with it.
     if (session.holder === null) this.#done(answer)
@@ -288,7 +288,7 @@ export class RequestRun {
 function usesKey(parsed: ParsedStatement): boolean {
   return (
     writeOf(parsed) !== null ||
-    hasWritingWith(parsed) ||
+    hasUncountedWrites(parsed) ||
     parsed.statement.kind === 'begin' ||
     isDdl(parsed) ||
     claimsMessages(parsed) ||

@@ -87,3 +87,6 @@ export type StepCallback = (outcome: StepOutcome) => void
 export function isConflict({ form: { state } }: SqlFailure): boolean {
   return state === '40001' || state === '40P01' || state === '72000'
 }
+
+/** The SQLSTATEs of cancellations, timeouts and conflicts, which end a valid statement or its wait. */
+export const ENDED_WAIT = /^(57|55P03|40)/

@@ -40,6 +40,10 @@ export class RunControl {
   heldBytes = 0
   /** What the statement keeps until it ends, if that is counted (SqlReads.hold()). */
   memory: QueryMemory | null = null
+  /** How long its statements, nested ones included, have waited for locks, and for the client to take rows. */
+  waits = { lockMs: 0, clientMs: 0 }
+  #clock: Clock | null = null
+  #clientWaitBeganMs: number | null = null
   readonly #client: Pick<RunControl, 'cancel'>
   #nested: RunControl | null = null
   #failure: SqlFailure | null = null
@@ -77,6 +81,7 @@ export class RunControl {
       throw new SqlFailure('STATEMENTS_TOO_DEEP', [`${limits.sqlStatementDepth}`])
     const nested = new RunControl()
     nested.depth = this.depth + 1
+    nested.waits = this.waits
     nested.routines = this.routines
     nested.#failure = this.#failure
     this.#nested = nested
@@ -90,6 +95,7 @@ export class RunControl {
 
   /** Starts statement_timeout for a statement; 0 means none. */
   beginStatement(clock: Clock, timeoutMs: number): void {
+    this.#clock = clock
     if (timeoutMs === 0) return
     this.#timeout = { clock, ms: timeoutMs, timer: null }
     this.#startTimer()
@@ -109,12 +115,20 @@ export class RunControl {
   /** Called by the task. The time between the Execute messages of a portal does not count toward the timeout. */
   pause(wake: () => void): void {
     this.wake = wake
+    if (this.output?.isFull === true) this.#clientWaitBeganMs ??= this.#clock?.monotonicMs() ?? null
     if (this.#timeout === null || this.output?.isSuspended !== true) return
     this.#timeout.timer?.cancel()
     this.#timeout.timer = null
   }
 
+  endClientWait(): void {
+    if (this.#clientWaitBeganMs === null || this.#clock === null) return
+    this.waits.clientMs += this.#clock.monotonicMs() - this.#clientWaitBeganMs
+    this.#clientWaitBeganMs = null
+  }
+
   resume(): void {
+    this.endClientWait()
     this.#startTimer()
     this.wake?.()
   }

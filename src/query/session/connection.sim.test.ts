@@ -164,3 +164,13 @@ test('P19: a transaction with savepoints and a cursor survives a failover, and n
   const payloads = [1, 2, 3].map(() => listener.connection.takeNotification()?.payload)
   assert.deepEqual(payloads, ['first', 'second', undefined])
 })
+
+test('pg_stat_statements adds up the calls of all nodes, and is reset on all', () => {
+  const { atLeader, atFollower } = setUp()
+  const calls = "SELECT calls FROM pg_stat_statements WHERE query LIKE 'INSERT%'"
+  atLeader.run('INSERT INTO t VALUES (1)')
+  atFollower.run('INSERT INTO t VALUES (2)')
+  assert.deepEqual([atLeader.run(calls), atFollower.run(calls)], ['2', '2'])
+  atFollower.run('SELECT pg_stat_statements_reset()')
+  assert.equal(atFollower.run(calls), 'SELECT 0')
+})

@@ -20,6 +20,7 @@ import {
   DEFAULT_PATH,
   IDLE_IN_TRANSACTION_MS,
   isCustomSetting,
+  LOG_MIN_DURATION,
   readSetting,
   SETTINGS,
   type SettingSpec,
@@ -44,6 +45,11 @@ export interface SessionConnection {
   readonly holdSettings: (length: number) => void
   readonly channels: () => readonly string[]
   readonly cursors: () => ReadonlyMap<string, NamedPortal>
+}
+
+/** The defaults that an operator can change while sessions are open. */
+interface NodeDefaults {
+  readonly logFromMs: number
 }
 
 /** The settings at a savepoint. */
@@ -99,6 +105,7 @@ export class SessionState implements GatewaySession {
   /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
   isInCommand = false
   readonly principal: Principal
+  readonly #node: NodeDefaults
   /** The maps are never changed, so that they can share their contents and be compared by identity. */
   #values = NO_VALUES
   #afterCommit = NO_VALUES
@@ -108,7 +115,8 @@ export class SessionState implements GatewaySession {
   #cached: { namespace: string; values: SettingValues; environment: SqlEnvironment } | null = null
   #lastCommon = DEFAULT_COMMON
 
-  constructor(principal: Principal, connection = NO_CONNECTION) {
+  constructor(principal: Principal, node: NodeDefaults, connection = NO_CONNECTION) {
+    this.#node = node
     this.principal = principal
     this.connection = connection
   }
@@ -139,6 +147,11 @@ export class SessionState implements GatewaySession {
   /** 0 if there is none. */
   get lockTimeoutMs(): number {
     return Number(this.#values.get('lock_timeout') ?? 0)
+  }
+
+  /** log_min_duration_statement; -1 if nothing is logged. */
+  get logFromMs(): number {
+    return Number(this.#values.get(LOG_MIN_DURATION) ?? this.#node.logFromMs)
   }
 
   get isReadOnly(): boolean {
@@ -235,6 +248,8 @@ export class SessionState implements GatewaySession {
     const spec = SETTINGS.get(key)
     if (spec === undefined && !isCustomSetting(key)) throw new SqlFailure('UNKNOWN_SETTING', [name])
     if (spec !== undefined && spec.read === undefined) throw new SqlFailure('FIXED_SETTING', [spec.name])
+    if (key === LOG_MIN_DURATION && this.setting('is_superuser') !== 'on')
+      throw new SqlFailure('NOT_PERMITTED', [`set parameter "${key}"`])
     checkLength(value?.length ?? 0)
     let canonical: string | undefined
     if (value === null) canonical = this.#afterReset.get(key) ?? (spec === undefined ? '' : undefined)
@@ -320,6 +335,7 @@ export class SessionState implements GatewaySession {
   }
 
   #defaultOf(key: string, { initial }: SettingSpec): string {
+    if (key === LOG_MIN_DURATION) return `${this.#node.logFromMs}`
     if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
     if (key === 'is_superuser')
       return isAtLeast(actorOf(this.principal)?.role ?? 'user', 'dba') ? 'on' : 'off'

@@ -29,6 +29,7 @@ type Kind = Omit<SettingSpec, 'name' | 'description'>
 
 export const DEFAULT_PATH = '"$user", public'
 export const WIDE_STATEMENTS = 'wide_statements'
+export const LOG_MIN_DURATION = 'log_min_duration_statement'
 export const IDLE_IN_TRANSACTION_MS = 600_000
 const INT_MAX = 0x7fff_ffff
 const BOOLEANS: ReadonlyMap<string, string> = new Map([
@@ -145,6 +146,11 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['lc_numeric', locale, 'The locale for formatting numbers.'],
   ['lc_time', locale, 'The locale for formatting dates and times.'],
   ['lock_timeout', timeout, 'The longest that a statement may wait for one lock; 0 means no limit.'],
+  [
+    LOG_MIN_DURATION,
+    integer(-1, -1, INT_MAX, 'ms'),
+    'Statements that take this long are logged; -1 means none.',
+  ],
   ['maintenance_work_mem', integer(65_536, 1024, INT_MAX, 'kB'), NO_EFFECT],
   ['max_identifier_length', fixed('63', 'integer'), 'The longest name, in bytes.'],
   ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],

@@ -23,7 +23,7 @@ export function readQuantity(text: string, base: BaseUnit | undefined): number |
 /** Prints a value in the largest unit that divides it. */
 export function quantityText(value: number, base: BaseUnit): string {
   const [unit, factor] = Object.entries(UNITS[base]).find(([, size]) => value % size === 0) ?? [base, 1]
-  return value === 0 ? '0' : `${value / factor}${unit}`
+  return value <= 0 ? `${value}` : `${value / factor}${unit}`
 }
 
 /** Reads names that are separated by commas and may be in double quotes. Returns null if the list is invalid. */

@@ -2,7 +2,7 @@
 
 import type { RequestEffect, StatementResult } from '../../api/sql.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import { effectiveSyntax, hasWritingWith, queryEffectsOf } from '../effect.ts'
+import { effectiveSyntax, hasUncountedWrites, queryEffectsOf } from '../effect.ts'
 import { specOf } from './table.ts'
 
 /** Whether the statement changes something without a write plan: the schema, users, storages or jobs. */
@@ -35,7 +35,7 @@ export function mayChange(step: readonly ParsedStatement[]): boolean {
 export function hasChanged(step: readonly ParsedStatement[], results: readonly StatementResult[]): boolean {
   if (!mayChange(step)) return false
   if (results.some((result) => result.kind !== 'rows' && result.count > 0)) return true
-  return step.some(isDdl) || step.some(hasWritingWith) || step.some(movesConsumerGroup)
+  return step.some(isDdl) || step.some(hasUncountedWrites) || step.some(movesConsumerGroup)
 }
 
 function movesConsumerGroup({ statement }: ParsedStatement): boolean {

@@ -17,8 +17,9 @@ import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import { hasKind, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
-import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
+import { planColumn } from '../reads/explain.ts'
 import { messageResult, type StatementOutcome } from '../runtime/outcome.ts'
+import { columnsOf } from '../system/small-answer.ts'
 import { writePlanOrNull } from '../writes/write-plans.ts'
 import type { StatementServices } from './services.ts'
 import { propertyOf } from './spec.ts'
@@ -108,7 +109,7 @@ export class Describer {
     const { parsed, definitions, namespace, environment } = call
     const statement = parsed.statement.kind === 'explain' ? parsed.statement.statement : parsed.statement
     const rowsOf = (table: number): number => call.tables.rowsOf(table)
-    const columnsOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
+    const resultOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
       const context = { definitions, namespace, inputs, rowsOf }
       if (statement.kind === 'create table') {
         bindStatement(must(statement.contents, 'query of CREATE TABLE AS').query, context)
@@ -121,9 +122,9 @@ export class Describer {
       return returned.length === 0 ? null : returned
     }
     const declared = declaredTypes(call, oids)
-    const generic = planGeneric({ ...parsed, parameters: declared.length }, columnsOf, call, declared)
-    const columns =
-      statement === parsed.statement ? generic.plan : [{ name: POSTGRES_PLAN_COLUMN, type: TEXT }]
+    const generic = planGeneric({ ...parsed, parameters: declared.length }, resultOf, call, declared)
+    const columns: Description['columns'] =
+      parsed.statement.kind === 'explain' ? columnsOf(planColumn(call, parsed.statement)) : generic.plan
     return {
       parameters: generic.parameters.map(({ type, isList }) =>
         isList && type.kind !== 'array' ? { kind: 'array', element: type } : type,

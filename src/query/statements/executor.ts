@@ -29,7 +29,7 @@ import {
   type WriteRecord,
   withNewestSchema,
 } from '../call.ts'
-import { hasWritingWith } from '../effect.ts'
+import { hasUncountedWrites } from '../effect.ts'
 import {
   denialNoteOf,
   type EffectiveStatement,
@@ -59,6 +59,7 @@ import { catchesUp } from '../write-sets/index-catch-up.ts'
 import { auditNoteOf } from './audit-notes.ts'
 import { isChange, isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
+import { measure } from './measure.ts'
 import type { StatementServices } from './services.ts'
 import { propertyOf } from './spec.ts'
 import { checkRole, checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from './table.ts'
@@ -255,15 +256,20 @@ export class StatementExecutor implements SessionExecutor {
     const { step, session } = this
     const first = step[0] as ExecutableStatement
     if (step.length === 1) return this.run(first, end)
+    const statements = step.slice(1, -1)
+    const measured = this.#measured(statements, end)
     this.#attempt((actor, done) => {
       const { statement } = first
       if (statement.kind === 'begin' && !session.isInCommand) changeSettings(session, statement.modes ?? [])
       session.isInCommand = true
-      const calls = step
-        .slice(1, -1)
-        .map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
+      const calls = statements.map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
       this.services.dispatcher.transaction(calls, step.at(-1)?.statement.kind === 'commit', done)
-    }, end)
+    }, measured)
+  }
+
+  /** The time of a nested statement belongs to the one that contains it. */
+  #measured(statements: readonly ParsedStatement[], end: StepCallback): StepCallback {
+    return this.#outer === null ? measure(this.#host, this, statements, end) : end
   }
 
   /** Runs one statement of the current step, in `session.transaction` if that is open. */
@@ -288,6 +294,7 @@ export class StatementExecutor implements SessionExecutor {
         error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
       )
     }
+    const measured = this.#measured([parsed], end)
     this.#attempt((actor, done) => {
       if (this.#outer !== null) checkNestable(parsed)
       const effective = this.#authorize(parsed, actor)
@@ -305,7 +312,8 @@ export class StatementExecutor implements SessionExecutor {
         const results = { kind: 'results', results: [outcome.result] } as const
         if (!isRead) return done(results)
         // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
-        if (hasWritingWith(parsed) && (transaction === null || effective.note === null)) return done(results)
+        if (hasUncountedWrites(parsed) && (transaction === null || effective.note === null))
+          return done(results)
         if (!isUnchanged(actor, this.options.principal)) return done({ kind: 'again' })
         if (effective.note === null) return done(results)
         // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
@@ -313,7 +321,7 @@ export class StatementExecutor implements SessionExecutor {
         this.#host.accounts.audit(effective.note, this.options, onAudited, effective.subject)
       }
       run(this.#host, changes === 'schema' ? withNewestSchema(call) : call, own, onOutcome, this.services)
-    }, end)
+    }, measured)
   }
 
   /** The call of a statement, with the user that it runs as. Throws SqlFailure. */

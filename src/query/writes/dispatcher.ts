@@ -37,7 +37,7 @@ import { isSizeError } from '../write-sets/size-errors.ts'
 import { BatchedInsert } from './batched-insert.ts'
 import { BatchedWrite } from './batched-write.ts'
 import { sendCommand, sendTransaction } from './command.ts'
-import { explainWriteRunner } from './explain.ts'
+import { runExplain } from './explain.ts'
 import { runPartLocally } from './local-write.ts'
 import { runQueryWrite, withQueryPlan } from './query-write.ts'
 import { selectPart } from './select-part.ts'
@@ -105,10 +105,7 @@ export class SqlDispatcher {
     return { host, reads, selects: deps.selects, call: home.call, readsBothGroups }
   }
 
-  /** EXPLAIN. SELECT is delegated to `explainQuery`. */
-  explain(explainQuery: RunStatement): RunStatement {
-    return explainWriteRunner(this.#deps, this.#plans, explainQuery)
-  }
+  readonly explain: RunStatement = (call, done) => runExplain(this.#deps, this.#plans, this.query, call, done)
 
   /** Binds a query or write without running it. The plan is cached for its execution. Throws SqlFailure. */
   usesOf(call: PlannedCall, meter: Meter): StatementUses {

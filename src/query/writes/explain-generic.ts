@@ -5,9 +5,9 @@ import type { PlanContext } from '../../sql/binder/statement.ts'
 import { evaluateOnce } from '../../sql/expression/compile.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
+import type { ExplainOptions } from '../../sql/parser/syntax.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
-import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { Placeholder, type PrintedValue, printOver } from '../../sql/printer/expression.ts'
 import { typeText } from '../../sql/types/print.ts'
@@ -15,10 +15,16 @@ import { explainWrite } from '../../sql/write-plan/explain.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
+import { linesResult, planResult } from '../reads/explain.ts'
+import type { StatementOutcome } from '../runtime/outcome.ts'
 import { writePlanOrNull } from './write-plans.ts'
 
 /** `call` has the explained statement. Throws SqlFailure. */
-export function explainGeneric(host: QueryHost, call: StatementCall): readonly string[] {
+export function explainGeneric(
+  host: QueryHost,
+  call: StatementCall,
+  options: ExplainOptions,
+): StatementOutcome {
   const { parsed, definitions, namespace } = call
   const { statement } = parsed
   const rowsOf = (table: number): number => host.hosts.tables.rowsOf(table)
@@ -41,21 +47,26 @@ export function explainGeneric(host: QueryHost, call: StatementCall): readonly s
         : evaluateOnce(expression, { values: inputs.values, context }),
     )
   }
-  const queryLines = (plan: QueryPlan, generic: GenericPlan<unknown>): readonly string[] =>
-    explainSelect(plan, valuesOf(plan.taken, generic))
   const generic = planGeneric(
     parsed,
     (inputs) =>
-      writePlanOrNull(statement, contextOf(inputs)) ?? planStatement(queryOf(statement), contextOf(inputs)),
+      (options.format === 'text' ? writePlanOrNull(statement, contextOf(inputs)) : null) ??
+      planStatement(queryOf(statement), contextOf(inputs)),
   )
   const { plan, inputs } = generic
-  if ('root' in plan) return [...queryLines(plan, generic), parametersLine(generic.parameters)]
+  const types = generic.parameters.map(parameterText)
+  const line = `Parameters: ${types.join(', ')}`
+  if ('root' in plan)
+    return planResult(call, options, plan, valuesOf(plan.taken, generic), {
+      line,
+      properties: { Parameters: types },
+    })
   const select = plan.computed && planStatement(plan.computed.select.query, contextOf(inputs))
-  const query = select === null ? [] : queryLines(select, generic)
-  return [
+  const query = select === null ? [] : explainSelect(select, valuesOf(select.taken, generic))
+  return linesResult(call, options, [
     ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, rowsOf }),
-    parametersLine(generic.parameters),
-  ]
+    line,
+  ])
 }
 
 function usesParameter(expression: Expression, inputs: StatementInputs): boolean {
@@ -67,10 +78,6 @@ function placeholderOf({ isList }: InferredParameter, at: number): Placeholder {
   return new Placeholder(`$${at + 1}${isList ? '[*]' : ''}`)
 }
 
-function parametersLine(parameters: readonly InferredParameter[]): string {
-  const texts = parameters.map(
-    ({ type, isList }, at) =>
-      `$${at + 1} ${type.kind === 'decimal' ? 'DECIMAL' : typeText(type)}${isList ? '[]' : ''}`,
-  )
-  return `Parameters: ${texts.join(', ')}`
+function parameterText({ type, isList }: InferredParameter, at: number): string {
+  return `$${at + 1} ${type.kind === 'decimal' ? 'DECIMAL' : typeText(type)}${isList ? '[]' : ''}`
 }

@@ -1,6 +1,9 @@
 /** Tests of EXPLAIN for INSERT, UPDATE and DELETE. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const ROWS = "(1, 'tea', 3.5, 1), (2, 'cup', 12, 1), (3, 'pot', 30, 2)"
@@ -80,7 +83,7 @@ test('EXPLAIN of INSERT tells of defaults, conflicts, and where the rows come fr
   )
 })
 
-test('EXPLAIN changes nothing, and EXPLAIN ANALYZE of a change is refused', async () => {
+test('EXPLAIN changes nothing without ANALYZE', async () => {
   const node = await items()
   for (const text of [
     'DELETE FROM items',
@@ -88,7 +91,56 @@ test('EXPLAIN changes nothing, and EXPLAIN ANALYZE of a change is refused', asyn
     'UPDATE items SET kind = 9',
   ]) {
     await node.rows(`EXPLAIN ${text}`)
-    await assert.rejects(node.rows(`EXPLAIN ANALYZE ${text}`), /EXPLAIN ANALYZE [A-Z]+ is not supported/)
+    await node.rows(`EXPLAIN (ANALYZE off, FORMAT JSON) ${text}`)
+    await assert.rejects(node.rows(`EXPLAIN (ANALYZE no) ${text}`), /syntax error/)
   }
   assert.deepEqual(await node.rows('SELECT COUNT(*), MAX(kind) FROM items'), [[3, 2]])
+})
+
+test('EXPLAIN ANALYZE of a write takes effect once under an idempotency key', async () => {
+  const node = await items()
+  const idempotency = { key: Buffer.from('k'), fingerprint: Buffer.alloc(16) }
+  const text = 'EXPLAIN ANALYZE UPDATE items SET kind = kind + 1 WHERE price > 10'
+  assert.equal((await node.answer(text, [], {}, { idempotency })).effect, 'applied')
+  const { results, isReplay } = await node.answer(text, [], {}, { idempotency })
+  assert(isReplay)
+  assert.match(JSON.stringify(results), /Changed 2 rows, read 3 rows/)
+  assert.deepEqual(await node.rows('SELECT kind FROM items'), [[1], [2], [3]])
+})
+
+test('EXPLAIN ANALYZE of a write follows its transaction', async () => {
+  const session = new LocalSession()
+  const ask = async (text: string): Promise<string> => answerText(await session.query(text))
+  await ask('CREATE TABLE t (id serial PRIMARY KEY, n int)')
+  assert.match(await ask('EXPLAIN ANALYZE INSERT INTO t (n) VALUES (1), (2) RETURNING id'), /Changed 2 rows/)
+  assert.equal(await ask('BEGIN; EXPLAIN ANALYZE DELETE FROM t; SELECT count(*) FROM t'), '0')
+  await ask('ROLLBACK')
+  await ask('BEGIN; EXPLAIN ANALYZE DELETE FROM t; ROLLBACK')
+  assert.match(await ask('EXPLAIN ANALYZE DELETE FROM t; SELECT 1 / 0'), / 22012$/)
+  assert.match(await ask('EXPLAIN ANALYZE UPDATE t SET id = 1'), / 23505$/)
+  assert.match(await ask('BEGIN READ ONLY; EXPLAIN ANALYZE DELETE FROM t'), / 25006$/)
+  assert.equal(await ask('ROLLBACK; SELECT id FROM t ORDER BY id'), '1;2')
+})
+
+test("EXPLAIN takes PostgreSQL's options, and has its names in JSON", async () => {
+  const node = await items()
+  assert.deepEqual(
+    await node.rows('EXPLAIN (ANALYSE, COSTS off, SUMMARY false, BUFFERS) SELECT * FROM items'),
+    [['Scan "default".items, actually 3']],
+  )
+  const query = 'SELECT (SELECT name FROM items o WHERE id = 1) FROM items WHERE price > 10 ORDER BY price'
+  const [{ Plan: sort, ...summary }] = JSON.parse(
+    String(await node.rows(`EXPLAIN (ANALYZE true, FORMAT JSON) ${query}`)),
+  )
+  const [scan, subquery] = sort.Plans
+  assert.deepEqual([sort['Node Type'], sort['Sort Key'], sort['Actual Rows']], ['Sort', ['items.price'], 2])
+  assert.deepEqual(
+    [scan['Node Type'], scan['Relation Name'], scan['Rows Removed by Filter']],
+    ['Seq Scan', 'items', 1],
+  )
+  assert.deepEqual(
+    [subquery['Subplan Name'], subquery['Index Name'], subquery['Plan Rows']],
+    ['Subquery 1, run once', 'items_pkey', 1],
+  )
+  assert.equal(summary['Rows Read'], 4)
 })

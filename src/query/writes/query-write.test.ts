@@ -158,7 +158,7 @@ test('P11: classic keeps its row counts and system columns, and a writing query 
     [2, 5],
   ])
   assert.equal((await node.answer('SELECT * FROM b FOR UPDATE')).effect, 'none')
-  assert.match(await node.message('EXPLAIN ANALYZE SELECT * FROM b FOR UPDATE'), /locks or writes rows/)
+  assert.match((await node.rows('EXPLAIN ANALYZE SELECT * FROM b FOR UPDATE')).join(), /^Lock .* actually/)
   assert.match(
     await node.message('SELECT * FROM system.tables FOR UPDATE'),
     /Cannot lock rows of system table/,

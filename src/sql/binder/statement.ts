@@ -89,7 +89,7 @@ const QUERY_DEPTH = 3
 /** A window takes up to four operators: two projections, a sort and its own. */
 const WINDOW_DEPTH = 4
 /** Their rows come from all nodes. */
-const BACKEND_VIEWS = ['pg_stat_activity', 'pg_stat_progress_copy']
+const BACKEND_VIEWS = ['pg_stat_activity', 'pg_stat_progress_copy', 'pg_stat_statements']
 
 export class StatementBinding {
   #context: PlanContext
@@ -144,6 +144,8 @@ export class StatementBinding {
     const { inputs } = this.#context
     this.used.push({ relation, use, at })
     if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
+    if (relation.kind === 'system' && relation.name === 'pg_stat_statements')
+      inputs.uses.statementStatistics = true
   }
 
   /** A relation that the planner will not see costs nothing. */

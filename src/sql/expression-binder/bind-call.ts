@@ -8,7 +8,7 @@ import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
-import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS } from '../functions/postgres/locks.ts'
+import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
 import { CHANGED_SETTING } from '../functions/postgres/session.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
@@ -101,6 +101,7 @@ function noteCall(name: string, uses: ExpressionUses): void {
   } else if (BACKEND_FUNCTIONS.has(name)) uses.backends = true
   else if (name === 'pg_notify') uses.notifications = true
   else if (name === 'set_config') uses.changesSettings = true
+  if (name === RESET_STATEMENTS) uses.statementStatistics = true
 }
 
 /** The functions and aggregates that compare values, and return one of them. */

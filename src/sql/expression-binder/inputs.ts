@@ -62,6 +62,8 @@ export interface ExpressionUses {
   rowVersions?: true
   /** It reads pg_stat_activity, or calls a function on another connection. */
   backends?: true
+  /** It also reads or resets pg_stat_statements. */
+  statementStatistics?: true
   changesSettings?: true
 }
 

@@ -25,4 +25,6 @@ export interface BackendAccess {
   signal(processId: number, action: 'cancel' | 'terminate'): boolean
   /** The process ids of the connections that this one waits for. */
   blockers(processId: number): number[]
+  /** pg_stat_statements_reset(), where 0 matches everything. Throws SqlFailure. */
+  resetStatements(userId: number, databaseId: number, queryId: string): void
 }

@@ -27,7 +27,7 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 ])
 /** These name a locale. A database with another one is still created, with a warning, so that dumps restore. */
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
-export const BUILT_IN_EXTENSIONS: readonly string[] = ['uuid-ossp', 'plpgsql']
+export const BUILT_IN_EXTENSIONS: readonly string[] = ['uuid-ossp', 'plpgsql', 'pg_stat_statements']
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
 const ABSENT_KINDS = [
   'trigger',

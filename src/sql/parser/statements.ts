@@ -26,7 +26,7 @@ import {
   parseStorage,
   parseStorageWork,
 } from './storages.ts'
-import type { StatementSyntax } from './syntax.ts'
+import type { ExplainOptions, StatementSyntax } from './syntax.ts'
 import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseTopicStatement } from './topics.ts'
@@ -230,24 +230,40 @@ function parseExecuteAs(reader: TokenReader): StatementSyntax {
 function parseExplain(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('explain')
-  let isAnalyze = false
-  if (reader.word === '(' && !['select', 'with', 'values', '('].includes(reader.peek())) {
-    for (const { name, value } of parseOptions(reader)) {
-      if (name === 'analyze') isAnalyze = !['false', 'off', '0'].includes(value.toLowerCase())
-      if (name === 'format' && value.toLowerCase() !== 'text')
-        reader.unsupported(`EXPLAIN format ${value.toUpperCase()}`)
-    }
-  } else {
-    isAnalyze = reader.take('analyze')
-    reader.take('verbose')
-  }
+  const options = parseExplainOptions(reader)
   if (reader.dialect === 'postgres' && (reader.is('execute') || reader.is('declare')))
     reader.unsupported(`EXPLAIN ${reader.word.toUpperCase()}`, 'explain the statement itself')
   if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')
   const statement = parseKnown(reader)
   if (statement.kind === 'create table') reader.unsupported('EXPLAIN of SELECT INTO', 'explain its query', at)
   if (statement.kind === 'execute as') reader.unsupported('EXPLAIN with AS USER', '', at)
-  return { kind: 'explain', statement, isAnalyze, at }
+  return { kind: 'explain', statement, ...options, at }
+}
+
+/** The other options, such as VERBOSE and BUFFERS, have no effect. */
+function parseExplainOptions(reader: TokenReader): ExplainOptions {
+  const given = new Map<string, string>()
+  if (reader.word === '(' && !['select', 'with', 'values', '('].includes(reader.peek())) {
+    for (const { name, value } of parseOptions(reader))
+      given.set(name === 'analyse' ? 'analyze' : name, value.toLowerCase())
+  } else {
+    if (reader.take('analyze') || reader.take('analyse')) given.set('analyze', 'on')
+    reader.take('verbose')
+  }
+  const isOn = (name: string, initial: string): boolean => {
+    const value = given.get(name) ?? initial
+    if (['false', 'off', '0'].includes(value)) return false
+    return ['true', 'on', '1'].includes(value) || reader.fail(`${name} requires a Boolean value`)
+  }
+  const format = given.get('format') ?? 'text'
+  if (format !== 'text' && format !== 'json')
+    return reader.unsupported(`EXPLAIN format ${format.toUpperCase()}`, 'use TEXT or JSON')
+  return {
+    format,
+    isAnalyze: isOn('analyze', 'off'),
+    showsCosts: isOn('costs', 'on'),
+    showsSummary: isOn('summary', 'on'),
+  }
 }
 
 /** SUBSCRIBE TO [ns.]t [WHERE …] [OPTIONS (…)], or TO a SELECT. The live query validates the SELECT later. */

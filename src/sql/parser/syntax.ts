@@ -292,7 +292,7 @@ export type StatementSyntax = Positioned &
         readonly namespace: string
       }
     | { readonly kind: 'set'; readonly name: string; readonly value: string }
-    | { readonly kind: 'explain'; readonly statement: StatementSyntax; readonly isAnalyze: boolean }
+    | ({ readonly kind: 'explain'; readonly statement: StatementSyntax } & ExplainOptions)
     /** [STORAGE] FLUSH TABLE t. A null `table` flushes a namespace or everything. `isOld`: without STORAGE. */
     | {
         readonly kind: 'flush'
@@ -349,4 +349,11 @@ export interface ParsedStatement {
   readonly literals: readonly Literal[]
   /** The highest $n; 0 when there are none. */
   readonly parameters: number
+}
+
+export interface ExplainOptions {
+  readonly isAnalyze: boolean
+  readonly format: 'text' | 'json'
+  readonly showsCosts: boolean
+  readonly showsSummary: boolean
 }

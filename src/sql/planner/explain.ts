@@ -44,17 +44,34 @@ import {
 
 type Print = (expression: Expression) => string
 
+/** An operator as EXPLAIN reaches it. `print` is valid only during the visit, because joins share their slots. */
+export interface ExplainedNode {
+  readonly node: PlanNode
+  readonly depth: number
+  readonly text: string
+  /** The name of the subquery or WITH query of which it is the root. */
+  readonly title: string | null
+  readonly print: Print
+}
+
 /** `values` are those of one execution, and `counts` are given if it has run. */
 export function explainSelect(
   plan: QueryPlan,
   values: readonly PrintedValue[],
   counts: ReadonlyMap<PlanNode, NodeCounts> | null = null,
+  visit?: (explained: ExplainedNode) => void,
 ): readonly string[] {
   const explainer = new Explainer(plan, values.map(shortened), counts)
+  explainer.visit = visit
   explainer.define(plan.root)
   for (const { root } of plan.subqueries.values()) explainer.define(root)
   explainer.add(plan.root, 0)
   return explainer.lines
+}
+
+/** A line as COSTS OFF shows it. */
+export function withoutEstimate(line: string): string {
+  return line.replace(/, about \S+ rows?(?=[^'"]*$)/, '')
 }
 
 /** A long expression is cut, so that a plan that repeats it stays small. */
@@ -74,6 +91,9 @@ export function shortened(value: PrintedValue): PrintedValue {
 
 class Explainer {
   readonly lines: string[] = []
+  visit: ((explained: ExplainedNode) => void) | undefined
+  /** The title of the tree whose root is the next node. */
+  #title: string | null = null
   readonly #plan: QueryPlan
   readonly #values: readonly PrintedValue[]
   readonly #counts: ReadonlyMap<PlanNode, NodeCounts> | null
@@ -141,6 +161,7 @@ class Explainer {
       return
     }
     const texts = this.#texts(node)
+    if (texts.length > 0) this.#reach(node, depth, texts.join(', '))
     texts.forEach((text, i) => {
       this.#line(`${text}, ${this.#rows(node, node.rows, 'rows')}`, depth + i)
     })
@@ -167,6 +188,7 @@ class Explainer {
     }
     const { name = '' } = this.#plan.labels.get(relation) ?? {}
     const alias = name.toLowerCase() === node.table.name.toLowerCase() ? '' : name
+    this.#reach(node, depth, scanText(node, this.#print, alias))
     this.#line(
       `${scanText(node, this.#print, alias)}, ${this.#rows(node, access.rows, 'read')}`,
       filter === null ? depth : depth + 1,
@@ -192,7 +214,14 @@ class Explainer {
 
   #addTree(title: string, root: PlanNode, depth: number): void {
     this.#line(title, depth)
+    this.#title = title
     this.add(root, depth + 1)
+  }
+
+  #reach(node: PlanNode, depth: number, text: string): void {
+    const title = this.#title
+    this.#title = null
+    this.visit?.({ node, depth: title === null ? depth : depth - 1, text, title, print: this.#print })
   }
 
   #line(text: string, depth: number): void {
@@ -383,7 +412,7 @@ function orderText(keys: readonly SortKey[], print: Print): string {
   return keys.map((key) => sortText(key, print)).join(', ')
 }
 
-function sortText({ expression, isDescending, nullsFirst }: SortKey, print: Print): string {
+export function sortText({ expression, isDescending, nullsFirst }: SortKey, print: Print): string {
   const direction = isDescending ? ' DESC' : ''
   const nulls = nullsFirst === isDescending ? '' : ` NULLS ${nullsFirst ? 'FIRST' : 'LAST'}`
   return `${print(expression)}${direction}${nulls}`
@@ -412,7 +441,7 @@ export function rowsText(count: number): string {
 }
 
 /** The conditions that determine the scanned ranges. */
-function accessTexts(table: TableDefinition, access: AccessPath, print: Print): string[] {
+export function accessTexts(table: TableDefinition, access: AccessPath, print: Print): string[] {
   const columns = access.index?.columns ?? table.primaryKey
   const keyText = (at: number): string =>
     access.index?.keys?.[at]?.expression?.source ?? nameOf(table, columns[at] as number)

@@ -93,6 +93,17 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
     await assert.rejects(connection.command('PING'))
   })
 
+  test('ranks statements by their total time, and resets them', async () => {
+    await visit.go('statements')
+    await press('Reset')
+    await confirm('statements', 'Reset')
+    await page.getByText('No statements yet').waitFor()
+    for (const text of ['SELECT 1', 'SELECT pg_sleep(0.5)', 'SELECT 2'])
+      await sample.client.query(text, { dialect: 'postgres' })
+    await press('Refresh')
+    assert.match(`${await page.getByRole('row').nth(1).textContent()}`, /^SELECT pg_sleep\(\$1\)/)
+  })
+
   test('gives an account no more than it may', async () => {
     const hers = await ConsoleDriver.begin(browser, sample.cluster)
     await hers.logIn(PASSWORD, 'ann')

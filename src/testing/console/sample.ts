@@ -14,6 +14,7 @@ export const PAGES: Readonly<Record<string, RegExp>> = {
   sql: /information_schema/,
   accounts: /~cart:\*/,
   backups: /Stored backups/,
+  statements: /INSERT INTO shop.items VALUES \(\$1, \$2\)/,
   slow: /HSET user:1/i,
   clients: /connections? to n/,
 }

@@ -51,7 +51,11 @@ export function startSelect(
   const statementContext = fixedStatementContext()
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
   const result = new RowList(plan.columns)
-  const call = { rows: () => result, session: new SessionState(ROOT), options: { principal: ROOT } }
+  const call = {
+    rows: () => result,
+    session: new SessionState(ROOT, { logFromMs: -1 }),
+    options: { principal: ROOT },
+  }
   const prepared = new CompiledPlan(plan, inputs)
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, queryMemoryPool())

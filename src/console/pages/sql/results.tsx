@@ -1,6 +1,8 @@
 /** Statement results: rows as a grid, a plan as a tree, and anything else as its message. */
+
 import { useState } from 'preact/hooks'
 import type { Column } from '../../../client/web.ts'
+import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import type { ConsoleSqlResponse, ConsoleSqlResult } from '../../cluster/sql.ts'
 import { isNumberType, shortType } from '../../model/catalog.ts'
 import { cellText } from '../../model/cell-text.ts'
@@ -65,9 +67,11 @@ function Rows({
     <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={aside}>
       {isPlan ? (
         <div class="plan">
-          {rows.map(([line]) => (
-            <PlanLine line={String(line)} />
-          ))}
+          {rows
+            .flatMap(([cell]) => planLines(cell))
+            .map((line) => (
+              <PlanLine line={line} />
+            ))}
         </div>
       ) : (
         <Table
@@ -80,6 +84,13 @@ function Rows({
       {rows.length === 0 && <Empty title="No rows" />}
     </Card>
   )
+}
+
+/** A plan in JSON is a single cell. */
+function planLines(cell: unknown): string[] {
+  return (
+    typeof cell === 'string' ? cell : JSON.stringify(JSON.parse(writeJson(cell as Json)), null, 2)
+  ).split('\n')
 }
 
 /** A line that wraps continues to the right of its start, so that the indentation still shows the tree. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
+import { redactSql } from '../../../sql/parser/redact.ts'
 import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
-import { redactSql } from '../../security/redaction.ts'
 import { SlowCommands } from '../../stats/slow-commands.ts'
 import type { EnvelopeError } from './envelope.ts'
 

@@ -1,8 +1,8 @@
 /** The HTTP side of an interactive transaction: its id, and the connection that it is bound to. */
 import { randomUUID } from 'node:crypto'
 import type { InteractiveClient } from '../../../api/sql.ts'
+import { redactSql } from '../../../sql/parser/redact.ts'
 import { peerOf } from '../../connection/addresses.ts'
-import { redactSql } from '../../security/redaction.ts'
 import type { ApiCall } from '../call.ts'
 
 /**

@@ -42,7 +42,7 @@ export const DATA_ROWS = {
     columns: 'bind',
     takesSnapshot: true,
     isRead: true,
-    run: (_host, call, _statement, done, { explain }) => explain(call, done),
+    run: (_host, call, _statement, done, { dispatcher }) => dispatcher.explain(call, done),
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
   'execute as': {

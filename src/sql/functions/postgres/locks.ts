@@ -7,6 +7,9 @@ import type { SqlFunction } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 import { onGateway } from './session.ts'
 
+export const RESET_STATEMENTS = 'pg_stat_statements_reset'
+/** A reset visits every entry. */
+const RESET_COST = 1_000_000
 const FIRST_NUMBER = 2100
 const CALLS = [
   ['pg_advisory_lock', 'lock', 'session'],
@@ -70,6 +73,23 @@ export const backendSet: FunctionSet = {
     backendFunction(1909, 'pg_cancel_backend', 'boolean', (backends, id) => backends.signal(id, 'cancel')),
     backendFunction(1910, 'pg_terminate_backend', 'boolean', (backends, id) =>
       backends.signal(id, 'terminate'),
+    ),
+    onGateway(
+      2121,
+      RESET_STATEMENTS,
+      '-> void, oid -> void, oid oid -> void, oid oid bigint -> void',
+      'never',
+      (_gateway, args, context) => {
+        if (args.includes(null)) return null
+        const [userId = 0, databaseId = 0, queryId = 0] = args
+        context.meter?.charge(RESET_COST)
+        required(context.backends, RESET_STATEMENTS).resetStatements(
+          Number(userId),
+          Number(databaseId),
+          `${queryId}`,
+        )
+        return ''
+      },
     ),
   ],
   hides: [],
