@@ -96,7 +96,7 @@ test('an index is used where its keys and predicate fit, and only there', async 
     "WHERE upper(s) = 'X7'": false,
     'ORDER BY a DESC, b LIMIT 1': true,
     'ORDER BY a, b DESC LIMIT 1': true,
-    'ORDER BY a, b LIMIT 1': false,
+    'ORDER BY a, b LIMIT 1': true,
     'WHERE b % 5000 = 7 AND b > 200': true,
     'WHERE b % 5000 = 7 AND b > 99': false,
   }))

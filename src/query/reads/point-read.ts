@@ -32,7 +32,7 @@ export function pointReadTarget(
   frame: EvalFrame,
 ): PointReadTarget | null {
   const { table, access, isDeleted } = source
-  if (isDeleted || access.index !== null) return null
+  if (isDeleted || access.index !== null || access.union.length > 0) return null
   const isKeyLookup = isPointLookup(table, access)
   // Most of the table's rows belong to other owners, and this owner's count is not known here.
   const isSmall = isKeyLookup || isOwned(table)

@@ -45,14 +45,27 @@ export function storedSource(
   const keyspace = TableKeyspace.visibleTo(owner, table)
   const source: RowSource = {
     rowCount,
-    read: ({ access, ranges, isDeleted, frame, memory, visitSpan }, onRow) => {
+    read: ({ access, ranges, isDeleted, frame, memory, visitSpan, wanted, entries, onSwitch }, onRow) => {
       const row = isDeleted ? new DeletedRow() : new StoredRow(frame.context.meter)
       const visit: VisitBorrowedRow = (record) => {
         onRow(row instanceof StoredRow ? row.read(table, record) : row.set(table, record.key, record.value))
         return true
       }
       if (!isDeleted) visit.span = visitSpan
-      const read = { table, keyspace, access, ranges, tableRows: rowCount, frame, memory, visit }
+      const read = {
+        table,
+        keyspace,
+        access,
+        ranges,
+        tableRows: rowCount,
+        frame,
+        memory,
+        visit,
+        wanted,
+        onSwitch,
+        // P17 detects that a row has left a range by its primary key, which only a fetch logs.
+        entries: log === null ? entries : undefined,
+      }
       return (isDeleted ? scanDeleted : scanByAccess)(read, state, ready)
     },
   }

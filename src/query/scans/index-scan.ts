@@ -1,226 +1,200 @@
 /**
- * Index scans: index entries yield primary keys, which are then looked up. Unless the query requires the index's order,
- * all keys are collected and sorted first, so rows come in primary key order. If there are so many that a full table
- * scan is faster, that is done instead.
+ * Index scans: index entries yield primary keys, which are then looked up. A scan either streams its entries, or first
+ * collects and sorts all keys. Unless its rows must come in index order, it switches to another index or to the table
+ * when its ranges turn out to be wide (O4).
  */
 
-import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
-import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
-import { decodeIndexColumns } from '../../sql/rows/key-codec.ts'
-import { columnOf } from '../../sql/rows/layout.ts'
-import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
-import { RowView } from '../../storage/lsm/row-view.ts'
-import type { Row, ScanRange, SlicedRead, VisitBorrowedRow, VisitValue } from '../../storage/lsm/types.ts'
-import type { ReadableState } from './keyspace-guard.ts'
+import { limits } from '../../protocol/limits.ts'
+import { EntryRow } from '../../sql/executor/entry-row.ts'
+import type { AccessRange } from '../../sql/executor/key-ranges.ts'
+import { isInKeyOrder } from '../../sql/planner/access-path.ts'
+import { LOOKUP_COST } from '../../sql/planner/costs.ts'
+import type { IndexRanges } from '../../sql/planner/index-ranges.ts'
+import type { IndexDefinition } from '../../sql/schema/definition.ts'
+import type { SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { KEY_BYTES } from './key-lookups.ts'
 import type { QueryExecution } from './query-task.ts'
-import { RangeScan } from './range-scan.ts'
+import type { AccessRead, TableReader } from './table-reader.ts'
 
-/** The size of a batch of lookups in an ordered scan. It starts small, for LIMIT. */
-const BATCH_MIN = 16
-const BATCH_MAX = 1_024
-/** The keys of one read of the store, which are prepared without a look at the time slice. */
-const LOOKUP_KEYS = 512
-/** The memory overhead of one collected key. */
-const KEY_BYTES = 40
+/** The entries whose rows a streaming scan fetches together. The first batch is what a LIMIT needs. */
+const BATCH = { least: 4, first: 256, second: 32, most: 1_024 }
+/** The most entries that a dive counts in one index. */
+const DIVE_ENTRIES = 256
+/** So few rows are never worth a switch. */
+const FEW_ROWS = 4
+/** A tentative scan gives up at this share of the usual limits. */
+const TENTATIVE_SHARE = 0.2
 
 const OPERATOR = 'An index scan'
 
-interface IndexRead {
-  readonly state: ReadableState
-  readonly ready: () => void
-  readonly table: TableDefinition
-  readonly keyspace: TableKeyspace
-  readonly index: IndexDefinition
-  /** Ranges of the index. */
-  readonly ranges: Iterable<ScanRange>
-  /** Rows with lower storage keys are skipped. */
-  readonly lowest: ByteString
-  readonly memory: MemoryAccount
-  readonly visit: VisitBorrowedRow
-}
+type ScanSteps<Result = void> = Generator<'again' | 'waiting' | Error, Result, void>
 
-/** Returns a function that extracts the primary key from an index entry. */
-function indexedKey({ table, keyspace, index }: IndexRead): (row: Row) => ByteString {
-  if (index.keys !== undefined) return ({ value }) => toByteString(value)
-  const types = index.columns.map((column) => columnOf(table, column).type)
-  const start = keyspace.index(index.id).length
-  // In a unique index, an entry without NULL columns stores the primary key as its value.
-  return ({ key, value }) =>
-    value.length > 0 ? toByteString(value) : key.slice(decodeIndexColumns(types, key, start).end)
-}
+export class IndexScan implements QueryExecution {
+  readonly #read: AccessRead
+  readonly #reader: TableReader
+  readonly #steps: ScanSteps
+  /** With more rows than this, a table scan is faster. */
+  readonly #maxRows: number
+  readonly #diveEntries: number
+  /** The number of entries after which the rivals are tried. */
+  #diveAfter: number
+  #slice: Slice = { shouldContinue: () => false }
 
-/** Yields rows in index order. */
-export class OrderedIndexScan implements QueryExecution {
-  readonly #read: IndexRead
-  readonly #index: RangeScan
-  #keys: ByteString[] = []
-  #batch = BATCH_MIN
-  #rows: SlicedRead | null = null
-  #isEnded = false
-  #isRead = false
-
-  constructor(read: IndexRead) {
+  constructor(read: AccessRead, reader: TableReader) {
+    const { access, tableRows } = read
+    const { index, union, rowOrder, rivals } = access
     this.#read = read
-    const keyOf = indexedKey(read)
-    this.#index = new RangeScan(
-      read.state,
-      read.ranges,
-      (row) => {
-        const key = read.keyspace.row(keyOf(row))
-        if (key >= read.lowest) this.#keys.push(key)
-        return true
-      },
-      read.ready,
-    )
+    this.#reader = reader
+    this.#maxRows = Math.max(FEW_ROWS, ((access.isTentative ? TENTATIVE_SHARE : 1) * tableRows) / LOOKUP_COST)
+    this.#diveEntries = Math.min(DIVE_ENTRIES, this.#maxRows)
+    this.#diveAfter =
+      rivals.length === 0
+        ? Number.POSITIVE_INFINITY
+        : Math.min(this.#maxRows, Math.max(DIVE_ENTRIES, access.diveAfter))
+    const streams =
+      rowOrder === 'index' || isInKeyOrder(access) || (rowOrder === 'any' && read.entries?.isCovering)
+    const parts = (index === null ? union : [access]).map((path) => ({ path, ranges: reader.rangesOf(path) }))
+    this.#steps =
+      index !== null && streams ? this.#stream(index, parts[0]?.ranges ?? []) : this.#sorted(parts)
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
-    for (;;) {
-      if (this.#rows !== null) {
-        const outcome = this.#rows.step(slice)
-        if (outcome !== 'done') return outcome
-        this.#rows = null
-        this.#batch = Math.min(2 * this.#batch, BATCH_MAX)
-      }
-      if (this.#isEnded || (this.#isRead && this.#keys.length === 0)) return 'done'
-      if (!this.#isRead && this.#keys.length < this.#batch) {
-        const left = this.#batch - this.#keys.length
-        const outcome = this.#index.step(new LimitedSlice(slice, left))
-        if (outcome === 'waiting' || outcome instanceof Error) return outcome
-        this.#isRead = outcome === 'done'
-        if (!this.#isRead && !slice.shouldContinue()) return 'again'
-      }
-      const keys = this.#keys
-      this.#keys = []
-      this.#rows = lookUp(this.#read, keys, (row) => {
-        this.#isEnded = !this.#read.visit(row)
-        return !this.#isEnded
-      })
-    }
-  }
-}
-
-/** Yields rows in primary key order. */
-export class SortedKeyIndexScan implements QueryExecution {
-  readonly #read: IndexRead
-  readonly #index: RangeScan
-  /** Null once there are too many. */
-  #keys: StepSort<ByteString> | null = new StepSort<ByteString>((a, b) => (a < b ? -1 : a > b ? 1 : 0))
-  #count = 0
-  #bytes = 0
-  readonly #fullScan: () => QueryExecution
-  /** Set once the index has been read. */
-  #rows: QueryExecution | null = null
-  #isRead = false
-
-  /** Falls back to `fullScan`, which visits every row of the table, if the keys exceed a limit in `most`. */
-  constructor(
-    read: IndexRead,
-    most: { readonly keys: number; readonly bytes: number },
-    fullScan: () => QueryExecution,
-  ) {
-    this.#read = read
-    this.#fullScan = fullScan
-    const keyOf = indexedKey(read)
-    this.#index = new RangeScan(
-      read.state,
-      read.ranges,
-      (row) => {
-        if (++this.#count > most.keys || this.#bytes > most.bytes) {
-          read.memory.take(-this.#bytes, OPERATOR)
-          this.#bytes = 0
-          this.#keys = null
-          return false
-        }
-        const key = read.keyspace.row(keyOf(row))
-        if (key < read.lowest) return true
-        read.memory.take(KEY_BYTES + key.length, OPERATOR)
-        this.#bytes += KEY_BYTES + key.length
-        this.#keys?.add(key)
-        return true
-      },
-      read.ready,
-    )
-  }
-
-  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
-    if (!this.#isRead) {
-      const outcome = this.#index.step(slice)
-      if (outcome !== 'done') return outcome
-      this.#isRead = true
-    }
-    if (this.#keys === null) this.#rows ??= this.#fullScan()
-    else if (this.#rows === null) {
-      const keys = this.#keys.finish(slice)
-      if (keys === null) return 'again'
-      this.#rows = lookUp(this.#read, keys, this.#read.visit)
-    }
-    return this.#rows.step(slice)
-  }
-}
-
-/** Reads the rows at the given storage keys, in that order. */
-export function lookUp(
-  { state, ready }: Pick<IndexRead, 'state' | 'ready'>,
-  all: Iterable<ByteString>,
-  visit: VisitBorrowedRow,
-): SlicedRead {
-  const rest: Iterator<ByteString, undefined> = all[Symbol.iterator]()
-  const view = new RowView()
-  let keys: ByteString[] = []
-  let walk: SlicedRead | null = null
-  let slice: Slice | null = null
-  let goesOn = true
-  const found: VisitValue = (value, at) => {
-    if (value === null) return true
-    slice?.weigh?.(value.length)
-    slice?.keep?.(value.length)
-    goesOn = visit(view.set(keys[at] as ByteString, value))
-    return goesOn
-  }
-  return {
-    step: (next) => {
-      slice = next
-      while (goesOn) {
-        if (walk === null) {
-          keys = take(rest, LOOKUP_KEYS)
-          if (keys.length === 0) break
-          next.weigh?.(KEY_BYTES * keys.length)
-          walk = state.get(keys, found, ready)
-        }
-        const outcome = walk.step(next)
-        if (outcome !== 'done') return outcome
-        walk = null
-      }
-      return 'done'
-    },
-  }
-}
-
-function take(keys: Iterator<ByteString, undefined>, count: number): ByteString[] {
-  const taken: ByteString[] = []
-  while (taken.length < count) {
-    const { value } = keys.next()
-    if (value === undefined) break
-    taken.push(value)
-  }
-  return taken
-}
-
-/** A slice that is limited to a number of steps. */
-class LimitedSlice implements Slice {
-  readonly #slice: Slice
-  #left: number
-
-  constructor(slice: Slice, steps: number) {
     this.#slice = slice
-    this.#left = steps
+    return this.#steps.next().value ?? 'done'
   }
 
-  shouldContinue(): boolean {
-    return this.#left > 0 && this.#left-- > 0 && this.#slice.shouldContinue()
+  /** Returns true when `work` is done, and false as soon as `isEnough` holds. No step follows an error. */
+  *#run(work: SlicedRead, isEnough?: () => boolean): ScanSteps<boolean> {
+    const limited = isEnough && {
+      shouldContinue: () => !isEnough() && this.#slice.shouldContinue(),
+      weigh: (bytes: number) => this.#slice.weigh?.(bytes),
+      keep: (bytes: number) => this.#slice.keep?.(bytes),
+    }
+    for (;;) {
+      const outcome = work.step(limited ?? this.#slice)
+      if (outcome === 'done') return true
+      if (outcome === 'again' && isEnough?.() === true) return false
+      yield outcome
+    }
+  }
+
+  /** Visits the rows in index order. If that is also key order, another path can take over after any row. */
+  *#stream(index: IndexDefinition, ranges: readonly AccessRange[]): ScanSteps {
+    const { access, entries, wanted = BATCH.first } = this.#read
+    const reader = this.#reader
+    const entry = this.#entryRow(index)
+    const maySwitch = access.rowOrder !== 'index' && isInKeyOrder(access)
+    let keys: ByteString[] = []
+    let batch = Math.max(BATCH.least, Math.min(wanted, BATCH.first, this.#diveAfter))
+    let left = batch
+    const visit: VisitBorrowedRow = (record) => {
+      entry.read(record)
+      if (entries === undefined || (entries.mayMatch(entry) && !entries.take(entry)))
+        keys.push(entry.primaryKey)
+      // The rows that have been found must not wait for a batch that a filter keeps from filling.
+      if (keys.length > 0) left--
+      return true
+    }
+    if (entries !== undefined) visit.span = ({ count }) => entries.takeUnseen(count)
+    const scan = reader.records(index, ranges, access.isReverse, visit)
+    for (let fetched = 0; ; ) {
+      const isRead = yield* this.#run(scan, () => left <= 0)
+      if (keys.length > 0) yield* this.#run(reader.rowsAt(keys))
+      if (isRead || reader.isStopped) return
+      fetched += keys.length
+      if (maySwitch) {
+        reader.continueAfter(keys.at(-1) as ByteString)
+        if (fetched >= this.#diveAfter && (yield* this.#dive())) return
+        if (fetched > Math.max(BATCH.most, this.#maxRows)) return yield* this.#scanTable()
+      }
+      keys = []
+      batch = Math.min(Math.max(2 * batch, BATCH.second), BATCH.most)
+      left = fetched < wanted ? Math.min(batch, wanted - fetched) : batch
+    }
+  }
+
+  /** Visits the rows that are in any of `parts`, in key order. */
+  *#sorted(
+    parts: readonly { readonly path: IndexRanges; readonly ranges: readonly AccessRange[] }[],
+  ): ScanSteps {
+    const { access, memory } = this.#read
+    // The keys must leave memory for the rest of the query.
+    const maxBytes =
+      ((access.isTentative || access.rowOrder === 'any' ? TENTATIVE_SHARE : 1) * limits.queryBytes) / 2
+    let keys: StepSort<ByteString> | null = new StepSort(this.#reader.compareKeys)
+    let count = 0
+    let bytes = 0
+    const add = (key: ByteString, size: number): void => {
+      memory.take(KEY_BYTES + size, OPERATOR)
+      bytes += KEY_BYTES + size
+      count++
+      keys?.add(key)
+    }
+    const isTooMany = (): boolean => count > this.#maxRows || bytes > maxBytes
+    for (const { path, ranges } of parts) {
+      const scan = this.#keys(path, ranges, add)
+      while (!(yield* this.#run(scan, () => count > this.#diveAfter || isTooMany()))) {
+        if (count > this.#diveAfter && (yield* this.#dive())) return
+        if (!isTooMany()) continue
+        keys = null
+        memory.take(-bytes, OPERATOR)
+        const isNarrow = access.rowOrder === 'any' && count <= this.#maxRows
+        return yield* isNarrow && path.index !== null ? this.#stream(path.index, ranges) : this.#scanTable()
+      }
+    }
+    for (;;) {
+      const sorted = keys.finish(this.#slice)
+      if (sorted !== null && (yield* this.#run(this.#reader.rowsAt(sorted)))) return
+      yield 'again'
+    }
+  }
+
+  /** If a rival has only a few entries, this visits its rows and returns true. */
+  *#dive(): ScanSteps<boolean> {
+    const { access, onSwitch } = this.#read
+    const reader = this.#reader
+    this.#diveAfter = Number.POSITIVE_INFINITY
+    for (const rival of access.rivals) {
+      const keys: ByteString[] = []
+      const scan = this.#keys(rival, reader.rangesOf(rival), (key) => keys.push(key))
+      if (!(yield* this.#run(scan, () => keys.length > this.#diveEntries))) continue
+      onSwitch?.(rival.index)
+      return yield* this.#run(reader.rowsAt(keys.sort(reader.compareKeys)))
+    }
+    return false
+  }
+
+  *#scanTable(): ScanSteps {
+    const { access, onSwitch } = this.#read
+    const byKey = access.rivals.find(({ index }) => index === null)
+    onSwitch?.(null)
+    yield* this.#run(
+      this.#reader.rowsIn(byKey === undefined ? [{ from: '', to: null }] : this.#reader.rangesOf(byKey)),
+    )
+  }
+
+  /** Passes the primary keys in the ranges to `add`, with the size of the string that each keeps in memory. */
+  #keys(
+    path: IndexRanges,
+    ranges: readonly AccessRange[],
+    add: (key: ByteString, size: number) => void,
+  ): SlicedRead {
+    const { access, keyspace, entries } = this.#read
+    const entry = path.index && this.#entryRow(path.index)
+    const start = keyspace.row('').length
+    return this.#reader.records(path.index, ranges, false, (record) => {
+      entry?.read(record)
+      if (entry === null) add(record.key.slice(start), record.key.length)
+      else if (path !== access || entries?.mayMatch(entry) !== false)
+        add(entry.primaryKey, record.end - record.start || record.key.length)
+      return true
+    })
+  }
+
+  #entryRow(index: IndexDefinition): EntryRow {
+    return new EntryRow(this.#read.table, index, this.#read.keyspace.index(index.id).length)
   }
 }

@@ -18,6 +18,7 @@ import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
 import { likePrefix } from '../../sql/functions/like.ts'
 import { chooseAccessPath } from '../../sql/planner/access-path.ts'
 import { testOfValues } from '../../sql/planner/index-matching.ts'
+import { estimatorOfValues } from '../../sql/planner/table-estimator.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -218,6 +219,9 @@ export class SqlReads {
           order: [],
           take: Number.POSITIVE_INFINITY,
           hasBeginning,
+          estimator: estimatorOfValues(table, host.hosts.estimates, frame.values),
+          allows: () => true,
+          extremeOf: () => null,
           holds: testOfValues(frame.values),
         }
         const access = chooseAccessPath(table, request)

@@ -6,6 +6,13 @@
 export const REWRITES = [
   // Access paths
   'key ranges',
+  'NULL and boolean ranges',
+  'key suffixes',
+  'row bounds',
+  'optional conditions',
+  'index unions',
+  'index dives',
+  'index-only scans',
 
   // Join order and methods
   'join planning',

@@ -1,13 +1,18 @@
 /** Key ranges: the ranges that an access path (sql/planner/access-path.ts) scans, given the values of one execution. */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import { SqlFailure } from '../errors/failure.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { likePrefix } from '../functions/like.ts'
-import type { AccessPath } from '../planner/access-path.ts'
-import type { RangeBound } from '../planner/constraints.ts'
+import { IS_NULL, type RangeBound } from '../planner/constraints.ts'
+import type { IndexRanges } from '../planner/index-ranges.ts'
 import { directed, encodeDirected } from '../rows/directed-key.ts'
-import { encodeIndexTextPrefix, encodeKey, encodeKeyPrefix, encodeTextPrefix } from '../rows/key-codec.ts'
+import {
+  encodeIndexTextPrefix,
+  encodeKeyPrefix,
+  encodeTextPrefix,
+  encodeUncheckedKey,
+} from '../rows/key-codec.ts'
 import { columnOf } from '../rows/layout.ts'
 import { endOfPrefix } from '../rows/storage-keys.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
@@ -27,14 +32,14 @@ const PRESENT = '\x01'
 const NULLS = '\x02'
 
 /** Whether each range is one whole primary key. */
-export function isPointLookup(table: TableDefinition, { index, points }: AccessPath): boolean {
+export function isPointLookup(table: TableDefinition, { index, points }: IndexRanges): boolean {
   return index === null && points.length === table.primaryKey.length && points.length > 0
 }
 
 /** Returns the ranges in key order, without duplicates. Index ranges omit the leading index number. */
 export function keyRanges(
   table: TableDefinition,
-  access: AccessPath,
+  access: IndexRanges,
   frame: EvalFrame,
 ): readonly AccessRange[] {
   const { index, points, low, high } = access
@@ -44,9 +49,10 @@ export function keyRanges(
     return keys.map((key) => ({ from: `${key}`, to: null }))
   }
   const coder = coderOf(table, index)
-  const ends = index?.keys?.[points.length]?.isDescending === true ? { low: high, high: low } : access
+  const ends =
+    index?.keys?.[points.length]?.isDescending === true ? { ...access, low: high, high: low } : access
   const ranges: AccessRange[] = []
-  for (const values of combinations(pointValues(points, coder.types, frame, constantOf))) {
+  for (const values of combinations(pointValues(points, coder.types, frame, constantOf, coder.marked))) {
     chargeKey(frame, low === null && high === null ? values : [...values, ...boundValues(access, frame)])
     const range = rangeForPoints(values, ends, coder, frame)
     if (range !== null) ranges.push(range)
@@ -57,8 +63,10 @@ export function keyRanges(
     .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
 }
 
-function boundValues({ low, high }: AccessPath, frame: EvalFrame): Value[] {
-  return [low, high].filter((bound) => bound !== null).map(({ value }) => constantOf(value, frame))
+function boundValues({ low, high }: IndexRanges, frame: EvalFrame): Value[] {
+  const valuesOf = (bound: RangeBound | null = null): Value[] =>
+    bound === null ? [] : [constantOf(bound.value, frame), ...valuesOf(bound.also), ...valuesOf(bound.next)]
+  return [...valuesOf(low), ...valuesOf(high)]
 }
 
 /** For each character or byte. One long value can be part of thousands of keys. */
@@ -79,12 +87,14 @@ const COMBINATION_BYTES = 128
 /**
  * The values of each key column, without NULLs, which equal nothing. Where the column is not an array, an array stands
  * for its elements. The planner only guesses their number, so the combinations are charged before they are built.
+ * IS NULL is kept in the first `nullable` columns.
  */
 export function pointValues(
-  columns: AccessPath['points'],
+  columns: IndexRanges['points'],
   types: readonly SqlType[],
   frame: EvalFrame,
   evaluate: (point: Expression, frame: EvalFrame) => Value,
+  nullable = 0,
 ): readonly (readonly Value[])[] {
   let combined = 1
   let hasArray = false
@@ -102,7 +112,9 @@ export function pointValues(
     }
     combined *= values.length
     if (hasArray && column > 0) frame.context.meter?.hold(COMBINATION_BYTES * combined)
-    return values.includes(null) ? values.filter((value) => value !== null) : values
+    if (!values.includes(null)) return values
+    const present = values.filter((value) => value !== null)
+    return column < nullable && points.includes(IS_NULL) ? [...present, null] : present
   })
 }
 
@@ -131,83 +143,101 @@ interface KeyEncoder {
   readonly textPrefix: (values: readonly Value[], text: string) => ByteString
   /** The lowest key above all keys whose first `count` columns encode to `start`. */
   readonly after: (start: ByteString, count: number) => ByteString | null
-  /** The bounds of the next column's values. */
-  readonly lowest: ByteString
-  readonly highest: ByteString | null
+  /** The number of leading columns that have a marker. */
+  readonly marked: number
 }
 
-/** The encoders of primary keys, which every point read needs. */
-const keyCoders = new WeakMap<TableDefinition, KeyEncoder>()
+const coders = new WeakMap<TableDefinition, Map<IndexDefinition | null, KeyEncoder>>()
 
 function coderOf(table: TableDefinition, index: IndexDefinition | null): KeyEncoder {
-  if (index !== null) return indexCoder(indexTypes(table, index), index)
-  let coder = keyCoders.get(table)
-  if (coder === undefined) {
-    coder = keyCoder(table.primaryKey.map((column) => columnOf(table, column).type))
-    keyCoders.set(table, coder)
-  }
+  const known = coders.get(table)?.get(index)
+  if (known !== undefined) return known
+  const types = table.primaryKey.map((column) => columnOf(table, column).type)
+  const coder =
+    index === null
+      ? keyCoder(types, limits.sqlKeyBytes)
+      : indexCoder(indexTypes(table, index), index, keyCoder(types, Number.POSITIVE_INFINITY))
+  coders.set(table, (coders.get(table) ?? new Map()).set(index, coder))
   return coder
 }
 
-function keyCoder(types: readonly SqlType[]): KeyEncoder {
+function keyCoder(types: readonly SqlType[], maxBytes: number): KeyEncoder {
   return {
     types,
     encode: (values) => {
-      if (values.length < types.length) return encodeKeyPrefix(types.slice(0, values.length), values)
-      try {
-        return encodeKey(types, values)
-      } catch (error) {
-        if (error instanceof SqlFailure) return null
-        throw error
-      }
+      if (values.length < types.length) return encodeKeyPrefix(types, values)
+      const key = encodeUncheckedKey(types, values)
+      return key.length > maxBytes ? null : key
     },
     textPrefix: (values, text) =>
-      encodeKeyPrefix(types.slice(0, values.length), values) +
-      encodeTextPrefix(text, values.length === types.length - 1),
+      encodeKeyPrefix(types, values) + encodeTextPrefix(text, values.length === types.length - 1),
     // A complete key can be a prefix of longer keys, which must not be included.
     after: (start, count) => (count === types.length ? `${start}\0` : endOfPrefix(start)),
-    lowest: '',
-    highest: null,
+    marked: 0,
   }
 }
 
-function indexCoder(types: readonly SqlType[], { keys }: IndexDefinition): KeyEncoder {
+/** `suffix` encodes the primary key, which follows the columns. The ranges of an index are exact (O6). */
+function indexCoder(types: readonly SqlType[], { keys }: IndexDefinition, suffix: KeyEncoder): KeyEncoder {
+  const marked = types.length
+  const own = (values: readonly Value[]): ByteString => encodeDirected(types, keys, values.slice(0, marked))
   return {
-    types,
-    encode: (values) => encodeDirected(types, keys, values),
+    types: [...types, ...suffix.types],
+    encode: (values) => own(values) + (values.length > marked ? suffix.encode(values.slice(marked)) : ''),
     textPrefix: (values, text) =>
-      encodeDirected(types, keys, values) + directed(encodeIndexTextPrefix(text), keys?.[values.length]),
-    after: endOfPrefix,
-    lowest: PRESENT,
-    highest: NULLS,
+      own(values) +
+      (values.length < marked
+        ? directed(encodeIndexTextPrefix(text), keys?.[values.length])
+        : suffix.textPrefix(values.slice(marked), text)),
+    after: (start, count) => (count > marked ? suffix.after(start, count - marked) : endOfPrefix(start)),
+    marked,
   }
 }
 
 function rangeForPoints(
   points: readonly Value[],
-  { low, high }: Pick<AccessPath, 'low' | 'high'>,
+  { low, high, skipsNulls }: IndexRanges,
   coder: KeyEncoder,
   frame: EvalFrame,
 ): AccessRange | null {
   const start = coder.encode(points)
   if (start === null) return null
-  let from: ByteString | null = start
+  let from = start
   let to = points.length === 0 ? null : coder.after(start, points.length)
-  if (low === null && high === null) return { from, to }
-  from += coder.lowest
-  if (coder.highest !== null) to = start + coder.highest
-  const edge = (bound: RangeBound, isAfter: boolean, otherwise: ByteString | null): ByteString | null => {
-    if (bound.isPattern) {
-      const textPrefix = coder.textPrefix(points, likePrefix(constantOf(bound.value, frame)))
-      return isAfter ? endOfPrefix(textPrefix) : textPrefix
-    }
-    // If the bound is too long for a key, this end of the range stays open and the filter decides.
-    const found = coder.encode([...points, constantOf(bound.value, frame)])
-    if (found === null) return otherwise
-    return isAfter ? coder.after(found, points.length + 1) : found
+  if (low === null && high === null && !skipsNulls) return { from, to }
+  if (points.length < coder.marked) [from, to] = [start + PRESENT, start + NULLS]
+  for (let bound = low; bound !== null; bound = bound.also ?? null) {
+    if (constantOf(bound.value, frame) === null) return null
+    const edge = edgeOf(points, bound, false, coder, frame)
+    if (edge === null) return null
+    if (edge > from) from = edge
   }
-  if ([low, high].some((bound) => bound !== null && constantOf(bound.value, frame) === null)) return null
-  if (low !== null) from = edge(low, !low.isIncluded, from)
-  if (high !== null) to = edge(high, high.isIncluded, to)
-  return from === null ? null : { from, to }
+  for (let bound = high; bound !== null; bound = bound.also ?? null) {
+    if (constantOf(bound.value, frame) === null) return null
+    const edge = edgeOf(points, bound, true, coder, frame)
+    if (edge !== null && (to === null || edge < to)) to = edge
+  }
+  return to !== null && to <= from ? null : { from, to }
+}
+
+/** The key at which a bound starts or ends a range. Null lies above all keys. */
+function edgeOf(
+  points: readonly Value[],
+  bound: RangeBound,
+  isEnd: boolean,
+  coder: KeyEncoder,
+  frame: EvalFrame,
+): ByteString | null {
+  const value = constantOf(bound.value, frame)
+  if (bound.isPattern) {
+    const prefix = coder.textPrefix(points, likePrefix(value))
+    return isEnd ? endOfPrefix(prefix) : prefix
+  }
+  const values = [...points, value]
+  if (bound.next !== undefined && constantOf(bound.next.value, frame) !== null)
+    return edgeOf(values, bound.next, isEnd, coder, frame)
+  const key = coder.encode(values)
+  // If the bound is too long for a primary key, this end of the range stays open and the filter decides.
+  if (key === null) return isEnd ? null : ''
+  return bound.isIncluded === isEnd ? coder.after(key, values.length) : key
 }

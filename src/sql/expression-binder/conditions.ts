@@ -43,6 +43,11 @@ export function isOr(expression: Expression): boolean {
   return expression.kind === 'call' && expression.function === FUNCTION.or
 }
 
+/** Splits a condition at OR. */
+export function branchesOf(expression: Expression): readonly Expression[] {
+  return expression.kind === 'call' && isOr(expression) ? expression.args.flatMap(branchesOf) : [expression]
+}
+
 export function comparisonOf(condition: Expression): BoundComparison | null {
   if (condition.kind !== 'call') return null
   const operator = operators.get(condition.function)

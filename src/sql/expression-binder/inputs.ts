@@ -73,8 +73,8 @@ interface Assumption {
   readonly found: Value
 }
 
-/** Extracts a property of a value. The result must be a primitive, so that === can compare it. */
-type Probe = (value: Value) => Value
+/** Extracts a property of a value, or of several. The result must be a primitive, so that === can compare it. */
+type Probe = (value: Value, all: readonly Value[]) => Value
 
 /** What a bound statement depends on, apart from the schema. Inputs that match it can share the plan. */
 export interface InputsKey extends Pick<StatementInputs, 'types' | 'assumptions'> {
@@ -142,7 +142,7 @@ export function addInputs(
 
 /** Returns the result of `probe` on a value, and records that the plan is valid only for that result. */
 export function assume(inputs: StatementInputs, index: number, probe: Probe = (value) => value): Value {
-  const found = probe(inputs.values[index] as Value)
+  const found = probe(inputs.values[index] as Value, inputs.values)
   inputs.assumptions.push({ index, probe, found })
   return found
 }
@@ -192,7 +192,9 @@ export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementI
         isSameType(type, inputs.types[at] as SqlType) &&
         (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
     ) &&
-    assumptions.every(({ index, probe, found }) => probe(inputs.values[index] as Value) === found)
+    assumptions.every(
+      ({ index, probe, found }) => probe(inputs.values[index] as Value, inputs.values) === found,
+    )
   )
 }
 

@@ -113,9 +113,9 @@ export function matcherOf(pattern: string, escapeChar: string): Matcher {
 
 /** The prefix that every match starts with. It is '' if there is none, or if the pattern has escapes. */
 export function likePrefix(pattern: Value): string {
-  if (typeof pattern !== 'string' || pattern.includes('\\')) return ''
-  const end = pattern.search(/[%_]/)
-  return end === -1 ? pattern : pattern.slice(0, end)
+  if (typeof pattern !== 'string' || /\\(?![%_])/.test(pattern)) return ''
+  const end = pattern.search(/(?<!\\)[%_]/)
+  return (end === -1 ? pattern : pattern.slice(0, end)).replaceAll('\\', '')
 }
 
 /** Returns the end of the piece if it matches at `from`; otherwise minus the number of characters compared. */

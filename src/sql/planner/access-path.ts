@@ -1,30 +1,55 @@
 /**
- * Access path selection: a cost-based choice between the primary key and the indexes, and of the ranges to scan. Ranges
- * only narrow the scan: the whole condition is still evaluated on each row.
+ * Access path selection (O3, O5): a cost-based choice between the primary key, the indexes and unions of them. Ranges
+ * only narrow the scan: the whole condition is still evaluated on each row that is fetched.
  */
 
-import type { Expression, SortKey } from '../expression/expression.ts'
-import { conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
+import { entryColumns } from '../executor/entry-row.ts'
+import { columnsOf, type Expression, type SortKey } from '../expression/expression.ts'
+import { branchesOf, conjunctsOf, isOr, usesOuterValue } from '../expression-binder/conditions.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
-import { type ColumnConstraints, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
-import { coversRows, keyColumns, type ValueTest, withKeyColumns } from './index-matching.ts'
+import {
+  type ColumnConstraints,
+  constraintsOf,
+  isFlag,
+  isRangeCondition,
+  type ValueKnowledge,
+} from './constraints.ts'
+import { ENTRY_COST, LOOKUP_COST, SEEK_COST, SORT_COST } from './costs.ts'
+import { coversRows, isInPredicate, type ValueTest, withKeyColumns } from './index-matching.ts'
+import { directionOf } from './index-order.ts'
+import {
+  boundsWithTies,
+  type IndexRanges,
+  isUniqueRanges,
+  rangeCount,
+  rangesOf,
+  WHOLE_TABLE,
+} from './index-ranges.ts'
+import { DEFAULT_ESTIMATOR, type Estimator } from './selectivity.ts'
 
-export interface AccessPath {
-  /** Null for the primary key. */
-  readonly index: IndexDefinition | null
-  /** The possible values of each leading column of the key or index. */
-  readonly points: readonly (readonly Expression[])[]
-  /** The bounds on the column after those. */
-  readonly low: RangeBound | null
-  readonly high: RangeBound | null
+export interface AccessPath extends IndexRanges {
+  /** If there are any, the path reads the rows in at least one of them, and its own ranges are the whole table. */
+  readonly union: readonly IndexRanges[]
+  /** The order in which an index scan must return its rows: that of the index, that of the primary key, or any. */
+  readonly rowOrder: 'index' | 'key' | 'any'
   readonly isReverse: boolean
-  /** Rows arrive in the order that the query requires, which is primary key order without ORDER BY. */
+  /** Rows arrive in the requested order. */
   readonly isOrdered: boolean
   /** The ranges of the index may well be wide, so execution switches to a table scan early. */
   readonly isTentative: boolean
-  /** The estimated number of rows in the ranges. */
+  /** O4: other ranges that hold all matching rows. They are tried once the scan has passed `diveAfter` entries. */
+  readonly rivals: readonly IndexRanges[]
+  readonly diveAfter: number
+  /** O6: the conjuncts that hold for every entry in the ranges. Null if every entry's row must be fetched. */
+  readonly enforced: ReadonlySet<Expression> | null
+  /** The entries have all that the query needs. */
+  readonly isIndexOnly: boolean
+  /** The estimated number of rows in the ranges, and the cost of reading them all. */
   readonly rows: number
+  readonly cost: number
+  /** The part of the cost that precedes the first row. */
+  readonly startCost: number
   /** The table's row count when the path was chosen. */
   readonly tableRows: number
 }
@@ -40,8 +65,17 @@ export interface AccessRequest extends ValueKnowledge {
   readonly take: number
   /** Paths that have the order are preferred, whatever the others cost. */
   readonly requiresOrder?: boolean
+  /** An empty `order` is only a preference. */
+  readonly isKeyOrderOptional?: boolean
+  readonly estimator?: Estimator
   /** If absent, partial and expression indexes are not used. */
   readonly holds?: ValueTest
+  /** For each column, how often the statement refers to it, with `where`. If absent, it needs whole rows. */
+  readonly references?: ReadonlyMap<number, number> | undefined
+  /** The values that a lookup join supplies. A path that uses one is preferred, and has a single range. */
+  readonly joinKeys?: readonly Expression[]
+  /** What is left of MAX_UNION_WORK, if several requests share it. */
+  readonly unionWork?: { left: number }
 }
 
 /** Whether a table is still about the size that a plan was made for. If not, another plan may be better. */
@@ -51,155 +85,361 @@ export function fitsTableSize(plannedRows: number, tableRows: number): boolean {
 }
 
 /** The most point lookups in one path. Beyond this, a range is scanned instead. */
-const POINTS_MAX = 10_000
+const MAX_RANGES = 10_000
 /** Below this many rows, any access path is fast. */
 const SMALL_TABLE = 100
 const SIZE_FACTOR = 4
-/** Default selectivities: the estimated fraction of rows that match. */
-const POINT_SELECTIVITY = 0.01
-const BETWEEN_SELECTIVITY = 0.1
-const BOUND_SELECTIVITY = 0.3
-/** A long list suggests a column with many distinct values. */
-const LIST_SELECTIVITY = 0.1
-/** A partial index is made for the few rows that matter. */
-const PARTIAL_SELECTIVITY = 0.1
-/** The cost of fetching a row through an index, relative to reading one in a table scan. */
-export const LOOKUP_COST = 6
-/** The cost of sorting one row, in the same unit. */
-export const SORT_COST = 2
-/** With residual conditions, assume that this many rows are read for each one that matches. */
-const OTHERS_FACTOR = 100
+const MAX_RIVALS = 3
+const MAX_RIVAL_RANGES = 256
+const DIVE_FACTOR = 10
+const FILTER_RISK = 4
+/** Planning cannot pause, so a statement weighs only so many pairs of an index and a condition for its unions. */
+export const MAX_UNION_WORK = 10_000
+/** Each estimate is repeated whenever the cached plan is used, so a longer OR gets the default ones. */
+const MAX_ESTIMATED_BRANCHES = 8
+
+/** What is assumed without statistics. */
+const GUESS = {
+  /** The most that a list selects, because a long one suggests many distinct values. */
+  list: 0.1,
+  /** A boolean or NULL selects this many times the rows of another value. */
+  flag: 5,
+  /** The fraction of the rows in the ranges that passes the other conditions. */
+  passing: 0.01,
+  /** The cost of an index is discounted, because its scan can still switch to the table, but not the reverse. */
+  discount: 0.6,
+}
 
 export function chooseAccessPath(table: TableDefinition, request: AccessRequest): AccessPath {
-  const conditions = request.where === null ? [] : conjunctsOf(request.where)
-  const { holds } = request
-  const isUsable = (index: IndexDefinition): boolean =>
-    index.state === 'ready' &&
-    (isPlainIndex(index) || (holds !== undefined && coversRows(index, conditions, holds)))
-  const indexes = [null, ...table.indexes.filter(isUsable)]
-  const cheapest = (among: typeof indexes, constraints: ColumnConstraints): AccessPath => {
-    const paths = among.map((index) => {
-      if (holds === undefined || index?.columns.includes(0) !== true)
-        return accessBy(table, index, constraints, request)
-      const rewritten = (expression: Expression): Expression => withKeyColumns(expression, index, holds)
-      const order = request.order?.map((key) => ({ ...key, expression: rewritten(key.expression) })) ?? null
-      return accessBy(table, index, constraintsOf(conditions.map(rewritten), request).stated, {
-        ...request,
-        order,
-      })
-    })
-    // An equality with another row is usually a foreign key, whose few rows beat a walk of the table in order.
-    const isJoined = paths.some(({ points }) => points.some(([first]) => first && usesOuterValue(first)))
-    const cost = (path: AccessPath): number =>
-      costOf(path, conditions.length, isJoined && !isNarrowed(path) ? Number.POSITIVE_INFINITY : request.take)
-    const ordered = request.requiresOrder === true ? paths.filter(({ isOrdered }) => isOrdered) : []
-    return (ordered.length > 0 ? ordered : paths).reduce((best, path) =>
-      cost(path) < cost(best) ? path : best,
-    )
-  }
-  const { stated, withImplied } = constraintsOf(conditions, request)
-  const best = cheapest(indexes, stated)
-  // What an OR implies is often wide, so it may narrow a path but does not displace one.
-  return withImplied === null ? best : cheapest(isNarrowed(best) ? [best.index] : indexes, withImplied)
+  return new PathSearch(table, request, request.where === null ? [] : conjunctsOf(request.where)).choose()
 }
 
-/** Whether the path reads less than the whole table. */
-export function isNarrowed({ points, low, high }: AccessPath): boolean {
-  return points.length > 0 || low !== null || high !== null
+/** Whether the path reads less than the whole table or index. */
+export function isNarrowed({ points, low, high, skipsNulls, union }: AccessPath): boolean {
+  return points.length > 0 || low !== null || high !== null || skipsNulls || union.length > 0
 }
 
-function costOf(access: AccessPath, conditions: number, take: number): number {
-  const { index, points, low, high, rows, isOrdered } = access
-  // A LIKE supplies both bounds, but is one condition.
-  const ends = (low === null ? 0 : 1) + (high === null || high.isPattern ? 0 : 1)
-  const others = conditions - points.length - ends
-  const read = isOrdered ? Math.min(rows, take * (others > 0 ? OTHERS_FACTOR : 1)) : rows
-  return read * ((index === null ? 1 : LOOKUP_COST) + (isOrdered ? 0 : SORT_COST))
-}
-
-function accessBy(
-  table: TableDefinition,
-  index: IndexDefinition | null,
-  constraints: ColumnConstraints,
-  { tableRows, order }: AccessRequest,
-): AccessPath {
-  const columns = index === null ? table.primaryKey : keyColumns(index)
-  const points: (readonly Expression[])[] = []
-  const isPartial = index?.predicate !== undefined
-  let rows = isPartial ? PARTIAL_SELECTIVITY * tableRows : tableRows
-  for (const column of columns) {
-    const found = constraints.get(column)?.points ?? null
-    if (found === null || productOf(points) * found.length > POINTS_MAX) break
-    points.push(found)
-    rows *= Math.min(1, POINT_SELECTIVITY * found.length)
-  }
-  const isUnique = points.length === columns.length && columns.length > 0 && index?.isUnique !== false
-  const isLongList = index !== null && !isUnique && points.length > 0 && rows > LIST_SELECTIVITY * tableRows
-  if (isLongList) rows = LIST_SELECTIVITY * tableRows
-  const { low = null, high = null } = constraints.get(columns[points.length] ?? -1) ?? {}
-  if (low !== null || high !== null)
-    rows *= low === null || high === null ? BOUND_SELECTIVITY : BETWEEN_SELECTIVITY
-  if (isUnique) rows = Math.min(rows, productOf(points))
-  const isByOuterRow =
-    [low, high].every((bound) => bound !== null && usesOuterValue(bound.value)) ||
-    points.some((all) => all.length > 1 && all.some(usesOuterValue))
-  const isTentative = isLongList || (index !== null && isByOuterRow) || (isPartial && points.length === 0)
-  // Only an index scan that keeps no order can switch to a table scan.
-  const direction = order !== null ? directionOf(table, index, points, order) : isTentative ? null : 'up'
+/** A scan of the whole table in primary key order. */
+export function tableScan(tableRows: number): AccessPath {
   return {
-    index,
-    points,
-    low,
-    high,
-    isReverse: direction === 'down',
-    isOrdered: direction !== null,
-    isTentative,
-    rows: Math.max(rows, Math.min(1, tableRows)),
+    index: null,
+    points: [],
+    low: null,
+    high: null,
+    skipsNulls: false,
+    union: [],
+    rowOrder: 'key',
+    isReverse: false,
+    isOrdered: true,
+    isTentative: false,
+    rivals: [],
+    diveAfter: 0,
+    enforced: null,
+    isIndexOnly: false,
+    rows: tableRows,
+    cost: tableRows,
+    startCost: 0,
     tableRows,
   }
 }
 
-function productOf(points: readonly (readonly Expression[])[]): number {
-  return points.reduce((product, { length }) => product * length, 1)
+/** Whether the entries in the ranges are in primary key order. */
+export function isInKeyOrder({ index, points }: IndexRanges): boolean {
+  return index === null || index.columns.every((_column, at) => points[at]?.length === 1)
 }
 
-/**
- * The scan direction that returns the rows in `order`, or null if neither does. Columns fixed to one value may appear
- * anywhere in the order. After its own columns, an index is ordered by the primary key, which is unique.
- */
-function directionOf(
-  table: TableDefinition,
-  index: IndexDefinition | null,
-  points: readonly (readonly Expression[])[],
-  order: readonly SortKey[],
-): 'up' | 'down' | null {
-  const own = index === null ? [] : keyColumns(index)
-  const columns = [...own, ...table.primaryKey]
-  const fixed = new Set(columns.filter((_column, at) => points[at]?.length === 1))
-  if (order.length === 0) {
-    // An index is in primary key order only if all of its columns are fixed.
-    return own.every((column) => fixed.has(column)) ? 'up' : null
-  }
-  let at = 0
-  let isDown: boolean | null = null
-  for (const { expression, isDescending, nullsFirst } of order) {
-    if (expression.kind !== 'column') return null
-    const { column } = expression
-    if (fixed.has(column)) continue
-    while (at < columns.length && fixed.has(columns[at] as number)) at++
-    // The primary key is unique, so later sort keys do not matter.
-    if (at === columns.length && table.primaryKey.length > 0) break
-    const stored = index?.keys?.[at]
-    if (columns[at++] !== column) return null
-    const isReversed = isDescending !== (stored?.isDescending ?? false)
-    isDown ??= isReversed
-    if (isDown !== isReversed) return null
-    if (nullsFirst !== (isReversed !== (stored?.isNullsFirst ?? false)) && isNullable(table, column))
-      return null
-  }
-  return isDown === true ? 'down' : 'up'
+interface PathCandidate {
+  readonly path: AccessPath
+  /** The positions of the conditions that the ranges or the predicate of the index account for. */
+  readonly used: ReadonlySet<number>
 }
 
-function isNullable(table: TableDefinition, column: number): boolean {
-  return table.columns.find(({ id }) => id === column)?.isNullable ?? true
+class PathSearch {
+  readonly #table: TableDefinition
+  readonly #request: AccessRequest
+  readonly #conditions: readonly Expression[]
+  readonly #estimator: Estimator
+  readonly #constraints: ReturnType<typeof constraintsOf>
+  #matchingRows: number | null = null
+
+  constructor(table: TableDefinition, request: AccessRequest, conditions: readonly Expression[]) {
+    this.#table = table
+    this.#request = request
+    this.#conditions = conditions
+    this.#estimator = request.estimator ?? DEFAULT_ESTIMATOR
+    this.#constraints = constraintsOf(conditions, request)
+  }
+
+  choose(): AccessPath {
+    const all = this.#candidates()
+    const single = this.#cheapest(all)
+    const best = this.#cheapest([single, ...this.#unions(single)])
+    const { path } = best
+    if (path.index === null && path.union.length === 0 && path.low === null && path.high === null) return path
+    return { ...path, ...boundsWithTies(this.#table, path, this.#request), rivals: this.#rivals(best, all) }
+  }
+
+  #candidates(): readonly PathCandidate[] {
+    const { holds, joinKeys } = this.#request
+    const { stated, withImplied } = this.#constraints
+    const byKey = this.#candidate(null, stated)
+    if (
+      joinKeys === undefined &&
+      isUniqueRanges(this.#table, byKey.path) &&
+      rangeCount(byKey.path.points) === 1
+    )
+      return [byKey]
+    const isUsable = (index: IndexDefinition): boolean =>
+      index.state === 'ready' &&
+      (isPlainIndex(index) || (holds !== undefined && coversRows(index, this.#conditions, holds)))
+    const all = [
+      byKey,
+      ...this.#table.indexes.filter(isUsable).map((index) => this.#candidate(index, stated)),
+    ]
+    if (withImplied === null) return all
+    // What an OR implies is often wide, so without statistics it may narrow a path but does not displace one.
+    const best = this.#estimator.hasStatistics ? null : this.#cheapest(all)
+    return (best !== null && isNarrowed(best.path) ? [best] : all).map(({ path }) =>
+      this.#candidate(path.index, withImplied),
+    )
+  }
+
+  #cheapest(all: readonly PathCandidate[]): PathCandidate {
+    if (all.length === 1) return all[0] as PathCandidate
+    const { requiresOrder = false, joinKeys = [], take } = this.#request
+    const preferred = all.filter(({ path }) =>
+      requiresOrder ? path.isOrdered : path.points.some(([point]) => joinKeys.includes(point as Expression)),
+    )
+    // An equality with another row is usually a foreign key, whose few rows beat a walk of the table in order.
+    const isJoined =
+      !this.#estimator.hasStatistics &&
+      all.some(({ path }) => path.points.some(([first]) => first && usesOuterValue(first)))
+    const among = preferred.length > 0 ? preferred : all
+    const costs = among.map((one) =>
+      this.#costOf(one, isJoined && !isNarrowed(one.path) ? Number.POSITIVE_INFINITY : take),
+    )
+    return among[costs.indexOf(Math.min(...costs))] as PathCandidate
+  }
+
+  /** The cost of the first `take` matching rows in the requested order. */
+  #costOf({ path, used }: PathCandidate, take: number): number {
+    const { rows, cost, startCost, isOrdered, tableRows } = path
+    if (isOrdered && take >= rows) return cost
+    let matching = rows
+    if (used.size < this.#conditions.length && this.#estimator.hasStatistics) {
+      this.#matchingRows ??= Math.max(1, tableRows * this.#estimator.ofConditions(this.#conditions))
+      matching = Math.min(rows, this.#matchingRows)
+    } else if (used.size < this.#conditions.length && isOrdered) matching *= GUESS.passing
+    if (!isOrdered) return cost + SORT_COST * matching
+    // The rows that another condition selects may all lie at the far end, so such a path must be clearly cheaper.
+    const risk = matching < rows && this.#estimator.hasStatistics ? FILTER_RISK : 1
+    return startCost + (cost - startCost) * Math.min(1, (risk * take) / matching)
+  }
+
+  #candidate(index: IndexDefinition | null, given: ColumnConstraints): PathCandidate {
+    const request = this.#request
+    const { tableRows, holds, joinKeys } = request
+    const { conditions, constraints, order } = this.#inTermsOf(index, given)
+    const found = rangesOf(this.#table, index, constraints, joinKeys === undefined ? MAX_RANGES : 1, request)
+    const { points, low, high, skipsNulls } = found.ranges
+    const used = new Set(found.used)
+    const enforced = new Set<Expression>()
+    for (const at of index === null ? [] : used)
+      if (isRangeCondition(conditions[at] as Expression)) enforced.add(this.#conditions[at] as Expression)
+    if (index?.predicate !== undefined && holds !== undefined) {
+      const isStated = isInPredicate(index.predicate, holds)
+      for (const [at, condition] of this.#conditions.entries()) {
+        if (!isStated(condition)) continue
+        used.add(at)
+        enforced.add(condition)
+      }
+    }
+    const { rows, isTentative } = this.#estimate(found.ranges, found.used)
+    const mayFilter = index !== null && this.#table.kind !== 'stream' && used.size + (order?.length ?? 0) > 0
+    const usesEntries = mayFilter && request.allows?.('index-only scans') === true
+    const isIndexOnly = usesEntries && this.#isCovered(index, enforced)
+    const ordering = this.#ordering(found.ranges, constraints, order, isIndexOnly, isTentative)
+    const isSorted = ordering.rowOrder === 'key' && !isInKeyOrder(found.ranges)
+    // Asking for statistics starts a sample, which one range of the primary key does not need.
+    const isGuess =
+      (index === null && rangeCount(points) === 1) || isTentative || !this.#estimator.hasStatistics
+    const rowCost =
+      index === null
+        ? 1
+        : isGuess
+          ? GUESS.discount * LOOKUP_COST
+          : isIndexOnly && !isSorted
+            ? ENTRY_COST
+            : LOOKUP_COST
+    const seeks = isGuess ? 0 : (rangeCount(points) - 1) * (index === null ? LOOKUP_COST : SEEK_COST)
+    const cost = rows * rowCost + seeks
+    const path: AccessPath = {
+      index,
+      points,
+      low,
+      high,
+      skipsNulls,
+      union: [],
+      rowOrder: ordering.rowOrder,
+      isReverse: ordering.isReverse,
+      isOrdered: ordering.isOrdered,
+      isTentative,
+      rivals: [],
+      diveAfter: isGuess ? 0 : DIVE_FACTOR * rows,
+      enforced: usesEntries ? enforced : null,
+      isIndexOnly: isIndexOnly && !isSorted,
+      rows,
+      cost,
+      startCost: isSorted ? seeks + rows * (ENTRY_COST + SORT_COST) : 0,
+      tableRows,
+    }
+    return { path, used }
+  }
+
+  /** The request, with a stand-in column for each key expression of the index. */
+  #inTermsOf(index: IndexDefinition | null, constraints: ColumnConstraints) {
+    const { holds, order } = this.#request
+    if (holds === undefined || index?.columns.includes(0) !== true)
+      return { conditions: this.#conditions, constraints, order }
+    const conditions = this.#conditions.map((one) => withKeyColumns(one, index, holds))
+    const { stated, withImplied } = constraintsOf(conditions, this.#request)
+    return {
+      conditions,
+      constraints: constraints === this.#constraints.stated ? stated : (withImplied ?? stated),
+      order:
+        order?.map((key) => ({ ...key, expression: withKeyColumns(key.expression, index, holds) })) ?? null,
+    }
+  }
+
+  #estimate(ranges: IndexRanges, used: readonly number[]): Pick<AccessPath, 'rows' | 'isTentative'> {
+    const { index, points, low, high } = ranges
+    const { tableRows } = this.#request
+    const estimator = this.#estimator
+    const isUnique = isUniqueRanges(this.#table, ranges)
+    if (isUnique && (rangeCount(points) === 1 || estimator.hasStatistics))
+      return { rows: Math.min(tableRows, rangeCount(points)), isTentative: false }
+    let share = used.length === 0 && index?.predicate === undefined ? 1 : estimator.ofRanges(ranges)
+    if (ranges.skipsNulls && index?.predicate === undefined)
+      share *= estimator.ofConditions([this.#conditions[used.at(-1) as number] as Expression])
+    let isTentative =
+      [low, high].every((bound) => bound !== null && usesOuterValue(bound.value)) ||
+      points.some((all) => all.length > 1 && all.some(usesOuterValue))
+    if (index !== null && !isUnique && !estimator.hasStatistics) {
+      for (const [first] of points) if (isFlag(first as Expression)) share *= GUESS.flag
+      const isLongList = points.length > 0 && share > GUESS.list
+      if (isLongList) share = GUESS.list
+      isTentative ||= isLongList || (index.predicate !== undefined && points.length === 0)
+    }
+    const rows = Math.min(share * tableRows, isUnique ? rangeCount(points) : tableRows)
+    return { rows: Math.max(rows, Math.min(1, tableRows)), isTentative: isTentative && index !== null }
+  }
+
+  /** Whether the statement refers to columns outside the index only in the conditions that the ranges enforce. */
+  #isCovered(index: IndexDefinition, enforced: ReadonlySet<Expression>): boolean {
+    const { references } = this.#request
+    if (references === undefined) return false
+    const available = entryColumns(this.#table, index)
+    for (const [column, count] of references) {
+      if (!available.has(column) && count > [...enforced].filter((one) => columnsOf(one).has(column)).length)
+        return false
+    }
+    return true
+  }
+
+  /** Only a scan that need not keep the order of its index can switch to another path. */
+  #ordering(
+    ranges: IndexRanges,
+    constraints: ColumnConstraints,
+    order: AccessRequest['order'],
+    isIndexOnly: boolean,
+    isTentative: boolean,
+  ): Pick<AccessPath, 'rowOrder' | 'isReverse' | 'isOrdered'> {
+    const { take, tableRows, isKeyOrderOptional = false, joinKeys } = this.#request
+    // A join itself decides between lookups and a scan.
+    if (joinKeys !== undefined) return { rowOrder: 'index', isReverse: false, isOrdered: true }
+    const inIndex = isInKeyOrder(ranges) ? 'key' : 'index'
+    const streams = isIndexOnly || (take < Number.POSITIVE_INFINITY && !isTentative)
+    if (order === null || (order.length === 0 && isKeyOrderOptional && streams && tableRows > SMALL_TABLE))
+      return { rowOrder: streams ? inIndex : 'any', isReverse: false, isOrdered: true }
+    const direction = directionOf(this.#table, ranges.index, constraints, order)
+    if (direction !== null) return { rowOrder: inIndex, isReverse: direction === 'down', isOrdered: true }
+    const byKey = directionOf(this.#table, null, constraints, order)
+    // The rows of `classic` that tie in a sort stay in primary key order.
+    const rowOrder = byKey === null && isIndexOnly && isKeyOrderOptional ? inIndex : 'key'
+    return { rowOrder, isReverse: byKey === 'down', isOrdered: byKey !== null }
+  }
+
+  /** The most selective paths that use a condition which `best` does not. */
+  #rivals({ path, used }: PathCandidate, all: readonly PathCandidate[]): readonly IndexRanges[] {
+    if (
+      (path.index === null && path.union.length === 0) ||
+      path.rowOrder === 'index' ||
+      isUniqueRanges(this.#table, path)
+    )
+      return []
+    const rivals = all
+      .filter((other) => [...other.used].some((at) => !used.has(at)))
+      .map((other) => other.path)
+      .filter(({ points }) => rangeCount(points) <= MAX_RIVAL_RANGES)
+    if (rivals.length === 0 || this.#request.allows?.('index dives') !== true) return []
+    return rivals.sort((a, b) => a.rows - b.rows).slice(0, MAX_RIVALS)
+  }
+
+  /** A union for each OR whose branches all have ranges. */
+  #unions(single: PathCandidate): readonly PathCandidate[] {
+    const { allows, joinKeys, unionWork = { left: MAX_UNION_WORK } } = this.#request
+    if (allows === undefined || joinKeys !== undefined || single.path.cost <= LOOKUP_COST) return []
+    const others = this.#conditions.filter((one) => !isOr(one))
+    return this.#conditions.flatMap((condition, at) => {
+      if (!isOr(condition) || isRangeCondition(condition)) return []
+      const branches = branchesOf(condition).map(conjunctsOf)
+      const pairs = branches.reduce((sum, { length }) => sum + length + others.length, 0)
+      const work = pairs * (1 + this.#table.indexes.length)
+      if (work > unionWork.left) return []
+      unionWork.left -= work
+      const union = this.#union(branches, others, at)
+      return union !== null && allows('index unions') ? [union] : []
+    })
+  }
+
+  #union(
+    branches: readonly (readonly Expression[])[],
+    others: readonly Expression[],
+    position: number,
+  ): PathCandidate | null {
+    const { tableRows, order } = this.#request
+    const request: AccessRequest = {
+      ...this.#request,
+      order: null,
+      take: Number.POSITIVE_INFINITY,
+      requiresOrder: false,
+      references: undefined,
+      estimator: branches.length > MAX_ESTIMATED_BRANCHES ? DEFAULT_ESTIMATOR : this.#estimator,
+    }
+    const union: AccessPath[] = []
+    for (const branch of branches) {
+      const search = new PathSearch(this.#table, request, [...branch, ...others])
+      const narrowed = search.#candidates().filter(({ used }) => [...used].some((at) => at < branch.length))
+      if (narrowed.length === 0) return null
+      union.push(narrowed.map(({ path }) => path).reduce((a, b) => (b.rows < a.rows ? b : a)))
+    }
+    const ranges = union.reduce((sum, { points }) => sum + rangeCount(points), 0)
+    if (ranges > MAX_RANGES) return null
+    const rows = union.reduce((sum, one) => sum + one.rows, 0)
+    const seeks = this.#estimator.hasStatistics ? (ranges - 1) * SEEK_COST : 0
+    const ordering = this.#ordering(WHOLE_TABLE, this.#constraints.stated, order, false, false)
+    const cost = seeks + rows * LOOKUP_COST
+    return {
+      path: {
+        ...tableScan(tableRows),
+        ...ordering,
+        rowOrder: 'key',
+        union,
+        rows: Math.min(rows, tableRows),
+        cost,
+        startCost: seeks + rows * (ENTRY_COST + SORT_COST),
+      },
+      used: new Set([position]),
+    }
+  }
 }

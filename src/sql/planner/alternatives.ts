@@ -5,7 +5,7 @@
 
 import type { Expression } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
-import { conjunction, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
+import { branchesOf, conjunction, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { equalSides, isMovable, relationsIn } from './conjuncts.ts'
 import type { Planning } from './planning.ts'
@@ -25,10 +25,6 @@ export function withImpliedByOr(conjuncts: readonly Expression[], planning: Plan
     )
     return [...equalities, ...filters, conjunct]
   })
-}
-
-function branchesOf(expression: Expression): readonly Expression[] {
-  return expression.kind === 'call' && isOr(expression) ? expression.args.flatMap(branchesOf) : [expression]
 }
 
 /** Groups the conjuncts of each branch by `nameOf`. For each name that all branches have, it returns their groups. */

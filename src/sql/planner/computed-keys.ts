@@ -92,5 +92,10 @@ function usedValues(
     correlatedConditions(conjuncts).keys.length > 0
   const isBetter =
     isPointLookup(source.table, after) || (!isHashed && (!isNarrowed(before) || after.index === before.index))
-  return isBetter ? [...after.points.flat(), after.low?.value, after.high?.value] : []
+  // A calculation can fail, so it is not done early for the little that the key suffix of an index adds.
+  const columns = [...after.points, [after.low?.value, after.high?.value]].slice(
+    0,
+    after.index?.columns.length,
+  )
+  return isBetter ? columns.flat() : []
 }

@@ -1,10 +1,12 @@
 /** Column constraints: the values and ranges to which a condition limits each column. Access paths are made of them. */
 
+import type { Rewrite } from '../binder/rewrites.ts'
+import { isPreservedInKeys } from '../executor/entry-row.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import { comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
+import { branchesOf, comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { BOOLEAN, type SqlType } from '../types/sql-type.ts'
 import { isSameRepresentation } from '../types/widening.ts'
 
 export interface RangeBound {
@@ -12,19 +14,50 @@ export interface RangeBound {
   readonly isIncluded: boolean
   /** `value` is a LIKE pattern, and the bound covers all strings with its prefix. */
   readonly isPattern: boolean
+  /** Another bound on the same end. Which is tighter depends on the values. */
+  readonly also?: RangeBound | undefined
+  /** Conditions that hold for the matching rows whose column equals `value`, and their bound on the next column. */
+  readonly ties?: readonly Expression[] | undefined
+  readonly next?: RangeBound
 }
+
+export function allBounds(first: RangeBound | null = null): readonly RangeBound[] {
+  return first === null ? [] : [first, ...allBounds(first.also)]
+}
+
+/** The point of IS NULL. It is recognized by its identity, because any other NULL equals nothing. */
+export const IS_NULL: Expression = { kind: 'constant', type: BOOLEAN, value: null }
+const IS_TRUE: Expression = { kind: 'constant', type: BOOLEAN, value: true }
+const IS_FALSE: Expression = { kind: 'constant', type: BOOLEAN, value: false }
+
+/** Whether the point comes from a test for NULL or for a truth value. */
+export function isFlag(point: Expression): boolean {
+  return point === IS_NULL || point === IS_TRUE || point === IS_FALSE
+}
+
+const MAX_BOUNDS = 6
 
 /** What the conjuncts of a condition say of one column. */
 interface ColumnConstraint {
   points: readonly Expression[] | null
   low: RangeBound | null
   high: RangeBound | null
+  isNotNull: boolean
+  /** The positions of the conditions that gave the points, and of those that gave the rest. */
+  pointsFrom: number
+  readonly boundsFrom: number[]
+}
+
+export function excludesNull(constraint: ColumnConstraint | undefined): boolean {
+  return constraint !== undefined && (constraint.isNotNull || constraint.points?.includes(IS_NULL) === false)
 }
 
 export type ColumnConstraints = ReadonlyMap<number, ColumnConstraint>
 
 /** What the caller knows about the values of a plan. */
 export interface ValueKnowledge {
+  /** If absent, only comparisons with values are used, which is what a write by key requires (O5). */
+  readonly allows?: ((rewrite: Rewrite) => boolean) | undefined
   /** Whether a LIKE pattern has a literal prefix in every execution of the plan. If absent, LIKE is not used. */
   readonly hasBeginning?: (pattern: Expression) => boolean
   /**
@@ -37,14 +70,17 @@ export interface ValueKnowledge {
 /** The constraints that every result row must satisfy. `withImplied` is null unless an OR implies further ones. */
 export function constraintsOf(
   conditions: readonly Expression[],
-  { hasBeginning, extremeOf }: ValueKnowledge,
+  { hasBeginning, extremeOf, allows }: ValueKnowledge,
 ): { readonly stated: ColumnConstraints; readonly withImplied: ColumnConstraints | null } {
-  const stated: ColumnComparison[] = []
-  const implied: ColumnComparison[] = []
-  for (const condition of conditions) {
+  const stated: [number, ColumnComparison][] = []
+  const implied: typeof stated = []
+  for (const [at, condition] of conditions.entries()) {
     const found = knownComparison(condition) ?? patternComparison(condition, hasBeginning)
-    if (found !== null) stated.push(found)
-    else if (extremeOf !== undefined) implied.push(...impliedByOr(condition, extremeOf))
+    if (found === null) {
+      if (extremeOf !== undefined)
+        for (const one of impliedByOr(condition, extremeOf)) implied.push([at, one])
+    } else if (found.hasFlags !== true || allows?.('NULL and boolean ranges') === true)
+      stated.push([at, found])
   }
   return {
     stated: byColumn(stated),
@@ -52,24 +88,48 @@ export function constraintsOf(
   }
 }
 
-function byColumn(all: readonly ColumnComparison[]): ColumnConstraints {
+/** Whether the index ranges that are made of a condition hold only entries that satisfy it. */
+export function isRangeCondition(condition: Expression): boolean {
+  const found = knownComparison(condition)
+  const type = found?.values.find((value) => !isFlag(value))?.type ?? BOOLEAN
+  return (
+    found !== null &&
+    isPreservedInKeys(found.operator === 'in' && type.kind === 'array' ? type.element : type)
+  )
+}
+
+function byColumn(all: readonly (readonly [number, ColumnComparison])[]): ColumnConstraints {
   const constraints = new Map<number, ColumnConstraint>()
-  for (const { column, operator, values } of all) {
-    const constraint = constraints.get(column) ?? { points: null, low: null, high: null }
+  for (const [at, { column, operator, values, ties }] of all) {
+    const constraint = constraints.get(column) ?? {
+      points: null,
+      low: null,
+      high: null,
+      isNotNull: false,
+      pointsFrom: -1,
+      boundsFrom: [],
+    }
     constraints.set(column, constraint)
-    const [value] = values
-    if (value !== undefined && operator === 'like') {
-      constraint.low ??= { value, isIncluded: true, isPattern: true }
-      constraint.high ??= { value, isIncluded: true, isPattern: true }
-    } else if (operator === '=' || operator === 'in') {
-      if (constraint.points === null || values.length < constraint.points.length) constraint.points = values
-    } else if (value !== undefined && (operator === '>' || operator === '>=')) {
-      constraint.low ??= { value, isIncluded: operator === '>=', isPattern: false }
-    } else if (value !== undefined) {
-      constraint.high ??= { value, isIncluded: operator === '<=', isPattern: false }
+    if (operator === '=' || operator === 'in') {
+      if (constraint.points !== null && values.length >= constraint.points.length) continue
+      constraint.points = values
+      constraint.pointsFrom = at
+    } else if (constraint.boundsFrom.length < MAX_BOUNDS) {
+      constraint.boundsFrom.push(at)
+      constraint.isNotNull = true
+      const [value] = values
+      if (value === undefined) continue
+      const isPattern = operator === 'like'
+      const bound = { value, isIncluded: operator !== '<' && operator !== '>', isPattern, ties }
+      if (isPattern || operator.startsWith('>')) constraint.low = appended(constraint.low, bound)
+      if (isPattern || operator.startsWith('<')) constraint.high = appended(constraint.high, bound)
     }
   }
   return constraints
+}
+
+function appended(first: RangeBound | null, bound: RangeBound): RangeBound {
+  return first === null ? bound : { ...first, also: appended(first.also ?? null, bound) }
 }
 
 type RangeOperator = '=' | 'in' | '<' | '<=' | '>' | '>='
@@ -77,9 +137,12 @@ const MIRRORED = { '=': '=', in: 'in', '<': '>', '<=': '>=', '>': '<', '>=': '<=
 
 interface ColumnComparison {
   readonly column: number
-  readonly operator: RangeOperator | 'like'
+  readonly operator: RangeOperator | 'like' | 'not null'
   /** These values do not depend on the row. */
   readonly values: readonly Expression[]
+  /** It tests for NULL or for a truth value. */
+  readonly hasFlags?: boolean
+  readonly ties?: RangeBound['ties']
 }
 
 /** Ordering joins weighs the conditions of a table hundreds of times, and a list can have 100,000 items. */
@@ -94,9 +157,9 @@ function columnComparison(condition: Expression): ColumnComparison | null {
   if (condition.kind === 'call' && isOr(condition)) return alternatives(condition.args)
   if (condition.kind === 'call' && condition.function === CONTAINER.inArray) return arrayComparison(condition)
   const comparison = comparisonOf(condition)
-  if (comparison === null) return null
+  if (comparison === null || comparison.operator === 'is null') return flagComparison(condition)
   const { operator, left, right } = comparison
-  if (operator === '<>' || operator === 'is null') return null
+  if (operator === '<>') return null
   const [first] = right
   const isMirrored = left.kind !== 'column' && first?.kind === 'column' && right.length === 1
   const column = isMirrored ? first : left
@@ -109,6 +172,30 @@ function columnComparison(condition: Expression): ColumnComparison | null {
   )
     return null
   return { column: column.column, operator: isMirrored ? MIRRORED[operator] : operator, values }
+}
+
+/** The values that pass a test, and those that pass its negation. */
+const TESTS = new Map<number, readonly [readonly Expression[], readonly Expression[]]>([
+  [FUNCTION.isNull, [[IS_NULL], []]],
+  [FUNCTION.isTrue, [[IS_TRUE], [IS_FALSE, IS_NULL]]],
+  [FUNCTION.isFalse, [[IS_FALSE], [IS_TRUE, IS_NULL]]],
+])
+
+/** A boolean column, or a column with IS NULL, IS TRUE or IS FALSE, under any number of NOTs. */
+function flagComparison(condition: Expression, isNegated = false): ColumnComparison | null {
+  if (condition.kind === 'column')
+    return {
+      column: condition.column,
+      operator: 'in',
+      values: [isNegated ? IS_FALSE : IS_TRUE],
+      hasFlags: true,
+    }
+  if (condition.kind !== 'call') return null
+  const [operand] = condition.args
+  if (condition.function === FUNCTION.not) return flagComparison(operand as Expression, !isNegated)
+  const values = TESTS.get(condition.function)?.[isNegated ? 1 : 0]
+  if (values === undefined || operand?.kind !== 'column') return null
+  return { column: operand.column, operator: values.length > 0 ? 'in' : 'not null', values, hasFlags: true }
 }
 
 /**
@@ -143,7 +230,7 @@ function alternatives(conditions: readonly Expression[]): ColumnComparison | nul
     if (one === null || one.column !== column || (one.operator !== '=' && one.operator !== 'in')) return null
     values.push(...one.values)
   }
-  return { column, operator: 'in', values }
+  return { column, operator: 'in', values, hasFlags: all.some((one) => one?.hasFlags) }
 }
 
 /**
@@ -155,7 +242,8 @@ function impliedByOr(
   extremeOf: NonNullable<ValueKnowledge['extremeOf']>,
 ): readonly ColumnComparison[] {
   if (condition.kind !== 'call' || !isOr(condition)) return []
-  const branches = condition.args.map((branch) => constraintsOf(conjunctsOf(branch), {}).stated)
+  const written = branchesOf(condition)
+  const branches = written.map((branch) => constraintsOf(conjunctsOf(branch), {}).stated)
   return [...(branches[0]?.keys() ?? [])].flatMap((column): ColumnComparison[] => {
     if (!branches.every((branch) => branch.has(column))) return []
     const all = branches.map((branch) => branch.get(column) as ColumnConstraint)
@@ -170,7 +258,13 @@ function impliedByOr(
       number,
       all.flatMap((one) => one.points ?? one[end]?.value ?? []),
     )
-    return value === null ? [] : [{ column, operator, values: [value] }]
+    if (value === null) return []
+    // No branch with a strict bound accepts the extreme itself.
+    const args = written.filter(
+      (_branch, at) => all[at]?.points !== null || all[at]?.[end]?.isIncluded === true,
+    )
+    const ties = args.length > 1 ? [{ ...condition, args }] : args.flatMap(conjunctsOf)
+    return [{ column, operator, values: [value], ties }]
   })
 }
 

@@ -101,9 +101,20 @@ function scanProperties(
   { labels }: QueryPlan,
 ): Properties {
   const conditions = accessTexts(table, access, print).join(' AND ')
+  const union = access.union
+    .map((part) => `(${accessTexts(table, part, print).join(' AND ') || part.index?.name})`)
+    .join(' OR ')
   const isIndexed = access.index !== null || conditions !== ''
   return {
-    'Node Type': isIndexed ? 'Index Scan' : 'Seq Scan',
+    'Node Type':
+      union !== ''
+        ? 'Bitmap Heap Scan'
+        : access.isIndexOnly
+          ? 'Index Only Scan'
+          : isIndexed
+            ? 'Index Scan'
+            : 'Seq Scan',
+    'Recheck Cond': union || undefined,
     'Relation Name': table.name,
     Alias: labels.get(relation)?.name ?? table.name,
     ...(isIndexed && {

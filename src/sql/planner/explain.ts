@@ -27,8 +27,8 @@ import {
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
-import type { AccessPath } from './access-path.ts'
-import type { RangeBound } from './constraints.ts'
+import { IS_NULL, type RangeBound } from './constraints.ts'
+import type { IndexRanges } from './index-ranges.ts'
 import {
   type AggregateNode,
   type ExpandNode,
@@ -190,7 +190,7 @@ class Explainer {
     const alias = name.toLowerCase() === node.table.name.toLowerCase() ? '' : name
     this.#reach(node, depth, scanText(node, this.#print, alias))
     this.#line(
-      `${scanText(node, this.#print, alias)}, ${this.#rows(node, access.rows, 'read')}`,
+      `${scanText(node, this.#print, alias)}${switchText(this.#counts?.get(node)?.switchedTo)}, ${this.#rows(node, access.rows, 'read')}`,
       filter === null ? depth : depth + 1,
     )
   }
@@ -427,13 +427,24 @@ export function scanText(
   print: Print,
   alias = '',
 ): string {
-  const conditions = accessTexts(table, access, print)
   const name = `${tableText(table)}${alias === '' ? '' : ` as ${printName(alias)}`}`
-  const index = access.index === null ? '' : ` using ${indexLabel(access.index)}`
-  const operation = access.index === null && conditions.length === 0 ? 'Scan' : 'Read'
-  const where = conditions.length === 0 ? '' : ` where ${conditions.join(' AND ')}`
-  const direction = access.isReverse ? ', backwards' : ''
-  return `${operation} ${isDeleted ? 'deleted rows of ' : ''}${name}${index}${where}${direction}`
+  const ranges =
+    access.union.length === 0
+      ? rangesText(table, access, print)
+      : ` by a union of ${access.union.map((part) => `(${rangesText(table, part, print).trim()})`).join(', ')}`
+  const notes = `${access.isReverse ? ', backwards' : ''}${access.isIndexOnly ? ', index only' : ''}`
+  return `${ranges === '' ? 'Scan' : 'Read'} ${isDeleted ? 'deleted rows of ' : ''}${name}${ranges}${notes}`
+}
+
+function rangesText(table: TableDefinition, ranges: IndexRanges, print: Print): string {
+  const conditions = accessTexts(table, ranges, print)
+  const index = ranges.index === null ? '' : ` using ${indexLabel(ranges.index)}`
+  return conditions.length === 0 ? index : `${index} where ${conditions.join(' AND ')}`
+}
+
+/** What EXPLAIN ANALYZE says of a scan that has left its path (O4). */
+function switchText(index: IndexDefinition | null | undefined): string {
+  return index === undefined ? '' : `, switched to ${index === null ? 'the table' : indexLabel(index)}`
 }
 
 export function rowsText(count: number): string {
@@ -441,22 +452,36 @@ export function rowsText(count: number): string {
 }
 
 /** The conditions that determine the scanned ranges. */
-export function accessTexts(table: TableDefinition, access: AccessPath, print: Print): string[] {
-  const columns = access.index?.columns ?? table.primaryKey
+export function accessTexts(table: TableDefinition, access: IndexRanges, print: Print): string[] {
+  const columns = [...(access.index?.columns ?? []), ...table.primaryKey]
   const keyText = (at: number): string =>
     access.index?.keys?.[at]?.expression?.source ?? nameOf(table, columns[at] as number)
   const texts = access.points.map((points, at) => {
     const name = keyText(at)
     const [first] = points
+    if (first === IS_NULL && points.length === 1) return `${name} IS NULL`
     if (first !== undefined && points.length === 1) return `${name} = ${print(first)}`
     return `${name} IN (${[...new Set(points)].map(print).join(', ')})`
   })
-  const name = access.low === null && access.high === null ? '' : keyText(texts.length)
-  const { low, high } = access
-  if (low !== null) texts.push(`${name} ${signOf(low, '>')} ${print(low.value)}`)
-  // A pattern that supplies both bounds is printed once.
-  if (high !== null && high.value !== low?.value)
-    texts.push(`${name} ${signOf(high, '<')} ${print(high.value)}`)
+  const at = texts.length
+  const add = (bound: RangeBound | null | undefined, sign: '<' | '>'): void => {
+    if (!bound) return
+    const row = [bound]
+    for (let { next } = bound; next !== undefined; { next } = next) row.push(next)
+    const list = (items: readonly string[]): string =>
+      items.length > 1 ? `(${items.join(', ')})` : items.join()
+    const [names, values] = [
+      list(row.map((_bound, i) => keyText(at + i))),
+      list(row.map(({ value }) => print(value))),
+    ]
+    // A pattern supplies both bounds, but is printed once.
+    if (sign === '>' || !bound.isPattern)
+      texts.push(`${names} ${signOf(row.at(-1) ?? bound, sign)} ${values}`)
+    add(bound.also, sign)
+  }
+  add(access.low, '>')
+  add(access.high, '<')
+  if (access.skipsNulls) texts.push(`${keyText(at)} IS NOT NULL`)
   return texts
 }
 

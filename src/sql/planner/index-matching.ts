@@ -6,13 +6,14 @@
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
-import type { Expression } from '../expression/expression.ts'
+import { type Expression, nodesOf } from '../expression/expression.ts'
 import { immutableContext } from '../expression/row-context.ts'
 import { type ComparisonOperator, comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
 import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import type { IndexDefinition, StoredExpression } from '../schema/definition.ts'
 import { compareValues } from '../types/compare.ts'
 import { isSameType } from '../types/compatibility.ts'
@@ -26,6 +27,8 @@ export type ValueTest = (part: Expression, test: (value: Value) => boolean) => b
 const PAIRS_MAX = 1_000
 /** The key at position n of an index stands in the rewritten query as the column with this number plus n. */
 const FIRST_KEY_COLUMN = 60_000
+const MAX_PROBED_NODES = 40
+const COMBINING: ReadonlySet<number> = new Set([FUNCTION.and, FUNCTION.or, FUNCTION.case, FUNCTION.coalesce])
 
 /** For a plan that is used once, with these values. */
 export function testOfValues(values: readonly Value[]): ValueTest {
@@ -38,27 +41,39 @@ export function testOfValues(values: readonly Value[]): ValueTest {
 /** For a cached plan, which then depends on the answer. `taken` are its hoisted expressions. */
 export function testOfInputs(inputs: StatementInputs, taken: readonly Expression[] | null): ValueTest {
   return (part, test) => {
+    if (part.kind === 'constant') return test(part.value)
+    // A call in a hoisted condition refers to slots, not to inputs.
+    if (part.kind === 'call' && taken !== null) return false
     if (part.kind === 'value' && part.isOuter === true) return false
     const source = part.kind === 'value' && taken !== null ? taken[part.index] : part
-    let input = source
-    while (input?.kind === 'call' && input.args.length === 1) [input] = input.args
-    if (source === undefined || input === undefined || usesStatementContext(source)) return false
-    const ofOneValue = rewriteExpression(source, (each) =>
-      each.kind === 'value' ? { ...each, index: 0 } : null,
-    )
-    const probe = (value: Value): boolean => {
-      try {
-        return test(
-          evaluateOnce(ofOneValue, { values: [value], context: immutableContext(new QueryMeter()) }),
-        )
-      } catch (error) {
-        if (error instanceof SqlFailure) return false
-        throw error
-      }
+    if (source === undefined || nodesOf(source) > MAX_PROBED_NODES || !isCheap(source)) return false
+    return !usesStatementContext(source) && assume(inputs, 0, probeOf(source, test)) === true
+  }
+}
+
+/** A probe runs whenever the plan is used, so it may only convert, compare and concatenate. */
+function isCheap(part: Expression): boolean {
+  if (part.kind !== 'call') return part.kind !== 'column'
+  const isSimple =
+    part.args.length === 1 ||
+    COMBINING.has(part.function) ||
+    comparisonOf(part) !== null ||
+    functionOf(part.function).names.includes('||')
+  return isSimple && part.args.every(isCheap)
+}
+
+function probeOf(
+  source: Expression,
+  test: (value: Value) => boolean,
+): (value: Value, values: readonly Value[]) => boolean {
+  if (source.kind === 'value') return (_value, values) => test(values[source.index] as Value)
+  return (_value, values) => {
+    try {
+      return test(evaluateOnce(source, { values, context: immutableContext(new QueryMeter()) }))
+    } catch (error) {
+      if (error instanceof SqlFailure) return false
+      throw error
     }
-    return input.kind === 'value'
-      ? assume(inputs, input.index, probe) === true
-      : input.kind === 'constant' && probe(null)
   }
 }
 
@@ -99,6 +114,19 @@ export function coversRows(
   )
 }
 
+/** Returns a test of whether a condition is one of the predicate's conjuncts, and so holds for every entry. */
+export function isInPredicate(
+  { expression, values }: StoredExpression,
+  holds: ValueTest,
+): (condition: Expression) => boolean {
+  const matcher = new Matcher(values, holds)
+  const conjuncts = conjunctsOf(expression)
+  let pairs = 0
+  return (condition) =>
+    pairs < PAIRS_MAX &&
+    conjuncts.some((stored) => ++pairs <= PAIRS_MAX && matcher.isEquivalent(condition, stored))
+}
+
 const SATISFIES: Readonly<Partial<Record<ComparisonOperator, (order: number) => boolean>>> = {
   '=': (order) => order === 0,
   in: (order) => order === 0,
@@ -135,6 +163,12 @@ class Matcher {
     )
   }
 
+  /** Whether two conditions select the same rows. */
+  isEquivalent(query: Expression, stored: Expression): boolean {
+    const [given, wanted] = [truthOf(query), truthOf(stored)]
+    return this.isSame(given.operand, wanted.operand) && this.isSame(given.truth, wanted.truth)
+  }
+
   implies(conditions: readonly Expression[], predicate: Expression): boolean {
     return conjunctsOf(predicate).every(
       (wanted) =>
@@ -146,7 +180,7 @@ class Matcher {
   }
 
   #follows(wanted: Expression, given: Expression): boolean {
-    if (this.isSame(truthOf(given), truthOf(wanted))) return true
+    if (this.isEquivalent(given, wanted)) return true
     const known = comparisonOf(given)
     if (known === null || known.operator === 'is null') return false
     const isNegated = wanted.kind === 'call' && wanted.function === FUNCTION.not
@@ -193,11 +227,17 @@ function boundFor(known: ComparisonOperator, needed: ComparisonOperator): Compar
   return isStrict ? (`${known}=` as ComparisonOperator) : needed
 }
 
-/** x IS TRUE selects the same rows as x. */
-function truthOf(condition: Expression): Expression {
-  return condition.kind === 'call' && condition.function === FUNCTION.isTrue
-    ? (condition.args[0] as Expression)
-    : condition
+/** Reads a condition as operand = truth, so that NOT x, x IS FALSE and x = false are alike. */
+function truthOf(condition: Expression): { readonly operand: Expression; readonly truth: Expression } {
+  const constant = (value: boolean): Expression => ({ kind: 'constant', type: condition.type, value })
+  const [operand, truth] = condition.kind === 'call' ? condition.args : []
+  if (condition.kind === 'call' && operand !== undefined) {
+    const number = condition.function
+    if (number === FUNCTION.equal && truth?.type.kind === 'boolean') return { operand, truth }
+    if (number === FUNCTION.isTrue) return { operand, truth: constant(true) }
+    if (number === FUNCTION.isFalse || number === FUNCTION.not) return { operand, truth: constant(false) }
+  }
+  return { operand: condition, truth: constant(true) }
 }
 
 /** Equal values, such as 1 month and 30 days, can still give different results. */

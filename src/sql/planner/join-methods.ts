@@ -1,16 +1,13 @@
 /** Join methods: the cheapest way to join two given plans, and the estimated size of the result. */
 
-import { columnAt, indexOf } from '../binder/column-numbers.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
 import type { Expression } from '../expression/expression.ts'
-import { condition } from '../expression-binder/coerce.ts'
-import { conjunction, conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
-import { chooseAccessPath } from './access-path.ts'
+import { conjunction, usesOuterValue } from '../expression-binder/conditions.ts'
 import type { JoinConditions } from './conjuncts.ts'
 import { BUILD_COST, GET_COST, OVERFLOW_COST, PROBE_COST, ROW_COST, SEEK_COST } from './costs.ts'
 import { distinctKeys, isFixedIn, joinedRows } from './join-estimates.ts'
 import { type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
+import { lookupPath } from './plan-scan.ts'
 import { distinctOn, type Planning, type PlanScope } from './planning.ts'
 
 /** The cost of a row found in an index. */
@@ -21,8 +18,6 @@ const CHUNK_ROWS = 80_000
 
 /** Units of the cost meter for weighing the methods of one join. */
 const PLANNING_COST = 30_000
-/** The same, for each condition of a table that the join might look up. */
-const CONDITION_COST = 600
 
 export interface JoinInputs extends JoinConditions {
   readonly type: JoinNode['type']
@@ -104,23 +99,17 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   if (right.kind !== 'scan' || right.isDeleted || type === 'full') return null
   const slots = keys.map((_key, i) => planning.lookupSlot(i))
   const values = keys.map(([{ type }], i): Expression => ({ kind: 'value', type, index: slots[i] as number }))
-  const conditions = keys.flatMap(([, column], i) =>
-    column.kind === 'column'
-      ? [condition(FUNCTION.equal, [columnAt(column.type, indexOf(column.column)), values[i] as Expression])]
-      : [],
-  )
-  if (conditions.length === 0) return null
+  if (keys.length === 0) return null
   const { tableRows } = right.access
-  const filters = right.filter === null ? [] : conjunctsOf(right.filter)
-  planning.charge(CONDITION_COST * filters.length)
-  const where = conjunction(conditions.concat(filters))
-  const access = chooseAccessPath(right.table, {
-    tableRows,
-    where,
-    order: null,
-    take: Number.POSITIVE_INFINITY,
-  })
-  const used = keys.filter((_key, i) => access.points.some(([point]) => point === values[i]))
+  const access = lookupPath(
+    right,
+    keys.map(([, operand]) => operand),
+    values,
+    planning,
+  )
+  const used = keys.filter((_key, i) =>
+    access.points.some(([point]) => point?.kind === 'value' && point.index === slots[i]),
+  )
   // Each key must have one range, so that a batch of keys has a bounded number of them.
   if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
   const estimator = planning.estimatorOf(right.table)
@@ -132,12 +121,11 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   )
   const keyCost = isPointLookup(right.table, access)
     ? GET_COST
-    : SEEK_COST + rowsPerKey * (access.index === null ? 1 : INDEXED_ROW_COST)
+    : SEEK_COST + rowsPerKey * (access.index === null || access.isIndexOnly ? 1 : INDEXED_ROW_COST)
   const read = left.rows * rowsPerKey
   const lookedUp = {
     ...right,
-    // The join itself decides between lookups and a scan, so the index scan must not switch.
-    access: { ...access, isOrdered: true, rows: read },
+    access: { ...access, rows: read },
     rows: Math.max(1, left.rows * Math.max(ofKeys, 1 / Math.max(1, tableRows)) * right.rows),
     cost: left.rows * keyCost,
   }

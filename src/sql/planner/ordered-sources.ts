@@ -38,7 +38,11 @@ export function orderedScan(
 ): OrderedPlan | null {
   const { scan, source, conjuncts, order } = planned
   const part = (node: ScanNode, sorted: number, read: number): OrderedPlan => ({
-    node: { ...node, rows: Math.max(1, read * scan.rows), cost: read * node.cost },
+    node: {
+      ...node,
+      rows: Math.max(1, read * scan.rows),
+      cost: (1 - read) * node.access.startCost + read * node.cost,
+    },
     sorted,
   })
   const by = (wanted: readonly SortKey[] | null, read: number): OrderedPlan | null => {

@@ -2,17 +2,27 @@
 
 import type { TableSource } from '../binder/bound-query.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { columnsOf, type Expression } from '../expression/expression.ts'
-import { conjunction, isSameExpression, usesOuterValue } from '../expression-binder/conditions.ts'
+import { type CallExpression, columnsOf, type Expression } from '../expression/expression.ts'
+import { condition } from '../expression-binder/coerce.ts'
+import {
+  branchesOf,
+  conjunction,
+  conjunctsOf,
+  isSameExpression,
+  usesOuterValue,
+} from '../expression-binder/conditions.ts'
 import { isVolatile } from '../expression-binder/hoist.ts'
-import { assume } from '../expression-binder/inputs.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { likePrefix } from '../functions/like.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import { indexedColumns } from '../schema/index-keys.ts'
 import { isSameType } from '../types/compatibility.ts'
-import { type AccessRequest, chooseAccessPath, LOOKUP_COST } from './access-path.ts'
-import { testOfInputs } from './index-matching.ts'
+import type { Value } from '../types/value.ts'
+import { type AccessPath, type AccessRequest, chooseAccessPath } from './access-path.ts'
+import { partition } from './conjuncts.ts'
+import { testOfInputs, type ValueTest } from './index-matching.ts'
 import type { ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
-import { selectivityOf } from './selectivity.ts'
 
 /** Guesses for what has no row count. */
 const SYSTEM_ROWS = 100
@@ -28,21 +38,17 @@ export function planScan(
   const { rowsOf, inputs } = planning.statement.context
   const byId = (expression: Expression): Expression =>
     relation === 0 ? expression : renumbered(expression, indexOf)
-  const filter = conjunction(conjuncts.map(byId))
   const isSystem = table.kind === 'system'
   const tableRows = !isSystem ? rowsOf(table.id) : table.indexes.length > 0 ? CATALOG_ROWS : SYSTEM_ROWS
   planning.sizes.set(relation, { rows: tableRows, table })
-  const hasBeginning = (pattern: Expression): boolean => {
-    const given = pattern.kind === 'value' ? planning.taken[pattern.index] : undefined
-    return (
-      given?.kind === 'value' && assume(inputs, given.index, (value) => likePrefix(value) !== '') === true
-    )
-  }
+  const holds = testOfInputs(inputs, planning.taken)
+  const conditions = conjuncts.flatMap((one) => withoutOptional(byId(one), table, holds, planning))
+  const filter = conjunction(conditions)
   const isOwn = order?.every(({ expression }) =>
     [...columnsOf(expression)].every((column) => relationOf(column) === relation),
   )
-  const usable = isDeleted ? { ...table, indexes: [] } : table
-  const path = chooseAccessPath(usable, {
+  const estimator = planning.estimatorOf(table)
+  const path = chooseAccessPath(isDeleted ? { ...table, indexes: [] } : table, {
     tableRows,
     where: planning.allows('key ranges') ? filter : null,
     order:
@@ -51,14 +57,92 @@ export function planScan(
         : (order?.map((key) => ({ ...key, expression: byId(key.expression) })) ?? null),
     take,
     requiresOrder,
-    hasBeginning,
-    holds: testOfInputs(inputs, planning.taken),
+    isKeyOrderOptional: inputs.environment.dialect === 'postgres',
+    estimator,
+    references: planning.referencesTo(relation),
+    unionWork: planning.unionWork,
+    allows: isSystem || isDeleted ? undefined : (rewrite) => planning.allows(rewrite),
+    hasBeginning: (pattern) => holds(pattern, hasPrefix),
+    holds,
     extremeOf: (number, values) => extremeOf(number, values, planning),
   })
-  const rows = Math.max(1, Math.min(path.rows, tableRows * (filter === null ? 1 : selectivityOf(filter))))
-  const cost = path.rows * (path.index === null ? 1 : LOOKUP_COST)
+  const rows =
+    path.rows <= 1 ? 1 : Math.max(1, Math.min(path.rows, tableRows * estimator.ofConditions(conditions)))
   const isRepeatable = !isSystem && !conjuncts.some(isVolatile)
-  return { kind: 'scan', relation, table, isDeleted, access: path, filter, isRepeatable, rows, cost }
+  return {
+    kind: 'scan',
+    relation,
+    table,
+    isDeleted,
+    access: path,
+    filter,
+    isRepeatable,
+    rows,
+    cost: path.cost,
+  }
+}
+
+const hasPrefix = (pattern: Value): boolean => likePrefix(pattern) !== ''
+const isTrue = (value: Value): boolean => value === true
+const isNotTrue = (value: Value): boolean => value !== true
+
+/**
+ * Decides an optional condition such as $1 IS NULL OR x = $1. The plan then depends on the parameter, so this is done
+ * only for a column that a key or index has.
+ */
+function withoutOptional(
+  condition: Expression,
+  table: TableDefinition,
+  holds: ValueTest,
+  planning: Planning,
+): readonly Expression[] {
+  const [switches, [branch, other]] = partition(branchesOf(condition), ({ kind }) => kind === 'value')
+  if (switches.length === 0 || branch === undefined || isVolatile(condition)) return [condition]
+  const used = columnsOf(condition)
+  const keys = [table.primaryKey, ...table.indexes.map((index) => [...indexedColumns(index)])]
+  if (!keys.flat().some((id) => used.has(id)) || !planning.allows('optional conditions')) return [condition]
+  if (!switches.every((one) => holds(one, isNotTrue)))
+    return switches.some((one) => holds(one, isTrue)) ? [] : [condition]
+  if (other === undefined) return conjunctsOf(branch)
+  return [
+    { ...(condition as CallExpression), args: branchesOf(condition).filter(({ kind }) => kind !== 'value') },
+  ]
+}
+
+/** Units of the cost meter for each condition of a table that a join might look up. */
+const CONDITION_COST = 600
+
+/** The path that finds the rows of a scan for which each of `operands` equals its value. */
+export function lookupPath(
+  scan: ScanNode,
+  operands: readonly Expression[],
+  values: readonly Expression[],
+  planning: Planning,
+): AccessPath {
+  const { table, relation, filter } = scan
+  const keys = operands.map((operand, at) =>
+    condition(FUNCTION.equal, [renumbered(operand, indexOf), values[at] as Expression]),
+  )
+  const filters = filter === null ? [] : conjunctsOf(filter)
+  planning.charge(CONDITION_COST * filters.length)
+  // Ordering joins asks for the same lookups hundreds of times.
+  const known = planning.lookupPaths.get(scan) ?? new Map<Expression, AccessPath>()
+  const wanted = condition(FUNCTION.and, keys)
+  for (const [other, path] of known) if (isSameExpression(other, wanted)) return path
+  const holds = testOfInputs(planning.statement.context.inputs, planning.taken)
+  const path = chooseAccessPath(table, {
+    tableRows: scan.access.tableRows,
+    where: conjunction(keys.concat(filters)),
+    order: null,
+    take: Number.POSITIVE_INFINITY,
+    joinKeys: values,
+    estimator: planning.estimatorOf(table),
+    references: planning.referencesTo(relation),
+    allows: table.kind === 'system' ? undefined : (rewrite) => planning.allows(rewrite),
+    holds: (part, test) => !values.includes(part) && holds(part, test),
+  })
+  planning.lookupPaths.set(scan, known.set(wanted, path))
+  return path
 }
 
 const MAX_EXTREME_VALUES = 8

@@ -17,6 +17,8 @@ import { conjunction, usesOuterValue } from '../expression-binder/conditions.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import { type AccessPath, MAX_UNION_WORK } from './access-path.ts'
+import { columnUses } from './column-uses.ts'
 import { ROW_COST } from './costs.ts'
 import { EstimateBasis } from './estimate-basis.ts'
 import { testOfInputs } from './index-matching.ts'
@@ -80,6 +82,10 @@ export class Planning {
   parameterizedPlans = 0
   readonly #estimators = new Map<number, Estimator>()
   readonly #distributions = new Map<Expression, Distribution | null>()
+  readonly unionWork = { left: MAX_UNION_WORK }
+  /** The paths of lookup joins, by their scans and the equalities of their keys. */
+  readonly lookupPaths = new Map<PlanNode, Map<Expression, AccessPath>>()
+  readonly #references = new Map<number, Map<number, number>>()
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
 
@@ -149,6 +155,20 @@ export class Planning {
         [...byRelation.values()].reduce((all, one) => all * one, 1),
       ),
     )
+  }
+
+  countReferences(block: BoundQuery): void {
+    for (const [relation, uses] of columnUses(block)) {
+      const counts = this.#references.get(relation) ?? new Map<number, number>()
+      for (const id of uses.map(({ column }) => indexOf(column.column)))
+        counts.set(id, (counts.get(id) ?? 0) + 1)
+      this.#references.set(relation, counts)
+    }
+  }
+
+  /** How often the blocks that have been prepared refer to each column. This serves only estimates. */
+  referencesTo(relation: number): ReadonlyMap<number, number> {
+    return this.#references.get(relation) ?? new Map()
   }
 
   newSlot(): number {

@@ -13,6 +13,7 @@ export function prepareBlock(bound: BoundQuery, scope: PlanScope): BoundQuery {
   const query = withoutUnusedJoins(withMergedViews(bound, scope.planning), scope.planning)
   const { taken, isInBranch, guards, subqueryGuards } = scope.planning
   const subqueries = { enclosing: guards, found: new Map<number, readonly Expression[]>() }
+  scope.planning.countReferences(query)
   // NOW() - INTERVAL '1 day' is hoisted even in a branch, so that it can select a key range.
   const prepare = (expression: Expression): Expression =>
     resolveOuter(

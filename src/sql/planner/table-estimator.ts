@@ -12,7 +12,7 @@ import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
-import type { RangeBound } from './constraints.ts'
+import { allBounds, IS_NULL, type RangeBound } from './constraints.ts'
 import { EstimateBasis, type FractionOf } from './estimate-basis.ts'
 import { isStored, testOfValues, type ValueTest } from './index-matching.ts'
 import {
@@ -117,10 +117,15 @@ export class TableEstimator implements Estimator {
     const statistics = this.#statistics
     if (statistics === null) return DEFAULT_ESTIMATOR.ofRanges(ranges)
     const columns = [...(index?.columns.map((_id, at) => statisticsKey(index, at)) ?? []), ...primaryKey]
-    const fractions = points.map((values, at) => this.#ofPoints(columns[at] ?? 0, values))
+    // The primary key at the end of an index may repeat one of its columns.
+    const fractions = points.map((values, at) =>
+      columns.indexOf(columns[at] ?? 0) < at ? 1 : this.#ofPoints(columns[at] ?? 0, values),
+    )
     const column = columns[points.length] ?? 0
-    const bounds = [low && { ...low, column, isLow: true }, high && { ...high, column, isLow: false }]
-    if (isRange) fractions.push(this.#ofBounds(bounds.filter((bound) => bound !== null)))
+    const bounds = [low, high].flatMap((end, at) =>
+      allBounds(end).map((bound) => ({ ...bound, column, isLow: at === 0 })),
+    )
+    if (isRange) fractions.push(this.#ofBounds(bounds))
     if (index?.predicate === undefined) return fractions.reduce((all, one) => all * one, 1)
     const indexed = Math.max(unseenFraction(statistics), statistics.indexes.get(index.id) ?? PARTIAL)
     // A condition on a column of the predicate selects rows that are in the index anyway.
@@ -203,7 +208,10 @@ export class TableEstimator implements Estimator {
     const distribution = this.#distribution(column)
     const [first] = points
     if (distribution === null || first === undefined) return defaultOfPoints(count)
-    if (count === 1 && first.kind === 'constant' && first.value === null) return distribution.nulls
+    if (points.includes(IS_NULL)) {
+      const others = points.filter((point) => point !== IS_NULL)
+      return distribution.nulls + (others.length === 0 ? 0 : this.#ofPoints(column, others))
+    }
     const isArray = first.type.kind === 'array'
     // Without common values, all values get the same estimate. A long array would be costly to parse twice.
     if (distribution.column.common.length === 0 || (isArray && count > 2 * MAX_ITEMS))

@@ -1,6 +1,6 @@
 /**
  * Keys of indexes that have descending columns or NULLs first. Such a column has the bytes of key-codec.ts, inverted
- * after the marker if it descends, and with the marker 00 for a NULL that comes first. These keys are never decoded.
+ * after the marker if it descends, and with the marker 00 for a NULL that comes first.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'

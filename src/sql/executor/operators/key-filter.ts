@@ -7,7 +7,7 @@
 import { SPAN_ROWS } from '../../../lib/row-span.ts'
 import { indexOf } from '../../binder/column-numbers.ts'
 import { isIntegerType } from '../../functions/function.ts'
-import type { AccessPath } from '../../planner/access-path.ts'
+import { type AccessPath, tableScan } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
 import { plainIndexes } from '../../schema/index-keys.ts'
@@ -106,7 +106,8 @@ export function narrowedAccess(
   access: AccessPath,
   filters: readonly KeyFilter[],
 ): AccessPath {
-  if (access.index !== null || access.isReverse || table.kind === 'system') return access
+  if (access.index !== null || access.union.length > 0 || access.isReverse || table.kind === 'system')
+    return access
   for (const { column, keys, allowsLookups } of filters) {
     if (!allowsLookups || keys.values.length > Math.min(MAX_LOOKUPS, access.rows / LOOKUP_ROWS)) continue
     const id = indexOf(column)
@@ -116,7 +117,7 @@ export function narrowedAccess(
     const points = keys.values.map(
       (value) => ({ kind: 'constant', type: { kind: 'bigint' }, value }) as const,
     )
-    return { ...access, index, points: [points], low: null, high: null, isOrdered: false }
+    return { ...tableScan(access.tableRows), index, points: [points] }
   }
   return access
 }

@@ -14,6 +14,7 @@ import type { Slice } from '../../../lib/slice.ts'
 import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
+import type { IndexDefinition } from '../../schema/definition.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../pipeline/operator.ts'
@@ -41,6 +42,8 @@ export interface CompiledNode {
 export interface InputOptions {
   /** Replaces that of the node. */
   readonly access?: AccessPath | undefined
+  /** OFFSET discards this many rows, so their values do not matter. */
+  readonly skipped?: number | undefined
   readonly ranges?: readonly AccessRange[]
   readonly filters?: readonly KeyFilter[]
   readonly nearest?: DistanceFilter | undefined
@@ -65,6 +68,8 @@ export interface NodeCounts {
   runs: number
   rows: number
   read: number
+  /** The index on which a scan has continued, or null for the primary key. */
+  switchedTo?: IndexDefinition | null
 }
 
 /** The state of one execution of a plan. */

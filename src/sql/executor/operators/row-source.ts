@@ -4,7 +4,7 @@ import type { RowSpan } from '../../../lib/row-span.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import type { EvalFrame } from '../../expression/expression.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
-import type { TableDefinition } from '../../schema/definition.ts'
+import type { IndexDefinition, TableDefinition } from '../../schema/definition.ts'
 import type { Tuple } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount } from '../pipeline/operator.ts'
@@ -18,6 +18,23 @@ export interface ReadRequest {
   readonly memory: MemoryAccount
   /** A source of stored rows may offer some in spans. This consumes the first rows of one, and returns their number. */
   readonly visitSpan?: (span: RowSpan) => number
+  /** How many rows the consumer expects to need. */
+  readonly wanted?: number | undefined
+  readonly entries?: EntryVisitor | undefined
+  /** Is told the index on which a scan continues, or null for the table (O4). */
+  readonly onSwitch?: ((index: IndexDefinition | null) => void) | undefined
+}
+
+/** O6: a source may offer the entries in the ranges of the path's index here, and so avoid fetching their rows. */
+export interface EntryVisitor {
+  /** take() consumes every entry. */
+  readonly isCovering: boolean
+  /** False if the row cannot match. */
+  mayMatch(entry: Tuple): boolean
+  /** Consumes the next entry that may match, in place of its row. Once it returns false, it always does. */
+  take(entry: Tuple): boolean
+  /** Consumes up to `count` entries without a look at them, and returns their number. */
+  takeUnseen(count: number): number
 }
 
 /** step() returns 'again' as soon as the slice ends. After 'waiting', the source wakes the query when it is ready. */

@@ -7,8 +7,8 @@ import type { RowSpan } from '../../../lib/row-span.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
-import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { conjunctsOf } from '../../expression-binder/conditions.ts'
+import type { AccessPath } from '../../planner/access-path.ts'
 import { GET_COST, LOOKUP_COST } from '../../planner/costs.ts'
 import type { NodeOf, ScanNode } from '../../planner/plan.ts'
 import { StoredRow } from '../../rows/row-codec.ts'
@@ -18,21 +18,17 @@ import { retainValue } from '../pipeline/retained-values.ts'
 import { SpanReader } from '../span-reader.ts'
 import { BatchBuilder } from './batch.ts'
 import type { DistanceFilter } from './distance-filter.ts'
+import { type EntryPlan, EntryScan, planEntries, type ScanConjunct } from './entry-scan.ts'
 import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import type { Needed } from './layout.ts'
 import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
-import type { RowReader } from './row-source.ts'
+import type { ReadRequest, RowReader } from './row-source.ts'
 import { type SpanFilter, spanFilterOf } from './span-filters.ts'
 
 /** Larger spans have a long row, which must be charged to the cost meter. */
 const MAX_SPAN_BYTES = 32 * 1024
 /** Span filters run without a look at the time slice, so their number is limited. */
 const MAX_SPAN_FILTERS = 16
-
-interface Conjunct {
-  readonly expression: Expression
-  readonly holds: Evaluate
-}
 
 export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
   const { table, access, isDeleted, filter } = node
@@ -42,21 +38,36 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
     expression,
     holds: compileOutput(expression),
   }))
+  // A lookup join has two paths for one scan.
+  const entryPlans = new Map<AccessPath, EntryPlan | null>()
+  const entryPlanOf = (path: AccessPath): EntryPlan | null => {
+    if (path.enforced !== null && !entryPlans.has(path))
+      entryPlans.set(path, planEntries(table, path, ids, conjuncts))
+    return entryPlans.get(path) ?? null
+  }
   const run = (operator: OperatorRun): Steps => {
-    const { frame, memory, scanned, execution } = operator
+    const { frame, memory, scanned, execution, counts } = operator
     const filters = operator.filters.filter(({ column }) => relationOf(column) === node.relation)
     const scan = new Scan(operator, table, ids, conjuncts, filters)
     const planned = scanned?.access ?? access
     frame.context.beginRow?.()
-    const request = {
-      access: isDeleted || scanned?.ranges !== undefined ? planned : narrowedAccess(table, planned, filters),
+    const path =
+      isDeleted || scanned?.ranges !== undefined ? planned : narrowedAccess(table, planned, filters)
+    const entryPlan = entryPlanOf(path)
+    const request: ReadRequest = {
+      access: path,
+      wanted: operator.wanted - (entryPlan?.isDecisive === true ? (scanned?.skipped ?? 0) : 0),
+      entries: entryPlan === null ? undefined : new EntryScan(operator, scan.out, entryPlan),
+      onSwitch: (index) => {
+        if (counts !== null) counts.switchedTo = index
+      },
       ranges: scanned?.ranges,
       isDeleted,
       frame,
       memory,
       visitSpan: (span: RowSpan) => scan.visitSpan(span),
     }
-    if (request.access.index !== null) scan.rowCost = LOOKUP_COST
+    if (path.index !== null || path.union.length > 0) scan.rowCost = LOOKUP_COST
     operator.spend(GET_COST * (scanned?.ranges?.length ?? 1))
     const reader = execution.sources(table, node.relation).read(request, (row) => scan.visit(row))
     // The meter holds the key ranges, at twice their size.
@@ -69,7 +80,7 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
 /** A filter, split into its loops over spans and the conjuncts that are left. */
 interface SplitFilter {
   readonly loops: readonly SpanFilter[]
-  readonly rest: readonly Conjunct[]
+  readonly rest: readonly ScanConjunct[]
 }
 
 class Scan {
@@ -79,7 +90,7 @@ class Scan {
   readonly #operator: OperatorRun
   readonly #table: TableDefinition
   readonly #ids: readonly number[]
-  readonly #conjuncts: readonly Conjunct[]
+  readonly #conjuncts: readonly ScanConjunct[]
   readonly #keyFilters: readonly KeyFilter[]
   readonly #nearest: DistanceFilter | undefined
   /** Made for the first span, because a read by key has none. */
@@ -89,7 +100,7 @@ class Scan {
     operator: OperatorRun,
     table: TableDefinition,
     ids: readonly number[],
-    conjuncts: readonly Conjunct[],
+    conjuncts: readonly ScanConjunct[],
     keyFilters: readonly KeyFilter[],
   ) {
     this.out = new BatchBuilder(ids.length, operator.wanted)
@@ -129,11 +140,11 @@ class Scan {
     return consumed
   }
 
-  #matches(row: Tuple, conjuncts: readonly Conjunct[]): boolean {
+  #matches(row: Tuple, conjuncts: readonly ScanConjunct[]): boolean {
     const { frame } = this.#operator
     frame.context.beginRow?.()
     for (let i = 0; i < conjuncts.length; i++)
-      if ((conjuncts[i] as Conjunct).holds(row, frame) !== true) return false
+      if ((conjuncts[i] as ScanConjunct).holds(row, frame) !== true) return false
     return this.#nearest === undefined || !(row instanceof StoredRow) || this.#nearest.mayPass(row)
   }
 
@@ -141,7 +152,7 @@ class Scan {
    * Narrows the selection to the rows that match `conjuncts` and fit into the batch. If it stops early, it returns how
    * many rows of the span it has dealt with.
    */
-  #select(rows: SpanReader, conjuncts: readonly Conjunct[], stored: StoredRow): number | null {
+  #select(rows: SpanReader, conjuncts: readonly ScanConjunct[], stored: StoredRow): number | null {
     const { selected, count } = rows
     const { room } = this.out
     if (conjuncts.length === 0 && this.#nearest === undefined) {
@@ -187,7 +198,7 @@ class Scan {
   }
 }
 
-function splitFilter(conjuncts: readonly Conjunct[], values: readonly Value[]): SplitFilter {
+function splitFilter(conjuncts: readonly ScanConjunct[], values: readonly Value[]): SplitFilter {
   const loops: SpanFilter[] = []
   const rest = conjuncts.filter(({ expression }, i) => {
     const loop = i < MAX_SPAN_FILTERS ? spanFilterOf(expression, values) : null

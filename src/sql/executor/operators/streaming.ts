@@ -17,6 +17,7 @@ import {
   eachRow,
   evaluateAll,
   type Input,
+  type InputOptions,
   type OperatorRun,
   type Pauses,
   type Steps,
@@ -106,7 +107,12 @@ export function compileProject(node: NodeOf<'project'>, needed: Needed, compile:
   }
   const computed = items.filter(({ expression }) => expression.kind !== 'column')
   if (computed.length === 0)
-    return { node, columns, run: (operator) => picked(operator.open(input, operator.wanted), positions) }
+    return {
+      node,
+      columns,
+      run: (operator) =>
+        picked(operator.open(input, operator.wanted, skipping(operator.scanned?.skipped)), positions),
+    }
   const closures = computed.map(({ expression }) => layout.compile(expression))
   const all = columns.concat(computed.map(({ column }) => column))
   const run = (operator: OperatorRun): Steps => {
@@ -122,6 +128,10 @@ export function compileProject(node: NodeOf<'project'>, needed: Needed, compile:
     })
   }
   return { node, columns: all, run }
+}
+
+function skipping(skipped = 0): InputOptions | undefined {
+  return skipped === 0 ? undefined : { skipped }
 }
 
 export function* picked(input: Input, positions: readonly number[]): Steps {
@@ -158,7 +168,7 @@ export function compileLimit(node: LimitNode, needed: Needed, compile: CompileNo
     *run(operator) {
       const { limit, offset } = yield* counts(operator)
       if (limit === 0) return
-      const rows = operator.open(input, offset + Math.min(limit, operator.wanted))
+      const rows = operator.open(input, offset + Math.min(limit, operator.wanted), skipping(offset))
       yield* ties.length === 0
         ? limited(rows, offset, offset + limit)
         : withTies(operator, rows, { limit, offset }, ties, all)

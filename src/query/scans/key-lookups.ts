@@ -1,0 +1,61 @@
+/** Key lookups: read many rows of a pinned state by their storage keys. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { RowView } from '../../storage/lsm/row-view.ts'
+import type { SlicedRead, VisitBorrowedRow, VisitValue } from '../../storage/lsm/types.ts'
+import type { ReadableState } from './keyspace-guard.ts'
+
+/** The keys of one read of the store, which are prepared without a look at the time slice. The first is small, for LIMIT. */
+const LOOKUP_KEYS = 512
+const FIRST_KEYS = 64
+/** The memory overhead of one key. */
+export const KEY_BYTES = 40
+
+/** Reads the rows at the given storage keys, in that order. */
+export function lookUp(
+  { state, ready }: { readonly state: ReadableState; readonly ready: () => void },
+  all: Iterable<ByteString>,
+  visit: VisitBorrowedRow,
+): SlicedRead {
+  const rest: Iterator<ByteString, undefined> = all[Symbol.iterator]()
+  const view = new RowView()
+  let keys: ByteString[] = []
+  let walk: SlicedRead | null = null
+  let slice: Slice | null = null
+  let goesOn = true
+  const found: VisitValue = (value, at) => {
+    if (value === null) return true
+    slice?.weigh?.(value.length)
+    slice?.keep?.(value.length)
+    goesOn = visit(view.set(keys[at] as ByteString, value))
+    return goesOn
+  }
+  return {
+    step: (next) => {
+      slice = next
+      while (goesOn) {
+        if (walk === null) {
+          keys = take(rest, Math.min(LOOKUP_KEYS, FIRST_KEYS + 4 * keys.length))
+          if (keys.length === 0) break
+          next.weigh?.(KEY_BYTES * keys.length)
+          walk = state.get(keys, found, ready)
+        }
+        const outcome = walk.step(next)
+        if (outcome !== 'done') return outcome
+        walk = null
+      }
+      return 'done'
+    },
+  }
+}
+
+function take(keys: Iterator<ByteString, undefined>, count: number): ByteString[] {
+  const taken: ByteString[] = []
+  while (taken.length < count) {
+    const { value } = keys.next()
+    if (value === undefined) break
+    taken.push(value)
+  }
+  return taken
+}

@@ -1,0 +1,107 @@
+/** Index ranges: the part of the primary key or of one index to which constraints confine a scan. */
+
+import type { Expression } from '../expression/expression.ts'
+import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import {
+  type ColumnConstraints,
+  constraintsOf,
+  IS_NULL,
+  type RangeBound,
+  type ValueKnowledge,
+} from './constraints.ts'
+import { keyColumns } from './index-matching.ts'
+import { isNullable } from './index-order.ts'
+
+export interface IndexRanges {
+  /** Null for the primary key. The columns of a non-unique index continue with those of the primary key. */
+  readonly index: IndexDefinition | null
+  /** The possible values of each leading column. */
+  readonly points: readonly (readonly Expression[])[]
+  /** The bounds on the column after those. */
+  readonly low: RangeBound | null
+  readonly high: RangeBound | null
+  /** That column has no bounds, but is not NULL. */
+  readonly skipsNulls: boolean
+}
+
+export const WHOLE_TABLE: IndexRanges = { index: null, points: [], low: null, high: null, skipsNulls: false }
+
+/** The most columns that continue the bound of a row comparison. */
+const MAX_TIE_COLUMNS = 3
+
+/** `used` are the positions of the conditions that the ranges come from. A list that exceeds `maxRanges` is left out. */
+export function rangesOf(
+  table: TableDefinition,
+  index: IndexDefinition | null,
+  constraints: ColumnConstraints,
+  maxRanges: number,
+  { allows }: ValueKnowledge,
+): { readonly ranges: IndexRanges; readonly used: readonly number[] } {
+  const columns = rangeColumns(table, index)
+  const points: (readonly Expression[])[] = []
+  const used: number[] = []
+  let ranges = { ...WHOLE_TABLE, index, points }
+  for (const [at, column] of columns.entries()) {
+    const found = constraints.get(column)
+    if (found === undefined) break
+    const isSuffix = index !== null && at >= index.columns.length
+    if (isSuffix && allows?.('key suffixes') !== true) break
+    // Rows whose whole primary key is known are better read by that key.
+    const most = !isSuffix ? maxRanges / rangeCount(points) : at < columns.length - 1 ? 1 : 0
+    if (found.points !== null && found.points.length <= most) {
+      points.push(found.points)
+      used.push(found.pointsFrom)
+      continue
+    }
+    const { low, high, boundsFrom } = found
+    const isBounded = low !== null || high !== null
+    const skipsNulls =
+      !isBounded && found.isNotNull && index !== null && !isSuffix && isNullable(table, column)
+    if (isBounded || skipsNulls) used.push(...boundsFrom)
+    ranges = { index, points, low, high, skipsNulls }
+    break
+  }
+  return { ranges, used }
+}
+
+/** The entries of a unique index do not end with the primary key. */
+function rangeColumns(table: TableDefinition, index: IndexDefinition | null): readonly number[] {
+  if (index === null) return table.primaryKey
+  return index.isUnique ? keyColumns(index) : [...keyColumns(index), ...table.primaryKey]
+}
+
+export function rangeCount(points: IndexRanges['points']): number {
+  return points.reduce((product, { length }) => product * length, 1)
+}
+
+/** Whether each range has at most one row. Any number of rows may be NULL in a unique index. */
+export function isUniqueRanges(table: TableDefinition, { index, points }: IndexRanges): boolean {
+  if (index === null) return points.length > 0 && points.length === table.primaryKey.length
+  return (
+    index.isUnique && points.length === index.columns.length && !points.some((all) => all.includes(IS_NULL))
+  )
+}
+
+/** Continues the bounds of (a, b) > (x, y) into the column b, so that a scan need not pass all rows with a = x. */
+export function boundsWithTies(
+  table: TableDefinition,
+  { index, points, low, high }: IndexRanges,
+  knowledge: ValueKnowledge,
+): Pick<IndexRanges, 'low' | 'high'> {
+  const isDescending = (at: number): boolean => index?.keys?.[at]?.isDescending === true
+  const continued = (bound: RangeBound, isLow: boolean, at: number): RangeBound => {
+    const column = rangeColumns(table, index)[at + 1]
+    if (bound.ties === undefined || column === undefined || at - points.length >= MAX_TIE_COLUMNS)
+      return bound
+    const { stated, withImplied } = constraintsOf(bound.ties, knowledge)
+    const isNextLow = isLow === (isDescending(at) === isDescending(at + 1))
+    const next = (withImplied ?? stated).get(column)?.[isNextLow ? 'low' : 'high'] ?? null
+    if (next === null || next.isPattern || knowledge.allows?.('row bounds') !== true) return bound
+    return { ...bound, next: continued(next, isNextLow, at + 1) }
+  }
+  const each = (bound: RangeBound, isLow: boolean): RangeBound => ({
+    ...continued(bound, isLow, points.length),
+    also: bound.also && each(bound.also, isLow),
+  })
+  return { low: low && each(low, true), high: high && each(high, false) }
+}
