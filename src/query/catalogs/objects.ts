@@ -7,6 +7,7 @@ import { keyName, numbered } from '../../sql/ddl/constraints.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
+import type { EstimateSource } from '../../sql/planner/statistics.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
 import {
@@ -41,7 +42,7 @@ import type { StatementCall } from '../call.ts'
 export type CatalogReader = Pick<
   StatementCall,
   'definitions' | 'environment' | 'actor' | 'session' | 'tables'
->
+> & { readonly estimates?: EstimateSource }
 
 /** Root owns every object. */
 export const ROOT_OID = 10

@@ -9,6 +9,7 @@ import { integerOf } from '../../sql/types/integer.ts'
 import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { mayReadSequence } from '../authorization.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { columnStatisticsRows } from './column-statistics.ts'
 import { dependencyRows } from './dependencies.ts'
 import { descriptionsOf, type ObjectDescription, schemaDescriptions } from './descriptions.ts'
 import { extensionRows } from './extensions.ts'
@@ -95,6 +96,7 @@ export const pgCatalogRows: Readonly<
   pg_stat_user_indexes: indexStatistics,
   pg_stat_user_tables: tableStatistics,
   pg_statio_all_tables: tableStatistics,
+  pg_stats: columnStatisticsRows,
   pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
   pg_type: typeRows,

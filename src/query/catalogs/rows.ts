@@ -22,7 +22,7 @@ import { CatalogCache } from './row-cache.ts'
 /** One for the process, like the caches of parsed statements. */
 const cache = new CatalogCache(16 * 1024 * 1024)
 /** These have counters, which change without the schema. */
-const UNCACHED = ['pg_sequences', 'pg_stat_user_tables']
+const UNCACHED = ['pg_sequences', 'pg_stat_user_tables', 'pg_stats']
 
 export function* catalogTuples(
   table: TableDefinition,

@@ -112,7 +112,11 @@ export function systemSource(
     const { definitions } = tables
     const tuples = (request: ReadRequest): Iterable<Tuple> =>
       isCatalog
-        ? catalogTuples(table, { definitions, environment, actor, session, tables }, request)
+        ? catalogTuples(
+            table,
+            { definitions, environment, actor, session, tables, estimates: host.hosts.estimates },
+            request,
+          )
         : systemTuples(table, host, actor, definitions)
     return { rowCount: 0, read: (request, visit) => new InMemoryRows(tuples(request), visit) }
   }

@@ -72,7 +72,7 @@ export class FakeExecutor implements Executor {
   readonly effects: EffectsHub
   readonly watches: WatchHub
   readonly listings: Listings
-  readonly statistics: NodeServices['hosts']['statistics']
+  readonly hosts: NodeServices['hosts']
   readonly sql: QueryService
   readonly live: LiveService
   readonly topics: TopicApi
@@ -140,8 +140,8 @@ export class FakeExecutor implements Executor {
         throw error
       },
     })
-    this.statistics = services.hosts.statistics
-    this.statistics.isAutomatic = false
+    this.hosts = services.hosts
+    this.hosts.statistics.isAutomatic = false
     this.watches = services.watches
     this.listings = services.listings
     this.accounts = services.accounts
