@@ -54,7 +54,7 @@ for (const size of [250, 2_500]) {
     assert.equal(`${await session.assertReads(suffix, 2)}`, '201,206')
     const previous = `SELECT (SELECT note FROM items p WHERE p.kind = i.kind AND p.rank < i.rank ORDER BY rank DESC LIMIT 1)
       FROM items i WHERE id BETWEEN 201 AND 205`
-    assert.equal(`${await session.assertReads(previous, 150)}`, 'n196,n197,n198,n199,n200')
+    assert.equal(`${await session.assertReads(previous, 220)}`, 'n196,n197,n198,n199,n200')
     await session.assertReads("UPDATE items SET note = '' WHERE owner IS NULL OR pinned", 30)
   })
 }

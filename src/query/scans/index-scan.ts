@@ -28,6 +28,9 @@ const FEW_ROWS = 4
 /** A tentative scan gives up at this share of the usual limits. */
 const TENTATIVE_SHARE = 0.2
 
+/** V8 copies a substring of up to this length. A longer one keeps its parent in memory. */
+const MAX_COPIED_LENGTH = 12
+
 const OPERATOR = 'An index scan'
 
 type ScanSteps<Result = void> = Generator<'again' | 'waiting' | Error, Result, void>
@@ -186,10 +189,9 @@ export class IndexScan implements QueryExecution {
     const entry = path.index && this.#entryRow(path.index)
     const start = keyspace.row('').length
     return this.#reader.records(path.index, ranges, false, (record) => {
-      entry?.read(record)
-      if (entry === null) add(record.key.slice(start), record.key.length)
-      else if (path !== access || entries?.mayMatch(entry) !== false)
-        add(entry.primaryKey, record.end - record.start || record.key.length)
+      if (entry !== null && path === access && entries?.mayMatch(entry.read(record)) === false) return true
+      const key = entry?.read(record).primaryKey ?? record.key.slice(start)
+      add(key, key.length <= MAX_COPIED_LENGTH ? key.length : Math.max(key.length, record.key.length))
       return true
     })
   }

@@ -113,7 +113,9 @@ function* rowKeys(
 ): Iterable<ByteString> {
   let last: ByteString | null = null
   for (const key of keys) {
-    if (key !== last && (from === '' || key >= from) && (to === null || key < to)) yield prefix + key
+    // Unlike +, join() makes a flat string, which the store hashes and compares faster.
+    if (key !== last && (from === '' || key >= from) && (to === null || key < to))
+      yield [prefix, key].join('')
     last = key
   }
 }

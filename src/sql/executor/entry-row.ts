@@ -2,7 +2,7 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { directed } from '../rows/directed-key.ts'
-import { decodeIndexColumns, decodeInteger, decodeKey } from '../rows/key-codec.ts'
+import { decodeIndexColumns, decodeInteger, decodeKey, readKeyInteger } from '../rows/key-codec.ts'
 import { keyTypesOf } from '../rows/layout.ts'
 import type { RowBytes } from '../rows/row-codec.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
@@ -38,6 +38,8 @@ interface EntryLayout {
   readonly keyTypes: readonly SqlType[]
   /** For both in turn, the size of a value, or 0 if it varies. Only integers have INTEGER_SIZE. */
   readonly sizes: readonly number[]
+  /** The number of ascending integer columns that the index begins with. */
+  readonly leadingIntegers: number
   /** The position among these of each column that can be read, by its id. */
   readonly positions: ReadonlyMap<number, number>
 }
@@ -53,7 +55,10 @@ function layoutOf(table: TableDefinition, index: IndexDefinition): EntryLayout {
   for (const [at, id] of [...index.columns, ...table.primaryKey].entries())
     if (id !== 0 && isPreservedInKeys(all[at] as SqlType)) positions.set(id, at)
   const sizes = all.map(({ kind }) => (INTEGERS.includes(kind) ? INTEGER_SIZE : (SIZES[kind] ?? 0)))
-  const layout = { types, keyTypes, sizes, positions }
+  const leadingIntegers = sizes.findIndex(
+    (size, at) => at === types.length || size !== INTEGER_SIZE || index.keys?.[at]?.isDescending === true,
+  )
+  const layout = { leadingIntegers, types, keyTypes, sizes, positions }
   layouts.set(table, (layouts.get(table) ?? new Map()).set(index, layout))
   return layout
 }
@@ -66,7 +71,10 @@ export function entryColumns(
   return layoutOf(table, index).positions
 }
 
-const NO_ENTRY: RowBytes = { key: '', bytes: Buffer.alloc(0), start: 0, end: 0 }
+/** `keyEnd` is valid together with `keyStart`. */
+type EntryBytes = RowBytes & { readonly keyEnd?: number }
+
+const NO_ENTRY: EntryBytes = { key: '', bytes: Buffer.alloc(0), start: 0, end: 0 }
 
 /** One object is reused for many entries. */
 export class EntryRow implements Tuple {
@@ -83,7 +91,7 @@ export class EntryRow implements Tuple {
   }
 
   /** `entry` must stay unchanged until the next call. */
-  read(entry: RowBytes): this {
+  read(entry: EntryBytes): this {
     this.#entry = entry
     return this
   }
@@ -91,6 +99,8 @@ export class EntryRow implements Tuple {
   /** The encoded primary key. It is the entry's value if there is one, and otherwise follows the columns. */
   get primaryKey(): ByteString {
     const entry = this.#entry
+    const at = this.#integerKeyAt()
+    if (at >= 0) return integerBytes(entry.bytes, at)
     if (entry.end > entry.start) return entry.bytes.toString('latin1', entry.start, entry.end)
     return entry.key.slice(this.#offsetOf(this.#layout.types.length))
   }
@@ -99,7 +109,16 @@ export class EntryRow implements Tuple {
     const { types, keyTypes, sizes, positions } = this.#layout
     const position = positions.get(column) as number
     const isInteger = sizes[position] === INTEGER_SIZE
-    if (position === types.length && isInteger) return decodeInteger(this.primaryKey, 0)
+    const { bytes, keyStart = -1 } = this.#entry
+    if (position === types.length && isInteger) {
+      const at = this.#integerKeyAt()
+      return at < 0 ? decodeInteger(this.primaryKey, 0) : readKeyInteger(bytes, at)
+    }
+    if (position < this.#layout.leadingIntegers && keyStart >= 0) {
+      let at = keyStart + this.#start
+      for (let i = 0; i < position; i++) at += bytes[at] === PRESENT ? 1 + INTEGER_SIZE : 1
+      return bytes[at] === PRESENT ? readKeyInteger(bytes, at + 1) : null
+    }
     if (position >= types.length)
       return decodeKey(keyTypes, this.primaryKey)[position - types.length] as Value
     const { key } = this.#entry
@@ -107,6 +126,14 @@ export class EntryRow implements Tuple {
     if (key.charCodeAt(at) !== PRESENT) return null
     if (isInteger && this.#keys?.[position]?.isDescending !== true) return decodeInteger(key, at + 1)
     return this.#decode(position, at).values[0] as Value
+  }
+
+  /** The offset in the entry's buffer of a primary key that is one integer, or -1. Making a string of the entry is slow. */
+  #integerKeyAt(): number {
+    const { types, keyTypes, sizes } = this.#layout
+    const { start, end, keyStart = -1, keyEnd = 0 } = this.#entry
+    if (keyTypes.length > 1 || sizes[types.length] !== INTEGER_SIZE) return -1
+    return end > start ? start : keyStart < 0 || keyEnd === 0 ? -1 : keyEnd - INTEGER_SIZE
   }
 
   #offsetOf(position: number): number {
@@ -126,4 +153,9 @@ export class EntryRow implements Tuple {
     const bytes = directed(this.#entry.key.slice(at), this.#keys?.[position])
     return decodeIndexColumns([this.#layout.types[position] as SqlType], bytes, 0)
   }
+}
+
+function integerBytes(bytes: Buffer, at: number): ByteString {
+  const byte = (offset: number): number => bytes[at + offset] as number
+  return String.fromCharCode(byte(0), byte(1), byte(2), byte(3), byte(4), byte(5), byte(6), byte(7))
 }

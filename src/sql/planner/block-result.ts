@@ -124,7 +124,12 @@ function planSorted(query: BoundQuery, outputs: Outputs, rows: OrderedPlan, plan
   })
   let node = projected(expandsLast ? rows.node : expanded(rows.node, expansions), outputs.early)
   if (distinct?.isOn === false) node = unique(node)
-  node = sortedOn({ node, sorted: rows.sorted }, outputs.keys, outputs.top)
+  node = sortedOn(
+    { node, sorted: rows.sorted },
+    outputs.keys,
+    outputs.top,
+    outputs.top === null ? node.rows : query.take,
+  )
   if (distinct?.isOn === true) node = unique(node)
   return expandsLast ? expanded(node, expansions) : node
 }

@@ -19,3 +19,14 @@ export const SEEK_COST = 35
 export const RUN_COST = 100
 /** Added for each row of a hash table that is not expected to fit in memory, so that almost any other plan wins. */
 export const OVERFLOW_COST = 100
+
+/** A sort of up to the first number of rows costs SORT_COST for each. The second is what it is expected to have room for. */
+const SMALL_SORT_ROWS = 64
+const MAX_SORT_ROWS = 100_000
+
+/** The cost of a sort that returns only the first `take` of its rows. */
+export function sortCost(rows: number, take: number): number {
+  const kept = Math.min(rows, take)
+  const merges = Math.log2(Math.max(1, kept / SMALL_SORT_ROWS))
+  return SORT_COST * (rows + kept * merges) + OVERFLOW_COST * Math.max(0, kept - MAX_SORT_ROWS)
+}

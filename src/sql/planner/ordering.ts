@@ -8,7 +8,7 @@ import { columnsOf, type Expression, type SortKey } from '../expression/expressi
 import { isSameExpression } from '../expression-binder/conditions.ts'
 import { isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
 import { isMovable } from './conjuncts.ts'
-import { SORT_COST } from './costs.ts'
+import { sortCost } from './costs.ts'
 import type { AggregateNode, ColumnOrder, LateralNode, PlanNode, RowLimit, SetNode } from './plan.ts'
 import { ONE_ROW, type Planning } from './planning.ts'
 
@@ -188,6 +188,7 @@ export function sortedOn(
   { node, sorted }: OrderedPlan,
   keys: readonly ColumnOrder[],
   top: RowLimit | null,
+  take = top === null ? Number.POSITIVE_INFINITY : 0,
 ): PlanNode {
   if (sorted >= keys.length) return node
   const { rows, cost } = node
@@ -198,7 +199,7 @@ export function sortedOn(
     presorted: keys.slice(0, sorted),
     top,
     rows,
-    cost: cost + SORT_COST * rows,
+    cost: cost + sortCost(rows, sorted > 0 ? 0 : take),
   }
 }
 

@@ -43,7 +43,7 @@ export class PinnedLookup {
       if (!('value' in found)) return this.#missing()
       if (!this.#visit(found.value, this.#at)) return 'done'
       this.#at++
-      if (this.#at >= this.#heldUntil) this.#held = []
+      if (this.#at >= this.#heldUntil && this.#held.length > 0) this.#held = []
     }
   }
 

@@ -200,8 +200,10 @@ export class PinnedScan {
       const top = this.#top(sources)
       if (top === null || this.#isBeyond(top.key)) return 'ended'
       const { key } = top
-      if (!this.#isReverse && !this.#hasDrops) {
-        const outcome = this.#walkAlone(top, sources, slice)
+      if (!this.#hasDrops) {
+        const outcome = this.#isReverse
+          ? this.#walkBackAlone(top, sources, slice)
+          : this.#walkAlone(top, sources, slice)
         if (outcome === 'ended') return outcome
         if (outcome === 'walked') continue
       }
@@ -262,6 +264,29 @@ export class PinnedScan {
       }
       if (!staysAlone) return 'walked'
     }
+  }
+
+  /** Like #walkAlone() in reverse, for at most one block. */
+  #walkBackAlone(top: AnySource, sources: AnySource[], slice: Slice): 'ended' | 'walked' | 'shared' {
+    let lowest = top instanceof ReverseRunSource && top.lower > this.#from ? top.lower : this.#from
+    for (const source of sources) if (source !== top && source.key >= lowest) lowest = `${source.key}\0`
+    const records = top instanceof PinnedMemtableSource ? top : top.block
+    const view = this.#view
+    let at = top.position
+    // Where sources alternate, a search for each key would cost more than it saves.
+    if (at === 0 || records.compareKey(at - 1, lowest, 0) < 0) return 'shared'
+    const end = seekNear(records, 0, at, lowest)
+    do {
+      const isRow = records.view(at--, view)
+      if (isRow === true) {
+        this.#resetDeleted()
+        this.#isStopped = !this.#visit(view)
+        if (this.#isStopped) return 'ended'
+      } else if (isRow === false && this.#onDeleted()) break
+    } while (at >= end && slice.shouldContinue())
+    this.#cursor = records instanceof PinnedMemtableSource ? records.keyAt(at + 1) : records.key(at + 1)
+    if (!top.moveTo(at)) sources.splice(sources.indexOf(top), 1)
+    return 'walked'
   }
 
   /** Visits at least the first record in [from, end). Returns the position after the last one, or STOPPED. */
@@ -337,6 +362,9 @@ export class PinnedScan {
   #runSource(age: number): SSTableSource | null {
     const run = this.#pin.version.runs[age] as SortedRun
     if (this.#isReverse) {
+      // A run that has nothing in the range is not searched, and none of its blocks is loaded.
+      const first = run.parts[run.firstFrom(this.#from)]
+      if (first === undefined || (this.#cursor !== null && first.start >= this.#cursor)) return null
       const source = new ReverseRunSource(age, run, this.#block)
       return source.seek(this.#cursor) ? source : null
     }

@@ -51,6 +51,25 @@ export class ReverseRunSource {
     }
   }
 
+  get block(): SSTableBlock {
+    return this.#block as SSTableBlock
+  }
+
+  get position(): number {
+    return this.#position
+  }
+
+  /** Keys below this one are hidden in the current block. */
+  get lower(): ByteString {
+    return (this.#run.parts[this.#part] as SSTablePart).lower
+  }
+
+  /** Moves back within the block, or with -1 to the key before it. Returns false at the end. */
+  moveTo(position: number): boolean {
+    this.#position = position + 1
+    return this.next()
+  }
+
   version(): number {
     return (this.#block as SSTableBlock).version(this.#position)
   }

@@ -10,7 +10,7 @@ export class RowView implements BorrowedRow {
   start = 0
   end = 0
   keyStart = -1
-  #keyEnd = 0
+  keyEnd = 0
   #key: ByteString | null = ''
 
   set(key: ByteString, value: Buffer): this {
@@ -23,14 +23,14 @@ export class RowView implements BorrowedRow {
   point(bytes: Buffer, keyStart: number, keyEnd: number, start: number, end: number): void {
     this.#key = null
     this.keyStart = keyStart
-    this.#keyEnd = keyEnd
+    this.keyEnd = keyEnd
     this.bytes = bytes
     this.start = start
     this.end = end
   }
 
   get key(): ByteString {
-    this.#key ??= this.bytes.toString('latin1', this.keyStart, this.#keyEnd)
+    this.#key ??= this.bytes.toString('latin1', this.keyStart, this.keyEnd)
     return this.#key
   }
 

@@ -82,6 +82,7 @@ export interface BorrowedRow extends Row {
   readonly end: number
   /** The offset of the key in `bytes`, where reading it creates no string. Absent or -1 if it is not there. */
   readonly keyStart?: number
+  readonly keyEnd?: number
 }
 
 /** Receives each row of a walk(), and returns false to stop. */
