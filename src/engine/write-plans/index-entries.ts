@@ -28,10 +28,25 @@ export function indexEntryOf(
   key: ByteString,
   meter: Meter,
 ): IndexEntry | null {
-  const { id, isUnique, keys } = index.definition
+  const values = entryValuesOf(index, row, meter)
+  return values && entryWithValues(keyspace, index, values, key)
+}
+
+/** The part of indexEntryOf() that is charged. */
+export function entryValuesOf(index: IndexShape, row: Tuple, meter: Meter): readonly Value[] | null {
   const viewed = index.pending?.view(row) ?? row
   if (index.predicate !== null && !isSelected(index.predicate, viewed, meter)) return null
-  const values = indexValuesOf(index, viewed, meter)
+  return indexValuesOf(index, viewed, meter)
+}
+
+/** Throws SqlFailure when the values are too long for the index. */
+export function entryWithValues(
+  keyspace: TableKeyspace,
+  index: IndexShape,
+  values: readonly Value[],
+  key: ByteString,
+): IndexEntry {
+  const { id, isUnique, keys } = index.definition
   const prefix = keyspace.index(id) + checkKeySize(encodeDirected(index.types, keys, values))
   if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key, value: key }
   return { index, key: prefix + key, holder: null, value: keys === undefined ? '' : key }

@@ -24,6 +24,8 @@ import type { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { removeExpired } from './expired.ts'
 import {
+  entryValuesOf,
+  entryWithValues,
   type IndexEntry,
   indexEntryOf,
   indexValuesOf,
@@ -320,12 +322,19 @@ export class TableRows {
     if (indexes.length === 0) return { before, after, key, seq, left: NO_ENTRIES, entered: NO_ENTRIES }
     const row =
       before === null ? null : this.#before.set(this.shape.table, this.keyspace.row(before.key), before.bytes)
+    const oldKey = before?.key ?? ''
     const left: IndexEntry[] = []
     const entered: IndexEntry[] = []
     for (const index of indexes) {
       const hasEntry = before !== null && row !== null && !this.clearedIndexes.includes(index)
-      const from = hasEntry ? this.#indexEntryOf(index, row, before.key) : null
-      const to = after === null ? null : this.#indexEntryOf(index, after, key)
+      const old = hasEntry ? entryValuesOf(index, row, this.meter) : null
+      // Encoding is put off only where it cannot fail, because the order of errors is replicated behavior.
+      const mayStay = oldKey === key && index.definition.state === 'ready'
+      let from = mayStay ? null : old && entryWithValues(this.keyspace, index, old, oldKey)
+      const values = after && entryValuesOf(index, after, this.meter)
+      if (mayStay && values !== null && old?.every((value, at) => Object.is(value, values[at]))) continue
+      from ??= old && entryWithValues(this.keyspace, index, old, oldKey)
+      const to = values && entryWithValues(this.keyspace, index, values, key)
       if (from !== null && from.key === to?.key && from.holder === to.holder) continue
       if (from !== null) left.push(this.#held(from))
       if (to !== null) entered.push(this.#held(to))
