@@ -79,7 +79,7 @@ export function noWritePlan(kind: string): SqlFailure {
 }
 
 /** These effects must happen in the order of the statements, and last until the commit. */
-function usesSession({ notifications, advisoryLocks, changesSettings }: StatementUses): boolean {
+export function usesSession({ notifications, advisoryLocks, changesSettings }: StatementUses): boolean {
   return notifications ?? advisoryLocks ?? changesSettings ?? false
 }
 

@@ -20,6 +20,7 @@ import type { WriteDeps } from './statement-part.ts'
 type Done = (outcome: StatementOutcome) => void
 
 export class BatchedInsert implements RowWriter {
+  readonly hasRivals = false
   readonly isLarge = true
   readonly #deps: WriteDeps
   readonly #call: StatementCall

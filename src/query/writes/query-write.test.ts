@@ -166,3 +166,39 @@ test('P11: classic keeps its row counts and system columns, and a writing query 
   const generic = await node.rows('EXPLAIN DELETE FROM a USING b WHERE a.id = b.id AND b.n = $1')
   assert.match(generic.join('\n'), /^Delete from "default".a.*Parameters: \$1 INT$/s)
 })
+
+/** The cells of the result, and the number of commands that the statement has sent to the log. */
+async function withCommands(session: LocalSession, text: string): Promise<[string[], number]> {
+  const { executor } = session.node
+  executor.isRecording = true
+  executor.seen.length = 0
+  const found = await cells(session, text)
+  return [found, executor.seen.filter(({ command }) => command.spec.kind === 'write').length]
+}
+
+test('P15: repeated polls of an idle queue write nothing to the log, and find a new job at once', async () => {
+  const session = await withJobs(0)
+  for (const [id, poll] of [...IDIOMS, `${FREE_JOBS} 1`].entries()) {
+    assert.deepEqual(await cells(session, poll), [], poll)
+    assert.deepEqual(await withCommands(session, poll), [[], 0], poll)
+    await session.query(`INSERT INTO jobs VALUES ('${id}')`)
+    assert.deepEqual(await withCommands(session, poll), [[`${id}`], 3], poll)
+  }
+  assert.deepEqual(await cells(session, 'SELECT runs FROM jobs ORDER BY id'), ['1', '1', '1', '0'])
+})
+
+test('P15: a poll of an idle queue waits for LOCK TABLE, and sees what its holder has done', async () => {
+  const admin = await withJobs(0)
+  const worker = new LocalSession(admin.node, { processId: 2, onLockWait: () => void admin.query('COMMIT') })
+  assert.deepEqual(await cells(worker, `${FREE_JOBS} 1`), [])
+  await admin.query("BEGIN; LOCK TABLE jobs; INSERT INTO jobs VALUES ('late')")
+  assert.deepEqual(await cells(worker, `${FREE_JOBS} 1`), ['late'])
+})
+
+test('P15: a poll that starts again returns the rows before its first lock once', async () => {
+  const session = await withJobs(0)
+  const poll = `WITH next AS (${FREE_JOBS} 1) SELECT 'first' UNION ALL SELECT id FROM next`
+  assert.deepEqual(await cells(session, poll), ['first'])
+  await session.query("INSERT INTO jobs VALUES ('job')")
+  assert.deepEqual(await cells(session, poll), ['first', 'job'])
+})

@@ -5,12 +5,15 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
+import { objectLock } from '../../engine/locks/lock-request.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
+import { usesSession } from '../routing/command-fit.ts'
 import { chooseRoute, routingStateOf } from '../routing/route.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -25,6 +28,9 @@ type Done = (outcome: StatementOutcome) => void
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
 type WritingQuery = PreparedQuery & { readonly isLarge?: boolean }
+
+/** The plans whose last execution polled a queue in vain. Predicting that spares a busy queue a second scan. */
+const idlePolls = new WeakSet<PreparedQuery['prepared']>()
 
 /** Throws SqlFailure before it starts, if the result type of a prepared statement has changed. */
 export function runQueryWrite(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
@@ -62,7 +68,8 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   const { transaction, session } = call
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
-  lockTables(deps, call, query, (outcome) => {
+  const begin = idlePolls.has(query.prepared) ? probe : lockTables
+  begin(deps, call, query, (outcome) => {
     const { plan } = query.prepared
     const { write } = plan
     if (outcome.kind !== 'error' || write === null) return done(outcome)
@@ -121,27 +128,48 @@ function lockTables(deps: WriteDeps, call: TransactionCall, query: WritingQuery,
   )
 }
 
+/**
+ * P15: runs a statement without its table locks, so that the workers of an idle queue write nothing to the log. If it
+ * has anything to lock or write after all, or would have had to wait for a table, it starts again with them.
+ */
+function probe(deps: WriteDeps, call: TransactionCall, query: WritingQuery, done: Done): void {
+  execute(deps, call, query, done, () => lockTables(deps, call, query, done))
+}
+
 /** A query starts again if its snapshot is evicted or its sequence values were taken. It keeps only its locks. */
 function execute(
   deps: WriteDeps,
   call: TransactionCall,
   { prepared, frame, isLarge = false }: WritingQuery,
   done: Done,
+  afterFailedProbe?: () => void,
 ): void {
   const { transaction } = call
   const { state } = transaction
   const largeTable = isLarge ? must(prepared.plan.write, 'write').table.id : null
+  const { locked, uses } = prepared.plan
+  const isBlocked = ({ oid = 0 }: TableDefinition): boolean =>
+    holderOf(deps.host, call.session).isBlocked(objectLock(oid, 'shared'))
   let current: TransactionWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
     current = new TransactionWriter(deps, call, frame.context, query, largeTable)
+    current.isProbing = afterFailedProbe !== undefined
+    if (current.isProbing && locked.some(isBlocked)) current.noteRequest()
     return current
   }
   const end: Done = (outcome) => {
     const writer = current
     if (writer === null) return done(outcome)
+    // The effects of these functions would outlast a probe.
+    if (writer.isIdlePoll && !uses.sequences && !usesSession(uses)) idlePolls.add(prepared)
+    else idlePolls.delete(prepared)
+    if (afterFailedProbe !== undefined && writer.hasRequested) {
+      transaction.restore(state)
+      return writer.close(afterFailedProbe)
+    }
     const close: Done = (last) => writer.close(() => done(last))
     if (writer.failure !== null || outcome.kind !== 'result') return close(writer.failure ?? outcome)
     const result = resultOf(outcome.result as QueryResult, prepared.plan.write, writer)

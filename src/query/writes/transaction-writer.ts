@@ -72,6 +72,11 @@ export function runOnTables<T>(
 export class TransactionWriter implements RowWriter {
   /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
+  /** P15: set if the statement has not locked its tables. Its first request then stops it instead of being sent. */
+  isProbing = false
+  /** The query has needed to lock or write something. */
+  hasRequested = false
+  #skipsLocked = false
   /** The id of the table that a large statement writes; otherwise null. */
   readonly #largeTable: number | null
   /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
@@ -110,6 +115,22 @@ export class TransactionWriter implements RowWriter {
     return this.#largeTable !== null
   }
 
+  get hasRivals(): boolean {
+    const own = (this.#call.session.holder?.lockCount ?? 0) > 0 ? 1 : 0
+    return this.#deps.host.group.state.locks.stats.holders > own
+  }
+
+  /** The query has looked for rows with SKIP LOCKED, and found nothing to do. */
+  get isIdlePoll(): boolean {
+    return this.#skipsLocked && !this.hasRequested
+  }
+
+  /** Throws SqlFailure to stop a probe. */
+  noteRequest(): void {
+    this.hasRequested = true
+    if (this.isProbing) throw new SqlFailure('CANCELED')
+  }
+
   countOf(write: WriteOperation): number {
     return this.#counts.get(write) ?? 0
   }
@@ -142,7 +163,8 @@ export class TransactionWriter implements RowWriter {
     else this.#afterRequest = done
   }
 
-  needsLocks({ table }: RowMark): boolean {
+  needsLocks({ table, wait }: RowMark): boolean {
+    this.#skipsLocked ||= wait === 'skip locked'
     return table.id !== this.#largeTable
   }
 
@@ -150,8 +172,10 @@ export class TransactionWriter implements RowWriter {
     const { table, strength, wait } = mark
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
     const wanted = tried.filter((key): key is ByteString => key !== null && !this.#written.has(key))
+    if (wanted.length === 0) return tried.map(() => null)
     const keyspace = this.#keyspaceOf(table)
-    const own = wanted.map((key) => key.slice(keyspace.row('').length))
+    const prefix = keyspace.row('')
+    const own = wanted.map((key) => key.slice(prefix.length))
     const found = yield* this.#run((tables) => {
       const rows = tables.open(table.id, table.version)
       for (const key of own) rows.lock(key, strength)
@@ -234,6 +258,7 @@ export class TransactionWriter implements RowWriter {
   }
 
   *#insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+    if (given.length === 0) return []
     const { table, forms, conflict } = write
     const numbers = new Map(forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({ form: numbers.get(cells) as number, values }))
@@ -345,6 +370,7 @@ export class TransactionWriter implements RowWriter {
 
   /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */
   *#request<T>(send: (done: (outcome: LocalOutcome<T>) => void) => void): Waits<T> {
+    this.noteRequest()
     const { host, reads } = this.#deps
     const sentMs = host.clock.monotonicMs()
     const paused = {

@@ -61,7 +61,6 @@ class RowLocking {
   readonly #operator: OperatorRun
   readonly #input: CompiledNode
   readonly #marks: readonly Mark[]
-  readonly #spare: number
   /** The identities of the changed rows. A join can repeat one, but its replacements must appear only once. */
   readonly #replaced = new Set<string>()
 
@@ -69,7 +68,13 @@ class RowLocking {
     this.#operator = operator
     this.#input = input
     this.#marks = marks
-    this.#spare = marks[0]?.wait === 'skip locked' ? SPARE_ROWS : 0
+  }
+
+  /** A rival takes its table lock before any row's, so it is usually known by the time it competes. */
+  get #spare(): number {
+    return this.#marks[0]?.wait === 'skip locked' && this.#operator.execution.writer?.hasRivals
+      ? SPARE_ROWS
+      : 0
   }
 
   /** Beyond the `wanted` rows, each one is locked only when the consumer asks for it. */

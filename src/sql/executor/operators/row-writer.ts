@@ -28,6 +28,8 @@ export interface RowConflict {
 export interface RowWriter {
   /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
   readonly isLarge: boolean
+  /** Whether other transactions have locks at present. */
+  readonly hasRivals: boolean
   /** False for the table of a large statement, which no other transaction can see. */
   needsLocks(mark: RowMark): boolean
   /** The tuples of the batch are no longer needed. */
