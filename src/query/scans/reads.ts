@@ -13,12 +13,11 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Slice, WeighedSlice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-filters.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
-import { likePrefix } from '../../sql/functions/like.ts'
-import { chooseAccessPath } from '../../sql/planner/access-path.ts'
-import { testOfValues } from '../../sql/planner/index-matching.ts'
-import { estimatorOfValues } from '../../sql/planner/table-estimator.ts'
+import { conjunctsOf } from '../../sql/expression-binder/conditions.ts'
+import { searchPath } from '../../sql/planner/search-path.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -196,6 +195,7 @@ export class SqlReads {
     const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
     const matches = condition === null ? null : compile(condition)
+    const conjuncts = condition === null ? [] : conjunctsOf(condition)
     const row = new StoredRow(frame.context.meter)
     const visitRecord: VisitBorrowedRow = (record) => {
       frame.context.beginRow?.()
@@ -211,22 +211,15 @@ export class SqlReads {
         memory.release()
         state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
         const tableRows = call.tables.rowsOf(table.id)
-        const hasBeginning = (pattern: Expression): boolean =>
-          pattern.kind === 'value' && likePrefix(frame.values[pattern.index] ?? null) !== ''
-        const request = {
-          tableRows,
-          where: condition,
-          order: [],
-          take: Number.POSITIVE_INFINITY,
-          hasBeginning,
-          estimator: estimatorOfValues(table, host.hosts.estimates, frame.values),
-          allows: () => true,
-          extremeOf: () => null,
-          holds: testOfValues(frame.values),
-        }
-        const access = chooseAccessPath(table, request)
+        const access = searchPath(table, condition, frame.values, {
+          ...host.hosts.estimates,
+          rowsOf: () => tableRows,
+        })
+        // P17 knows a row by its primary key, which only a fetch logs.
+        const entries = call.transaction?.snapshot ? undefined : entryFilter(table, access, conjuncts, frame)
+        visitRecord.span = spanSkipper(table, conjuncts, frame)
         const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
-        const read = { table, keyspace, access, from, tableRows, frame, memory, visit: visitRecord }
+        const read = { table, keyspace, access, from, tableRows, frame, memory, entries, visit: visitRecord }
         return metered(scanByAccess(read, pinned, ready), frame.context)
       },
       (outcome) => {

@@ -27,7 +27,6 @@ export function explainGeneric(
 ): StatementOutcome {
   const { parsed, definitions, namespace } = call
   const { statement } = parsed
-  const rowsOf = (table: number): number => host.hosts.tables.rowsOf(table)
   const contextOf = (inputs: StatementInputs): PlanContext => ({
     definitions,
     namespace,
@@ -64,7 +63,7 @@ export function explainGeneric(
   const select = plan.computed && planStatement(plan.computed.select.query, contextOf(inputs))
   const query = select === null ? [] : explainSelect(select, valuesOf(select.taken, generic))
   return linesResult(call, options, [
-    ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, rowsOf }),
+    ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, estimates: host.hosts.estimates }),
     line,
   ])
 }

@@ -44,7 +44,7 @@ export function runExplain(
     plan,
     values: evaluateAll(plan.values, { values: inputs.values, context }),
     query,
-    rowsOf: (table) => host.hosts.tables.rowsOf(table),
+    estimates: { ...host.hosts.estimates, rowsOf: (table) => call.tables.rowsOf(table) },
   })
   done(linesResult(call, options, lines))
 }

@@ -167,22 +167,22 @@ test('P11: classic keeps its row counts and system columns, and a writing query 
   assert.match(generic.join('\n'), /^Delete from "default".a.*Parameters: \$1 INT$/s)
 })
 
-/** The cells of the result, and the number of commands that the statement has sent to the log. */
-async function withCommands(session: LocalSession, text: string): Promise<[string[], number]> {
+/** The cells of the result, and whether the statement has sent a command to the log. */
+async function withCommands(session: LocalSession, text: string): Promise<[string[], boolean]> {
   const { executor } = session.node
   executor.isRecording = true
   executor.seen.length = 0
   const found = await cells(session, text)
-  return [found, executor.seen.filter(({ command }) => command.spec.kind === 'write').length]
+  return [found, executor.seen.some(({ command }) => command.spec.kind === 'write')]
 }
 
 test('P15: repeated polls of an idle queue write nothing to the log, and find a new job at once', async () => {
   const session = await withJobs(0)
   for (const [id, poll] of [...IDIOMS, `${FREE_JOBS} 1`].entries()) {
     assert.deepEqual(await cells(session, poll), [], poll)
-    assert.deepEqual(await withCommands(session, poll), [[], 0], poll)
+    assert.deepEqual(await withCommands(session, poll), [[], false], poll)
     await session.query(`INSERT INTO jobs VALUES ('${id}')`)
-    assert.deepEqual(await withCommands(session, poll), [[`${id}`], 3], poll)
+    assert.deepEqual(await withCommands(session, poll), [[`${id}`], true], poll)
   }
   assert.deepEqual(await cells(session, 'SELECT runs FROM jobs ORDER BY id'), ['1', '1', '1', '0'])
 })

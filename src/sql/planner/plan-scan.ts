@@ -90,11 +90,11 @@ const isNotTrue = (value: Value): boolean => value !== true
  * Decides an optional condition such as $1 IS NULL OR x = $1. The plan then depends on the parameter, so this is done
  * only for a column that a key or index has.
  */
-function withoutOptional(
+export function withoutOptional(
   condition: Expression,
   table: TableDefinition,
   holds: ValueTest,
-  planning: Planning,
+  planning: Pick<Planning, 'allows'>,
 ): readonly Expression[] {
   const [switches, [branch, other]] = partition(branchesOf(condition), ({ kind }) => kind === 'value')
   if (switches.length === 0 || branch === undefined || isVolatile(condition)) return [condition]

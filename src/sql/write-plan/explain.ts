@@ -5,10 +5,12 @@
 
 import type { Expression } from '../expression/expression.ts'
 import { printName } from '../names/print-name.ts'
-import { chooseAccessPath } from '../planner/access-path.ts'
+import { type AccessPath, chooseAccessPath } from '../planner/access-path.ts'
 import { nameOf, rowsText, scanText, shortened } from '../planner/explain.ts'
+import { searchPath } from '../planner/search-path.ts'
+import type { EstimateSource } from '../planner/statistics.ts'
 import { checkText, columnTypeText, defaultText } from '../printer/describe.ts'
-import { type PrintedValue, printOver } from '../printer/expression.ts'
+import { Placeholder, type PrintedValue, printOver } from '../printer/expression.ts'
 import {
   foreignKeysOf,
   type IndexDefinition,
@@ -30,14 +32,14 @@ export interface ExplainWriteInput {
   readonly values: readonly PrintedValue[]
   /** The plan of the query that is computed beforehand; empty if there is none. */
   readonly query: readonly string[]
-  readonly rowsOf: (table: number) => number
+  readonly estimates: EstimateSource
 }
 
 export function explainWrite(input: ExplainWriteInput): readonly string[] {
   const explained = { ...input, values: input.values.map(shortened) }
   const { plan, query } = explained
   const { table, access } = plan
-  const source = access === null ? query : rowLines(explained, access)
+  const source = access === null ? query : rowLines(explained, access, pathOf(input, access))
   const lines = source.length > 0 ? source : [`Values: ${rowsText(plan.rows.length)}`]
   return [
     headOf(explained),
@@ -92,18 +94,35 @@ function conflictNames(table: TableDefinition): (column: number) => string {
     column < EXCLUDED_COLUMNS ? nameOf(table, column) : `excluded.${nameOf(table, column - EXCLUDED_COLUMNS)}`
 }
 
+function pathOf(
+  { values, estimates }: ExplainWriteInput,
+  { table, condition, keys }: TargetAccess,
+): AccessPath {
+  const { rowsOf } = estimates
+  if (keys !== null) {
+    // Rows that are specified by primary key are never found through an index.
+    const request = {
+      tableRows: rowsOf(table.id),
+      where: condition,
+      order: [],
+      take: Number.POSITIVE_INFINITY,
+    }
+    return chooseAccessPath({ ...table, indexes: [] }, request)
+  }
+  // Statistics would take a parameter without a value for NULL, which matches nothing.
+  const isGeneric = values.some((value) => value instanceof Placeholder)
+  const known = values.map((value) => (value instanceof Placeholder ? null : value))
+  return searchPath(table, condition, known, isGeneric ? { rowsOf } : estimates)
+}
+
 /** Describes how the existing rows are found. */
 function rowLines(
-  { plan, values, rowsOf }: ExplainWriteInput,
+  { plan, values }: ExplainWriteInput,
   { table, condition, keys }: TargetAccess,
+  access: AccessPath,
 ): readonly string[] {
   const { template } = plan
   const target = template.kind === 'insert' ? template.source : template.target
-  // Rows that are specified by primary key are never found through an index.
-  const found = keys === null ? table : { ...table, indexes: [] }
-  const tableRows = rowsOf(table.id)
-  const request = { tableRows, where: condition, order: [], take: Number.POSITIVE_INFINITY }
-  const access = chooseAccessPath(found, request)
   const where = keys === null ? condition : (target?.condition ?? null)
   const print = (expression: Expression): string =>
     printOver(expression, values, (column) => nameOf(table, column))

@@ -26,9 +26,9 @@ import type { ReadRequest, RowReader } from './row-source.ts'
 import { type SpanFilter, spanFilterOf } from './span-filters.ts'
 
 /** Larger spans have a long row, which must be charged to the cost meter. */
-const MAX_SPAN_BYTES = 32 * 1024
+export const MAX_SPAN_BYTES = 32 * 1024
 /** Span filters run without a look at the time slice, so their number is limited. */
-const MAX_SPAN_FILTERS = 16
+export const MAX_SPAN_FILTERS = 16
 
 export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
   const { table, access, isDeleted, filter } = node
