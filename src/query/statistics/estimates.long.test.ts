@@ -11,10 +11,11 @@ const session = new CountingSession()
 before(() =>
   session.run(
     `CREATE TABLE t (id int PRIMARY KEY, tenant int, author int, name varchar(20), flag boolean, gone int,
-      price numeric, at timestamptz, tags int[])`,
+      price numeric, at timestamptz, tags int[], day date)`,
     'CREATE INDEX ON t (tenant); CREATE INDEX ON t (author); CREATE INDEX t_rest ON t ((id % 2)) WHERE flag',
     `INSERT INTO t SELECT g, CASE WHEN g % 2 = 0 THEN 1 ELSE g % 1000 END, g % 41, 'n' || g, g % 40 = 0,
-      nullif(g % 4, 0), g / 10.0, now() - (4500 - g) * interval '1 hour', ARRAY[g] FROM generate_series(1, 4000) g`,
+      nullif(g % 4, 0), g / 10.0, now() - (4500 - g) * interval '1 hour', ARRAY[g], date '2020-01-01' + g
+      FROM generate_series(1, 4000) g`,
     'CREATE TABLE tenants (id int PRIMARY KEY); INSERT INTO tenants SELECT generate_series(1, 1000)',
     'VACUUM ANALYZE',
   ),
@@ -50,6 +51,7 @@ test('O2: conditions are estimated for their values', async () => {
     "name::text LIKE 'n1%'",
     "at > now() - interval '600 hours'",
     'at < current_date',
+    "day < date '2020-01-01' + interval '3 months'",
   ])
     await assertEstimate(`SELECT * FROM t WHERE ${condition}`)
 })

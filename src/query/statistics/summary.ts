@@ -12,7 +12,7 @@ export type SampledValue = Value | undefined
 const MAX_COMMON = 100
 const MAX_BUCKETS = 100
 /** A value is common if its count exceeds that of a typical one by this many standard deviations. */
-const DEVIATIONS = 4
+const DEVIATIONS = 4.5
 /** The memory of a column's statistics without their lists. */
 const COLUMN_BYTES = 200
 

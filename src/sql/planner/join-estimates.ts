@@ -6,7 +6,7 @@ import { conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { plainIndexes } from '../schema/index-keys.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
-import { inputsOf, type JoinKey, type JoinNode, type PlanNode } from './plan.ts'
+import { inputsOf, type JoinKey, type JoinNode, type PlanNode, type ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 import { fixedColumn } from './table-estimator.ts'
@@ -45,10 +45,28 @@ export function joinedRows(
   return Math.min(MAX_ROWS, Math.max(1, left.rows * perRow[type], type === 'full' ? right.rows : 0))
 }
 
+/** The rows that `access` reads for one value of the keys, which alone select the fraction `ofKeys`. */
+export function rowsPerLookup(
+  scan: ScanNode,
+  access: ScanNode['access'],
+  keys: readonly JoinKey[],
+  ofKeys: number,
+  planning: Planning,
+): number {
+  const estimator = planning.estimatorOf(scan.table)
+  const rows = scan.access.tableRows * ofKeys
+  if (!estimator.hasStatistics) return Math.max(1, rows)
+  // The keys of one join are seldom independent, so the path's estimate shows only what other conditions add.
+  const independent = keys.reduce((all, [, key]) => all * (planning.distributionOf(key)?.average ?? 1), 1)
+  const narrowed = rows * Math.min(1, estimator.ofRanges(access) / independent)
+  // A key that the filter fixes may be a common one.
+  return Math.max(keys.every(([, key]) => isFixedIn(scan, key)) ? scan.rows : 1, narrowed)
+}
+
 const fixedColumns = new WeakMap<PlanNode, ReadonlySet<number>>()
 
 /** Whether a scan below the node limits the key to one value. */
-export function isFixedIn(node: PlanNode, key: Expression): boolean {
+function isFixedIn(node: PlanNode, key: Expression): boolean {
   return key.kind === 'column' && fixedColumnsOf(node).has(key.column)
 }
 

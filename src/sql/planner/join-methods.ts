@@ -4,14 +4,20 @@ import { isPointLookup } from '../executor/key-ranges.ts'
 import type { Expression } from '../expression/expression.ts'
 import { conjunction, usesOuterValue } from '../expression-binder/conditions.ts'
 import type { JoinConditions } from './conjuncts.ts'
-import { BUILD_COST, GET_COST, OVERFLOW_COST, PROBE_COST, ROW_COST, SEEK_COST } from './costs.ts'
-import { distinctKeys, isFixedIn, joinedRows } from './join-estimates.ts'
+import {
+  BUILD_COST,
+  GET_COST,
+  JOIN_LOOKUP_COST,
+  OVERFLOW_COST,
+  PROBE_COST,
+  ROW_COST,
+  SEEK_COST,
+} from './costs.ts'
+import { distinctKeys, joinedRows, rowsPerLookup } from './join-estimates.ts'
 import { type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
 import { lookupPath } from './plan-scan.ts'
 import { distinctOn, type Planning, type PlanScope } from './planning.ts'
 
-/** The cost of a row found in an index. */
-const INDEXED_ROW_COST = 30
 /** The rows that a hash table is expected to hold within the memory limit, and that a chunk of a lookup join holds. */
 const MAX_BUILD_ROWS = 300_000
 const CHUNK_ROWS = 80_000
@@ -112,16 +118,11 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   )
   // Each key must have one range, so that a batch of keys has a bounded number of them.
   if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
-  const estimator = planning.estimatorOf(right.table)
   const ofKeys = 1 / distinctKeys(used, planning)
-  // Other conditions may narrow the range of each key, and a key that the filter fixes may be a common one.
-  const rowsPerKey = Math.max(
-    used.every(([, key]) => isFixedIn(right, key)) && estimator.hasStatistics ? right.rows : 1,
-    tableRows * (estimator.hasStatistics ? Math.min(ofKeys, estimator.ofRanges(access)) : ofKeys),
-  )
+  const rowsPerKey = rowsPerLookup(right, access, used, ofKeys, planning)
   const keyCost = isPointLookup(right.table, access)
     ? GET_COST
-    : SEEK_COST + rowsPerKey * (access.index === null || access.isIndexOnly ? 1 : INDEXED_ROW_COST)
+    : SEEK_COST + rowsPerKey * (access.index === null || access.isIndexOnly ? 1 : JOIN_LOOKUP_COST)
   const read = left.rows * rowsPerKey
   const lookedUp = {
     ...right,

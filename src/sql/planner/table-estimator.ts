@@ -255,6 +255,10 @@ export class TableEstimator implements Estimator {
   /** Returns null unless the value is known before execution, and can be compared with those of the statistics. */
   #operandOf(value: Expression, type: SqlType): Expression | null {
     const { kind } = value.type.kind === 'array' ? value.type.element : value.type
+    if (type.kind === 'date' && isSameRepresentation(value.type.kind, 'timestamp')) {
+      const time = this.#operandOf(value, value.type)
+      return time && { kind: 'call', type, function: FUNCTION.cast, args: [time] }
+    }
     const isDecimal = [kind, type.kind].every((one) => one === 'decimal' || one === 'numeric')
     if (!isDecimal && !isSameRepresentation(kind, type.kind)) return null
     const { taken } = this.#values
