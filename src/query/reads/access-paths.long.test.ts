@@ -27,6 +27,15 @@ const PAGES: readonly (readonly [string, string, number])[] = [
   ['WHERE owner IS NULL', '7,107', 4],
   ['WHERE owner IS NULL OR owner = 1', '2,3,7,107', 8],
   ['WHERE gone IS NOT NULL ORDER BY gone DESC NULLS LAST LIMIT 1', '111', 4],
+  ['WHERE 1 = 0', '', 0],
+  ['WHERE note IN (NULL)', '', 0],
+  ['WHERE NOT (rank > 2)', '1,2', 4],
+  ["WHERE slug LIKE 's/_15.%' ESCAPE '/'", '15', 2],
+  ["WHERE upper(slug) = (SELECT 'S_5.')", '5', 2],
+  ['WHERE owner = coalesce(50, owner)', '100,101', 4],
+  ['WHERE CASE WHEN 1 = 1 THEN owner = 50 ELSE true END', '100,101', 4],
+  ['WHERE pinned <> false', '9,109', 4],
+  ['JOIN (VALUES (50)) v (n) ON owner = n OR rank = n WHERE gone IS NULL', '50,100,101', 6],
   ['WHERE pinned', '9,109', 4],
   ['WHERE pinned IS TRUE', '9,109', 4],
   ['WHERE pinned IS NOT FALSE', '9,109', 4],
@@ -43,7 +52,7 @@ const PAGES: readonly (readonly [string, string, number])[] = [
   ["JOIN (VALUES ('n3')) v (name) ON note = name AND mood = 'wild' AND pinned IS FALSE", '3', 2],
 ]
 
-for (const size of [250, 2_500]) {
+for (const size of [260, 2_600]) {
   test(`conditions become key ranges in a table of ${size} rows`, async () => {
     const session = await itemsOf(size)
     for (const [text, ids, most] of PAGES) {
@@ -52,8 +61,8 @@ for (const size of [250, 2_500]) {
     }
     const suffix = 'SELECT id FROM items WHERE kind = 1 AND id > 200 ORDER BY id LIMIT 2'
     assert.equal(`${await session.assertReads(suffix, 2)}`, '201,206')
-    const previous = `SELECT (SELECT note FROM items p WHERE p.kind = i.kind AND p.rank < i.rank ORDER BY rank DESC LIMIT 1)
-      FROM items i WHERE id BETWEEN 201 AND 205`
+    const previous = `SELECT (SELECT note FROM items p WHERE p.kind = i.kind AND p.rank < i.rank
+      ORDER BY rank DESC LIMIT 1) FROM items i WHERE id BETWEEN 201 AND 205`
     assert.equal(`${await session.assertReads(previous, 220)}`, 'n196,n197,n198,n199,n200')
     await session.assertReads("UPDATE items SET note = '' WHERE owner IS NULL OR pinned", 30)
   })

@@ -74,7 +74,8 @@ class RandomTable {
       (name) => name + this.#pick([direction, direction, direction, ' DESC NULLS LAST', '']),
     )
     const limit = this.#pick(['', 'LIMIT 2', 'LIMIT 2 OFFSET 3'])
-    return `SELECT ${this.#pick([keys, keys, ['*']])} FROM @ WHERE ${where} ORDER BY ${[...order, `id${direction}`]} ${limit}`
+    const items = this.#pick([keys, keys, ['*']])
+    return `SELECT ${items} FROM @ WHERE ${where} ORDER BY ${[...order, `id${direction}`]} ${limit}`
   }
 
   #point(name: string): string {
@@ -85,10 +86,16 @@ class RandomTable {
   #test(name: string): string {
     const own = {
       boolean: [name, `NOT ${name}`, `${name} IS NOT TRUE`],
-      text: [`${name} LIKE 'a%'`, `${name} LIKE 'a\\_%'`],
+      text: [`${name} LIKE 'a%'`, `${name} LIKE 'aa_%' ESCAPE 'a'`, `${name} LIKE 'a\\_%'`],
     }[this.#types.get(name) ?? '']
     const bounds = ['<', '<=', '>', '>='].map((sign) => `${name} ${sign} ${this.#value(name)}`)
-    return this.#pick([...bounds, ...(own ?? []), this.#point(name), `${name} IS NOT NULL`])
+    return this.#pick([
+      ...bounds,
+      `NOT ${this.#pick(bounds)}`,
+      ...(own ?? []),
+      this.#point(name),
+      `${name} IS NOT NULL`,
+    ])
   }
 
   /** A condition like that of keyset pagination, with any signs, and sometimes with values that do not agree. */

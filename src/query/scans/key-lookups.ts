@@ -6,8 +6,9 @@ import { RowView } from '../../storage/lsm/row-view.ts'
 import type { SlicedRead, VisitBorrowedRow, VisitValue } from '../../storage/lsm/types.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 
-/** The keys of one read of the store, which are prepared without a look at the time slice. The first is small, for LIMIT. */
+/** The keys of one read of the store, which are prepared without a look at the time slice. */
 const LOOKUP_KEYS = 512
+/** The first read is small, for LIMIT. */
 const FIRST_KEYS = 64
 /** The memory overhead of one key. */
 export const KEY_BYTES = 40

@@ -128,7 +128,7 @@ export class EntryRow implements Tuple {
     return this.#decode(position, at).values[0] as Value
   }
 
-  /** The offset in the entry's buffer of a primary key that is one integer, or -1. Making a string of the entry is slow. */
+  /** The offset in the entry's buffer of a primary key that is one integer, or -1. */
   #integerKeyAt(): number {
     const { types, keyTypes, sizes } = this.#layout
     const { start, end, keyStart = -1, keyEnd = 0 } = this.#entry

@@ -230,7 +230,10 @@ function edgeOf(
 ): ByteString | null {
   const value = constantOf(bound.value, frame)
   if (bound.isPattern) {
-    const prefix = coder.textPrefix(points, likePrefix(value))
+    const prefix = coder.textPrefix(
+      points,
+      likePrefix(value, bound.escapeChar && constantOf(bound.escapeChar, frame)),
+    )
     return isEnd ? endOfPrefix(prefix) : prefix
   }
   const values = [...points, value]

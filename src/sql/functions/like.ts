@@ -112,11 +112,22 @@ export function matcherOf(pattern: string, escapeChar: string): Matcher {
 }
 
 /** The prefix that every match starts with. It is '' if there is none, or if the pattern has escapes. */
-export function likePrefix(pattern: Value): string {
-  if (typeof pattern !== 'string' || /\\(?![%_])/.test(pattern)) return ''
-  const end = pattern.search(/(?<!\\)[%_]/)
-  return (end === -1 ? pattern : pattern.slice(0, end)).replaceAll('\\', '')
+export function likePrefix(pattern: Value, escapeChar: Value = '\\'): string {
+  if (typeof pattern !== 'string' || typeof escapeChar !== 'string') return ''
+  // An invalid escape must still fail for the first row.
+  if (escapeChar.length > 1 || (escapeChar !== '' && pattern.endsWith(escapeChar))) return ''
+  let prefix = ''
+  let isEscaped = false
+  for (const char of pattern) {
+    const isWildcard = char === '%' || char === '_'
+    if (isWildcard !== isEscaped || prefix.length >= MAX_PREFIX_LENGTH) break
+    isEscaped = char === escapeChar
+    if (!isEscaped) prefix += char
+  }
+  return prefix
 }
+
+const MAX_PREFIX_LENGTH = 256
 
 /** Returns the end of the piece if it matches at `from`; otherwise minus the number of characters compared. */
 function matchAt(text: string, from: number, { units, start, end }: Piece): number {

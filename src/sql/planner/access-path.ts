@@ -22,6 +22,7 @@ import {
   boundsWithTies,
   type IndexRanges,
   isUniqueRanges,
+  MAX_RANGES,
   rangeCount,
   rangesOf,
   WHOLE_TABLE,
@@ -72,7 +73,7 @@ export interface AccessRequest extends ValueKnowledge {
   readonly holds?: ValueTest
   /** For each column, how often the statement refers to it, with `where`. If absent, it needs whole rows. */
   readonly references?: ReadonlyMap<number, number> | undefined
-  /** The values that a lookup join supplies. A path that uses one is preferred, and has a single range. */
+  /** The values that a lookup join supplies. A path that uses one is preferred. */
   readonly joinKeys?: readonly Expression[]
   /** What is left of MAX_UNION_WORK, if several requests share it. */
   readonly unionWork?: { left: number }
@@ -84,13 +85,12 @@ export function fitsTableSize(plannedRows: number, tableRows: number): boolean {
   return factor < SIZE_FACTOR && factor > 1 / SIZE_FACTOR
 }
 
-/** The most point lookups in one path. Beyond this, a range is scanned instead. */
-const MAX_RANGES = 10_000
 /** Below this many rows, any access path is fast. */
 const SMALL_TABLE = 100
 const SIZE_FACTOR = 4
 const MAX_RIVALS = 3
 const MAX_RIVAL_RANGES = 256
+/** The rivals are tried once a scan has this many times its estimated rows. */
 const DIVE_FACTOR = 10
 const FILTER_RISK = 4
 /** Planning cannot pause, so a statement weighs only so many pairs of an index and a condition for its unions. */
@@ -238,9 +238,9 @@ class PathSearch {
 
   #candidate(index: IndexDefinition | null, given: ColumnConstraints): PathCandidate {
     const request = this.#request
-    const { tableRows, holds, joinKeys } = request
+    const { tableRows, holds } = request
     const { conditions, constraints, order } = this.#inTermsOf(index, given)
-    const found = rangesOf(this.#table, index, constraints, joinKeys === undefined ? MAX_RANGES : 1, request)
+    const found = rangesOf(this.#table, index, constraints, request)
     const { points, low, high, skipsNulls } = found.ranges
     const used = new Set(found.used)
     const enforced = new Set<Expression>()

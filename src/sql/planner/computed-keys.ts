@@ -17,6 +17,7 @@ import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest } from './sourc
 
 /** A comparison of a column with a calculation that is the same for all rows. */
 interface ComputedKey {
+  /** -1 for an expression, which an index may have. */
   readonly column: number
   readonly expression: Expression
   readonly slot: number
@@ -42,14 +43,16 @@ export function withComputedKeys(
   const own = new Map(tables.map(({ relation }) => [relation, [] as Expression[]]))
   for (const conjunct of where) {
     const [relation = -1, other] = relationsIn(conjunct)
-    if (other === undefined && isMovable(conjunct)) own.get(relation)?.push(conjunct)
+    if (other === undefined && isMovable(keys.get(conjunct)?.conjunct ?? conjunct))
+      own.get(relation)?.push(conjunct)
   }
   const order = from.kind === 'table' ? request : ANY_ORDER
   const used = new Set(
     tables.flatMap((one) => usedValues(one, own.get(one.relation) ?? [], keys, order, scope)),
   )
   for (const [conjunct, { column, expression, value }] of keys) {
-    const isKept = hasSubquery(expression) ? tables.some((one) => isIndexed(one, column)) : used.has(value)
+    const isKept =
+      used.has(value) || (hasSubquery(expression) && tables.some((one) => isIndexed(one, column)))
     if (!isKept) keys.delete(conjunct)
   }
   return {
@@ -60,20 +63,28 @@ export function withComputedKeys(
 
 function computedKeyOf(conjunct: Expression, { planning }: PlanScope): ComputedKey | null {
   const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
-  const [column, expression] = left?.kind === 'column' ? [left, right[0]] : [right[0], left]
-  if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || expression?.kind !== 'call')
+  const [column, expression] =
+    left !== undefined && columnsOf(left).size > 0 ? [left, right[0]] : [right[0], left]
+  if (operator === 'in' || operator === '<>' || column === undefined || expression?.kind !== 'call')
     return null
   if (isVolatile(expression) || columnsOf(expression).size > 0) return null
+  if (!isMovable(column) || columnsOf(column).size === 0) return null
   const slot = planning.newSlot()
   const value = outerValue(expression.type, slot)
   const call = conjunct as CallExpression
   const args = call.args.map((arg) => (arg === expression ? value : arg))
-  return { column: column.column, expression, slot, value, conjunct: { ...call, args } }
+  return {
+    column: column.kind === 'column' ? column.column : -1,
+    expression,
+    slot,
+    value,
+    conjunct: { ...call, args },
+  }
 }
 
 /**
  * The values that the table's access path would use if `keys` were computed. An index may have few distinct values, so
- * they narrow a path but do not displace one, and only a whole primary key displaces a hash table.
+ * without statistics they narrow a path but do not displace one, and only a whole primary key displaces a hash table.
  */
 function usedValues(
   source: TableSource,
@@ -84,14 +95,17 @@ function usedValues(
 ): readonly (Expression | undefined)[] {
   if (!conjuncts.some((one) => keys.has(one))) return []
   const computed = conjuncts.map((one) => keys.get(one)?.conjunct ?? one)
-  const before = planScan(source, conjuncts, request, scope.planning).access
+  const before = planScan(source, conjuncts.filter(isMovable), request, scope.planning).access
   const after = planScan(source, computed, request, scope.planning).access
   const isHashed =
     !before.points.flat().some(usesOuterValue) &&
     isWorthHashing(before.tableRows, scope) &&
-    correlatedConditions(conjuncts).keys.length > 0
+    correlatedConditions(conjuncts.filter(isMovable)).keys.length > 0
+  const isSelective = after.low === null && after.high === null && after.cost * scope.runs < before.cost
   const isBetter =
-    isPointLookup(source.table, after) || (!isHashed && (!isNarrowed(before) || after.index === before.index))
+    isPointLookup(source.table, after) ||
+    (isSelective && scope.planning.estimatorOf(source.table).hasStatistics) ||
+    (!isHashed && (!isNarrowed(before) || after.index === before.index))
   // A calculation can fail, so it is not done early for the little that the key suffix of an index adds.
   const columns = [...after.points, [after.low?.value, after.high?.value]].slice(
     0,

@@ -14,6 +14,7 @@ export interface RangeBound {
   readonly isIncluded: boolean
   /** `value` is a LIKE pattern, and the bound covers all strings with its prefix. */
   readonly isPattern: boolean
+  readonly escapeChar?: Expression | undefined
   /** Another bound on the same end. Which is tighter depends on the values. */
   readonly also?: RangeBound | undefined
   /** Conditions that hold for the matching rows whose column equals `value`, and their bound on the next column. */
@@ -117,10 +118,10 @@ function byColumn(all: readonly (readonly [number, ColumnComparison])[]): Column
     } else if (constraint.boundsFrom.length < MAX_BOUNDS) {
       constraint.boundsFrom.push(at)
       constraint.isNotNull = true
-      const [value] = values
+      const [value, escapeChar] = values
       if (value === undefined) continue
       const isPattern = operator === 'like'
-      const bound = { value, isIncluded: operator !== '<' && operator !== '>', isPattern, ties }
+      const bound = { value, isIncluded: operator !== '<' && operator !== '>', isPattern, escapeChar, ties }
       if (isPattern || operator.startsWith('>')) constraint.low = appended(constraint.low, bound)
       if (isPattern || operator.startsWith('<')) constraint.high = appended(constraint.high, bound)
     }
@@ -181,7 +182,15 @@ const TESTS = new Map<number, readonly [readonly Expression[], readonly Expressi
   [FUNCTION.isFalse, [[IS_FALSE], [IS_TRUE, IS_NULL]]],
 ])
 
-/** A boolean column, or a column with IS NULL, IS TRUE or IS FALSE, under any number of NOTs. */
+const OPPOSITES = new Map<number, number>([
+  [FUNCTION.notEqual, FUNCTION.equal],
+  [FUNCTION.less, FUNCTION.greaterOrEqual],
+  [FUNCTION.lessOrEqual, FUNCTION.greater],
+  [FUNCTION.greater, FUNCTION.lessOrEqual],
+  [FUNCTION.greaterOrEqual, FUNCTION.less],
+])
+
+/** A boolean column, a column with IS NULL, IS TRUE or IS FALSE, or the negation of one of these or of a comparison. */
 function flagComparison(condition: Expression, isNegated = false): ColumnComparison | null {
   if (condition.kind === 'column')
     return {
@@ -193,6 +202,9 @@ function flagComparison(condition: Expression, isNegated = false): ColumnCompari
   if (condition.kind !== 'call') return null
   const [operand] = condition.args
   if (condition.function === FUNCTION.not) return flagComparison(operand as Expression, !isNegated)
+  const opposite = isNegated ? OPPOSITES.get(condition.function) : undefined
+  const negation = opposite === undefined ? null : columnComparison({ ...condition, function: opposite })
+  if (negation !== null) return { ...negation, hasFlags: true }
   const values = TESTS.get(condition.function)?.[isNegated ? 1 : 0]
   if (values === undefined || operand?.kind !== 'column') return null
   return { column: operand.column, operator: values.length > 0 ? 'in' : 'not null', values, hasFlags: true }
@@ -215,9 +227,14 @@ function patternComparison(
 ): ColumnComparison | null {
   if (condition.kind !== 'call' || condition.function !== FUNCTION.like) return null
   const [left, pattern, escapeChar] = condition.args
-  if (left?.kind !== 'column' || pattern === undefined || escapeChar !== undefined) return null
+  if (
+    left?.kind !== 'column' ||
+    pattern === undefined ||
+    (escapeChar !== undefined && escapeChar.kind !== 'value')
+  )
+    return null
   return hasBeginning?.(pattern) === true
-    ? { column: left.column, operator: 'like', values: [pattern] }
+    ? { column: left.column, operator: 'like', values: condition.args.slice(1) }
     : null
 }
 

@@ -22,8 +22,9 @@ export const RUN_COST = 100
 /** Added for each row of a hash table that is not expected to fit in memory, so that almost any other plan wins. */
 export const OVERFLOW_COST = 100
 
-/** A sort of up to the first number of rows costs SORT_COST for each. The second is what it is expected to have room for. */
+/** Beyond this many rows, each doubling adds SORT_COST for each row. */
 const SMALL_SORT_ROWS = 64
+/** The rows that a sort is expected to hold within the memory limit. */
 const MAX_SORT_ROWS = 100_000
 
 /** The cost of a sort that returns only the first `take` of its rows. */

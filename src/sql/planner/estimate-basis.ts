@@ -144,7 +144,7 @@ function isPredictable(expression: Expression): boolean {
 }
 
 /** Gives up on expensive operands, without charging the statement for them a second time. */
-class OperandMeter implements Meter {
+export class OperandMeter implements Meter {
   readonly heldBytes = 0
   #left = MAX_OPERAND_COST
   #failure: SqlFailure | null = null

@@ -1,7 +1,7 @@
 /** Planning of FROM and WHERE: pushes each condition down as far as it goes, and joins the sources. */
 
 import { type JoinSource, leavesOf, type Source } from '../binder/bound-query.ts'
-import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
+import { type ColumnExpression, columnNumber, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { type CallExpression, columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
 import { hasSubquery, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
@@ -17,6 +17,7 @@ import {
   relationsIn,
   relationsOfSource,
 } from './conjuncts.ts'
+import { ROW_COST } from './costs.ts'
 import { equivalences, type JoinItem, joinItems } from './join-items.ts'
 import { lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, orderJoins, type Part } from './join-order.ts'
@@ -234,11 +235,13 @@ export function withLateJoins(
 
 /** A smaller table is as quickly compared row by row as it is searched. */
 const MIN_RANGE_JOIN_ROWS = 200
+/** The most nodes of a filter that is planned a second time. */
+const MAX_RANGE_JOIN_FILTER = 100
 
 /**
  * Replaces nested loops over whole tables by lateral joins, which read only the key ranges that each row selects. The
- * width of these ranges is unknown, so this follows the choice of the join order, and spares a table with a filter,
- * which may have few rows left. A wide range then costs at most a few times as much as the nested loop.
+ * width of these ranges is unknown, so this follows the choice of the join order. Without statistics it spares a
+ * table with a filter, which may have few rows left. A wide range then costs at most a few nested loops.
  */
 function withRangeJoins(
   node: PlanNode,
@@ -258,7 +261,14 @@ function withRangeJoins(
   if (type !== 'inner' && type !== 'left') return join
   const on = conjunctsOf(condition)
   const rangeJoin = (outer: PlanNode, scan: PlanNode): PlanNode | null => {
-    if (scan.kind !== 'scan' || scan.filter !== null || scan.access.tableRows < MIN_RANGE_JOIN_ROWS)
+    if (scan.kind !== 'scan' || scan.access.tableRows < MIN_RANGE_JOIN_ROWS) return null
+    const filter = scan.filter && renumbered(scan.filter, (id) => columnNumber(scan.relation, id))
+    if (
+      filter !== null &&
+      (!scan.isRepeatable ||
+        nodesOf(filter) > MAX_RANGE_JOIN_FILTER ||
+        !scope.planning.estimatorOf(scan.table).hasStatistics)
+    )
       return null
     const source = {
       kind: 'table',
@@ -268,8 +278,13 @@ function withRangeJoins(
     } as const
     chargeCopies(scope.planning.statement.context.inputs, nodesOf(condition))
     const { inner, parameters } = lateralScope(source, on, scope)
-    const ranges = planFrom(source, on, ANY_ORDER, { ...inner, runs: 1 })
-    return ranges.cost < scan.cost ? { ...lateralJoin(type, outer, ranges, parameters), rows, cost } : null
+    const ranges = planFrom(source, filter === null ? on : [...conjunctsOf(filter), ...on], ANY_ORDER, {
+      ...inner,
+      runs: 1,
+    })
+    const loopCost =
+      filter === null ? scan.cost : Math.min(scan.cost, scan.cost / outer.rows + ROW_COST * scan.rows)
+    return ranges.cost < loopCost ? { ...lateralJoin(type, outer, ranges, parameters), rows, cost } : null
   }
   if (type === 'left' || keepsOrder) return rangeJoin(left, right) ?? join
   const [smaller, larger] = left.rows <= right.rows ? [left, right] : [right, left]

@@ -4,6 +4,7 @@
  */
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
@@ -19,6 +20,7 @@ import { compareValues } from '../types/compare.ts'
 import { isSameType } from '../types/compatibility.ts'
 import type { Value } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
+import { OperandMeter } from './estimate-basis.ts'
 
 /** Whether a part of the query that uses no column passes `test` in every execution of the plan. */
 export type ValueTest = (part: Expression, test: (value: Value) => boolean) => boolean
@@ -27,8 +29,9 @@ export type ValueTest = (part: Expression, test: (value: Value) => boolean) => b
 const PAIRS_MAX = 1_000
 /** The key at position n of an index stands in the rewritten query as the column with this number plus n. */
 const FIRST_KEY_COLUMN = 60_000
+/** Probes run whenever the plan is used. */
+const MAX_PROBES = 1_000
 const MAX_PROBED_NODES = 40
-const COMBINING: ReadonlySet<number> = new Set([FUNCTION.and, FUNCTION.or, FUNCTION.case, FUNCTION.coalesce])
 
 /** For a plan that is used once, with these values. */
 export function testOfValues(values: readonly Value[]): ValueTest {
@@ -46,30 +49,33 @@ export function testOfInputs(inputs: StatementInputs, taken: readonly Expression
     if (part.kind === 'call' && taken !== null) return false
     if (part.kind === 'value' && part.isOuter === true) return false
     const source = part.kind === 'value' && taken !== null ? taken[part.index] : part
-    if (source === undefined || nodesOf(source) > MAX_PROBED_NODES || !isCheap(source)) return false
-    return !usesStatementContext(source) && assume(inputs, 0, probeOf(source, test)) === true
+    if (source === undefined || nodesOf(source) > MAX_PROBED_NODES || !isComputable(source)) return false
+    // Only the inference of ON CONFLICT, which has nothing hoisted, must not give up.
+    const isOptional = taken !== null
+    if (
+      usesStatementContext(source) ||
+      (isOptional && source.kind === 'call' && inputs.assumptions.length > MAX_PROBES)
+    )
+      return false
+    return assume(inputs, 0, probeOf(source, test, isOptional ? OperandMeter : QueryMeter)) === true
   }
 }
 
-/** A probe runs whenever the plan is used, so it may only convert, compare and concatenate. */
-function isCheap(part: Expression): boolean {
+/** Whether it needs neither a row nor the gateway's context. */
+function isComputable(part: Expression): boolean {
   if (part.kind !== 'call') return part.kind !== 'column'
-  const isSimple =
-    part.args.length === 1 ||
-    COMBINING.has(part.function) ||
-    comparisonOf(part) !== null ||
-    functionOf(part.function).names.includes('||')
-  return isSimple && part.args.every(isCheap)
+  return (part.args.length === 1 || functionOf(part.function).isFrozen) && part.args.every(isComputable)
 }
 
 function probeOf(
   source: Expression,
   test: (value: Value) => boolean,
+  ProbeMeter: new () => Meter,
 ): (value: Value, values: readonly Value[]) => boolean {
   if (source.kind === 'value') return (_value, values) => test(values[source.index] as Value)
   return (_value, values) => {
     try {
-      return test(evaluateOnce(source, { values, context: immutableContext(new QueryMeter()) }))
+      return test(evaluateOnce(source, { values, context: immutableContext(new ProbeMeter()) }))
     } catch (error) {
       if (error instanceof SqlFailure) return false
       throw error

@@ -26,16 +26,18 @@ export interface IndexRanges {
 
 export const WHOLE_TABLE: IndexRanges = { index: null, points: [], low: null, high: null, skipsNulls: false }
 
+/** The most point lookups in one path. Beyond this, a range is scanned instead. */
+export const MAX_RANGES = 10_000
+const MAX_LOOKUP_RANGES = 8
 /** The most columns that continue the bound of a row comparison. */
 const MAX_TIE_COLUMNS = 3
 
-/** `used` are the positions of the conditions that the ranges come from. A list that exceeds `maxRanges` is left out. */
+/** `used` are the positions of the conditions that the ranges come from. */
 export function rangesOf(
   table: TableDefinition,
   index: IndexDefinition | null,
   constraints: ColumnConstraints,
-  maxRanges: number,
-  { allows }: ValueKnowledge,
+  { allows, joinKeys }: ValueKnowledge & { readonly joinKeys?: readonly Expression[] },
 ): { readonly ranges: IndexRanges; readonly used: readonly number[] } {
   const columns = rangeColumns(table, index)
   const points: (readonly Expression[])[] = []
@@ -46,6 +48,7 @@ export function rangesOf(
     if (found === undefined) break
     const isSuffix = index !== null && at >= index.columns.length
     if (isSuffix && allows?.('key suffixes') !== true) break
+    const maxRanges = joinKeys === undefined ? MAX_RANGES : maxLookupRanges(points, found.points, joinKeys)
     // Rows whose whole primary key is known are better read by that key.
     const most = !isSuffix ? maxRanges / rangeCount(points) : at < columns.length - 1 ? 1 : 0
     if (found.points !== null && found.points.length <= most) {
@@ -62,6 +65,18 @@ export function rangesOf(
     break
   }
   return { ranges, used }
+}
+
+/** A lookup join holds the ranges of many keys, so it uses a list only if it is short and leads to the join key. */
+function maxLookupRanges(
+  points: IndexRanges['points'],
+  list: readonly Expression[] | null,
+  joinKeys: readonly Expression[],
+): number {
+  const hasKey = points.some(([point]) => joinKeys.includes(point as Expression))
+  const isShort =
+    list !== null && list.length <= MAX_LOOKUP_RANGES && list.every(({ type }) => type.kind !== 'array')
+  return isShort && !hasKey ? MAX_LOOKUP_RANGES : rangeCount(points)
 }
 
 /** The entries of a unique index do not end with the primary key. */

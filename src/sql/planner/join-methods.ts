@@ -13,6 +13,7 @@ import {
   ROW_COST,
   SEEK_COST,
 } from './costs.ts'
+import { rangeCount } from './index-ranges.ts'
 import { distinctKeys, joinedRows, rowsPerLookup } from './join-estimates.ts'
 import { type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
 import { lookupPath } from './plan-scan.ts'
@@ -116,13 +117,13 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const used = keys.filter((_key, i) =>
     access.points.some(([point]) => point?.kind === 'value' && point.index === slots[i]),
   )
-  // Each key must have one range, so that a batch of keys has a bounded number of them.
-  if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
+  if (used.length === 0) return null
   const ofKeys = 1 / distinctKeys(used, planning)
   const rowsPerKey = rowsPerLookup(right, access, used, ofKeys, planning)
   const keyCost = isPointLookup(right.table, access)
-    ? GET_COST
-    : SEEK_COST + rowsPerKey * (access.index === null || access.isIndexOnly ? 1 : JOIN_LOOKUP_COST)
+    ? GET_COST * rangeCount(access.points)
+    : SEEK_COST * rangeCount(access.points) +
+      rowsPerKey * (access.index === null || access.isIndexOnly ? 1 : JOIN_LOOKUP_COST)
   const read = left.rows * rowsPerKey
   const lookedUp = {
     ...right,

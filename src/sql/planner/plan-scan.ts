@@ -2,10 +2,9 @@
 
 import type { TableSource } from '../binder/bound-query.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { type CallExpression, columnsOf, type Expression } from '../expression/expression.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
 import {
-  branchesOf,
   conjunction,
   conjunctsOf,
   isSameExpression,
@@ -14,13 +13,11 @@ import {
 import { isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { likePrefix } from '../functions/like.ts'
-import type { TableDefinition } from '../schema/definition.ts'
-import { indexedColumns } from '../schema/index-keys.ts'
 import { isSameType } from '../types/compatibility.ts'
 import type { Value } from '../types/value.ts'
 import { type AccessPath, type AccessRequest, chooseAccessPath } from './access-path.ts'
-import { partition } from './conjuncts.ts'
-import { testOfInputs, type ValueTest } from './index-matching.ts'
+import { testOfInputs } from './index-matching.ts'
+import { withoutOptional } from './optional-conditions.ts'
 import type { ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 
@@ -42,7 +39,7 @@ export function planScan(
   const tableRows = !isSystem ? rowsOf(table.id) : table.indexes.length > 0 ? CATALOG_ROWS : SYSTEM_ROWS
   planning.sizes.set(relation, { rows: tableRows, table })
   const holds = testOfInputs(inputs, planning.taken)
-  const conditions = conjuncts.flatMap((one) => withoutOptional(byId(one), table, holds, planning))
+  const conditions = withoutOptional(conjuncts.map(byId), table, holds, (rewrite) => planning.allows(rewrite))
   const filter = conjunction(conditions)
   const isOwn = order?.every(({ expression }) =>
     [...columnsOf(expression)].every((column) => relationOf(column) === relation),
@@ -83,31 +80,6 @@ export function planScan(
 }
 
 const hasPrefix = (pattern: Value): boolean => likePrefix(pattern) !== ''
-const isTrue = (value: Value): boolean => value === true
-const isNotTrue = (value: Value): boolean => value !== true
-
-/**
- * Decides an optional condition such as $1 IS NULL OR x = $1. The plan then depends on the parameter, so this is done
- * only for a column that a key or index has.
- */
-export function withoutOptional(
-  condition: Expression,
-  table: TableDefinition,
-  holds: ValueTest,
-  planning: Pick<Planning, 'allows'>,
-): readonly Expression[] {
-  const [switches, [branch, other]] = partition(branchesOf(condition), ({ kind }) => kind === 'value')
-  if (switches.length === 0 || branch === undefined || isVolatile(condition)) return [condition]
-  const used = columnsOf(condition)
-  const keys = [table.primaryKey, ...table.indexes.map((index) => [...indexedColumns(index)])]
-  if (!keys.flat().some((id) => used.has(id)) || !planning.allows('optional conditions')) return [condition]
-  if (!switches.every((one) => holds(one, isNotTrue)))
-    return switches.some((one) => holds(one, isTrue)) ? [] : [condition]
-  if (other === undefined) return conjunctsOf(branch)
-  return [
-    { ...(condition as CallExpression), args: branchesOf(condition).filter(({ kind }) => kind !== 'value') },
-  ]
-}
 
 /** Units of the cost meter for each condition of a table that a join might look up. */
 const CONDITION_COST = 600

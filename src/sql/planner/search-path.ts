@@ -13,7 +13,7 @@ import { isSameType } from '../types/compatibility.ts'
 import type { Value } from '../types/value.ts'
 import { type AccessPath, chooseAccessPath } from './access-path.ts'
 import { testOfValues } from './index-matching.ts'
-import { withoutOptional } from './plan-scan.ts'
+import { withoutOptional } from './optional-conditions.ts'
 import type { EstimateSource } from './statistics.ts'
 import { estimatorOfValues } from './table-estimator.ts'
 
@@ -30,7 +30,7 @@ export function searchPath(
   const conjuncts = condition === null ? [] : conjunctsOf(condition)
   return chooseAccessPath(table, {
     tableRows: estimates.rowsOf(table.id),
-    where: conjunction(conjuncts.flatMap((one) => withoutOptional(one, table, holds, { allows }))),
+    where: conjunction(withoutOptional(conjuncts, table, holds, allows)),
     order: [],
     take: Number.POSITIVE_INFINITY,
     estimator: estimatorOfValues(table, estimates, values),

@@ -156,7 +156,13 @@ export class MapStore implements EngineStore, StateView {
             : (visit.span?.(spanOf(range.slice(at, at - (at % SPAN_PERIOD) + SPAN_PERIOD))) ?? 0)
         return reading(
           reverse ? range.reverse() : range,
-          ({ key, value }) => visit(view.set(key, value)),
+          ({ key, value }, at) => {
+            if (at % 2 === 0 || value.length > MAX_POINTED_BYTES) return visit(view.set(key, value))
+            // As in a block, the key lies in the same buffer as the value.
+            const bytes = Buffer.concat([fromByteString(key), value])
+            view.point(bytes, 0, key.length, key.length, bytes.length)
+            return visit(view)
+          },
           visitSpan,
         )
       },
@@ -239,6 +245,7 @@ function rowsBetween(
   return rows.slice(start, Math.min(start + limit, to === null ? keys.length : lowerBound(keys, to)))
 }
 
+const MAX_POINTED_BYTES = 16
 const SPAN_PERIOD = 16
 const span = new RowSpan()
 

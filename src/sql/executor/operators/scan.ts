@@ -7,7 +7,8 @@ import type { RowSpan } from '../../../lib/row-span.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
-import { conjunctsOf } from '../../expression-binder/conditions.ts'
+import type { Expression } from '../../expression/expression.ts'
+import { comparisonOf, conjunctsOf } from '../../expression-binder/conditions.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import { GET_COST, LOOKUP_COST } from '../../planner/costs.ts'
 import type { NodeOf, ScanNode } from '../../planner/plan.ts'
@@ -49,6 +50,8 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
     const { frame, memory, scanned, execution, counts } = operator
     const filters = operator.filters.filter(({ column }) => relationOf(column) === node.relation)
     const scan = new Scan(operator, table, ids, conjuncts, filters)
+    if (node.isRepeatable && conjuncts.some(({ expression }) => isNeverTrue(expression, frame.values)))
+      return batchesOf(operator, scan.out, { step: () => 'done' })
     const planned = scanned?.access ?? access
     frame.context.beginRow?.()
     const path =
@@ -75,6 +78,15 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
     return batchesOf(operator, scan.out, reader, scanned?.budget)
   }
   return { node, columns, run }
+}
+
+/** ORMs write an empty list as 1 = 0 or IN (NULL). */
+function isNeverTrue(conjunct: Expression, values: readonly Value[]): boolean {
+  if (conjunct.kind === 'value') return values[conjunct.index] !== true
+  if (conjunct.kind !== 'call' || conjunct.args.length !== 2) return false
+  const [left, right] = conjunct.args
+  if (left?.kind !== 'column' || right?.kind !== 'value') return false
+  return values[right.index] === null && comparisonOf(conjunct) !== null
 }
 
 /** A filter, split into its loops over spans and the conjuncts that are left. */
