@@ -41,6 +41,8 @@ test('O2: conditions are estimated for their values', async () => {
     'gone IS NULL',
     'gone <> 1',
     'gone = 9',
+    'author < 4 AND (author < 2 OR author IN (2, 3))',
+    "at < statement_timestamp() AND at < 'infinity'",
     'gone NOT IN (1, 2)',
     'flag OR author = 3',
     'id % 2 = 1',

@@ -47,6 +47,12 @@ interface ColumnBound extends RangeBound {
   readonly isLow: boolean
 }
 
+interface ConditionFraction {
+  /** Undefined unless the condition uses exactly one. */
+  readonly column: number | undefined
+  readonly fraction: number
+}
+
 /** Only this many items of a list, and bounds of a column, are looked up. */
 const MAX_ITEMS = 32
 const MAX_BOUNDS = 4
@@ -75,7 +81,7 @@ export class TableEstimator implements Estimator {
   #frame: EvalFrame | undefined
   #matches = 0
   /** Ordering joins asks for the same estimates hundreds of times. */
-  readonly #conditions = new Map<Expression, number | ColumnBound>()
+  readonly #conditions = new Map<Expression, ColumnBound | ConditionFraction>()
   readonly #assumed = new Map<string, number>()
 
   constructor(table: TableDefinition, basis: EstimateBasis, values: EstimatedValues) {
@@ -136,17 +142,28 @@ export class TableEstimator implements Estimator {
     )
   }
 
+  /** Conditions on one column tend to imply each other, as x = 1 does x IS NOT NULL, so only the strictest counts. */
   #ofAll(conjuncts: readonly Expression[]): number {
     const ranges = new Map<number, ColumnBound[]>()
-    let fraction = 1
+    const fractions = new Map<number | Expression, number>()
+    const add = (key: number | Expression, fraction: number): void => {
+      fractions.set(key, Math.min(fraction, fractions.get(key) ?? 1))
+    }
     for (const conjunct of conjuncts.flatMap(conjunctsOf)) {
-      const found = this.#conditions.get(conjunct) ?? this.#ofCondition(conjunct) ?? selectivityOf(conjunct)
+      const found = this.#conditions.get(conjunct) ?? this.#analyze(conjunct)
       this.#conditions.set(conjunct, found)
-      if (typeof found === 'number') fraction *= found
+      if ('fraction' in found) add(found.column ?? conjunct, found.fraction)
       else ranges.set(found.column, [...(ranges.get(found.column) ?? []), found].slice(0, MAX_BOUNDS))
     }
-    for (const bounds of ranges.values()) fraction *= this.#ofBounds(bounds)
-    return fraction
+    for (const [column, bounds] of ranges) add(column, this.#ofBounds(bounds))
+    return [...fractions.values()].reduce((all, one) => all * one, 1)
+  }
+
+  #analyze(condition: Expression): ColumnBound | ConditionFraction {
+    const found = this.#ofCondition(condition) ?? selectivityOf(condition)
+    if (typeof found !== 'number') return found
+    const [column, other] = columnsOf(condition)
+    return { column: other === undefined ? column : undefined, fraction: found }
   }
 
   /** Returns null if the statistics say nothing about it. */

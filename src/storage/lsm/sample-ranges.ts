@@ -62,8 +62,11 @@ function* chosenCells(
   random: Random,
 ): Generator<ScanRange> {
   for (const cuts of all) {
-    for (let at = random.float() / fraction; at < cuts.count; at += 1 / fraction) {
-      const from = cuts.key(Math.floor(at))
+    // One random cell of each stride is taken, because a fixed distance could match a period of the data.
+    for (let start = 0, at = -1; start < cuts.count; start += 1 / fraction) {
+      at = Math.max(at + 1, Math.floor(start + random.float() / fraction))
+      if (at >= cuts.count) break
+      const from = cuts.key(at)
       // A key that cuts several sources belongs to the first of them.
       if (from >= end || all.find((other) => nextCut(other, from) === from) !== cuts) continue
       const after = `${from}\0`
