@@ -3,6 +3,7 @@
 import type { TableSource } from '../binder/bound-query.ts'
 import { relationOf } from '../binder/column-numbers.ts'
 import type { Expression, SortKey } from '../expression/expression.ts'
+import { usesOuterValue } from '../expression-binder/conditions.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { equalSides, isWithin } from './conjuncts.ts'
 import { type JoinProblem, orderJoins, type Part } from './join-order.ts'
@@ -49,6 +50,9 @@ export function orderedScan(
     planning.charge(PATH_COST * (conjuncts.length + source.table.indexes.length))
     const request = { order: wanted, take: read * scan.rows, requiresOrder: true }
     const node = planScan(source, conjuncts, request, planning)
+    // An equality with an outer row is usually a foreign key, whose few rows beat a walk of the table in order.
+    if (isCorrelated(scan) && !isCorrelated(node) && !planning.estimatorOf(source.table).hasStatistics)
+      return null
     return node.access.isOrdered ? part(node, wanted?.length ?? 0, read) : null
   }
   // A query without ORDER BY may have been promised the order of the primary key.
@@ -71,6 +75,10 @@ export function orderedScan(
     plans.push(by(prefix, Math.min(1, share + 1 / planning.groupsOf(varying, scan.rows))))
   }
   return cheapest(plans)
+}
+
+function isCorrelated({ access }: ScanNode): boolean {
+  return access.points.some((values) => values.some(usesOuterValue))
 }
 
 /**

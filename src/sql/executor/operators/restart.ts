@@ -32,8 +32,11 @@ export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile:
     }),
   ) as [Alternative, Alternative]
   function* run(operator: OperatorRun): Steps {
-    for (let cost = Math.max(MIN_BUDGET, node.inputs[1].cost); ; cost *= GROWTH) {
+    const { state } = operator.execution
+    // A subquery must not spend a wrong estimate again for each outer row.
+    for (let cost = Math.max(MIN_BUDGET, node.inputs[state.has(node) ? 0 : 1].cost); ; cost *= GROWTH) {
       if (yield* attempt(operator, early, cost)) return
+      state.set(node, true)
       if (yield* attempt(operator, whole, GROWTH * cost)) return
     }
   }
