@@ -115,7 +115,7 @@ function probedExtremes(
   for (const [i, aggregate] of aggregates.entries()) {
     if (i > 0 && !planning.allows('several probes')) return null
     const key = { expression: aggregate.args[0] as Expression, isDescending: isNamed(aggregate, 'max') }
-    const goal = { share: 1 / input.rows, isLimited: true, top: null }
+    const goal = { share: 1 / input.rows, isLimited: true, top: null, skipsNulls: true }
     const found = cheapest(
       [false, true].map((nullsFirst) =>
         inOrder(input, { ...goal, keys: [{ ...key, nullsFirst }] }, planning),

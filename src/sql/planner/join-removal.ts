@@ -18,7 +18,7 @@ export function withoutUnusedJoins(block: BoundQuery, planning: Planning): Bound
       leavesOf(right).some(({ relation }) => (counts.get(relation) ?? 0) > (own.get(relation)?.length ?? 0))
     )
       return false
-    if (hasVolatileParts(right, on, planning) || !(ignoresRepeats || hasAtMostOneMatch(right, on)))
+    if (hasVolatileParts(right, on, planning) || !(ignoresRepeats || hasAtMostOneMatch(right, on, planning)))
       return false
     if (!planning.allows('join removal')) return false
     for (const [relation, { length }] of own) counts.set(relation, (counts.get(relation) as number) - length)

@@ -1,9 +1,11 @@
 /** Ordered scans and joins: the two places where inOrder() plans again, with another access path or join order. */
 
 import type { TableSource } from '../binder/bound-query.ts'
-import { relationOf } from '../binder/column-numbers.ts'
+import { columnNumber, relationOf } from '../binder/column-numbers.ts'
 import type { Expression, SortKey } from '../expression/expression.ts'
+import { condition } from '../expression-binder/coerce.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { equalSides, isWithin } from './conjuncts.ts'
 import { type JoinProblem, orderJoins, type Part } from './join-order.ts'
@@ -34,10 +36,14 @@ export interface PlannedScan {
 
 export function orderedScan(
   planned: PlannedScan,
-  { keys, share }: OrderGoal,
+  { keys, share, skipsNulls }: OrderGoal,
   planning: Planning,
 ): OrderedPlan | null {
-  const { scan, source, conjuncts, order } = planned
+  const { scan, source, order } = planned
+  const conjuncts = [
+    ...planned.conjuncts,
+    ...(skipsNulls === true ? notNull(keys[0]?.expression, source) : []),
+  ]
   const part = (node: ScanNode, sorted: number, read: number): OrderedPlan => ({
     node: {
       ...node,
@@ -75,6 +81,13 @@ export function orderedScan(
     plans.push(by(prefix, Math.min(1, share + 1 / planning.groupsOf(varying, scan.rows))))
   }
   return cheapest(plans)
+}
+
+/** The condition that lets an index skip the NULLs of a column, if it can have any. */
+function notNull(key: Expression | undefined, { table, relation }: TableSource): readonly Expression[] {
+  if (key?.kind !== 'column') return []
+  const column = table.columns.find(({ id }) => columnNumber(relation, id) === key.column)
+  return column?.isNullable === true ? [condition(FUNCTION.not, [condition(FUNCTION.isNull, [key])])] : []
 }
 
 function isCorrelated({ access }: ScanNode): boolean {

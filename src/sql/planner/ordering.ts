@@ -21,6 +21,8 @@ export interface OrderGoal {
   readonly isLimited: boolean
   /** If set, the rows beyond this limit are certainly not needed. */
   readonly top: RowLimit | null
+  /** The rows whose first key is NULL may be left out. */
+  readonly skipsNulls?: boolean
 }
 
 /** The estimates of `node` cover only the goal's share of the rows. */
@@ -139,7 +141,7 @@ function orderedGroups(node: AggregateNode, goal: OrderGoal, planning: Planning)
   const streamed = (keys: readonly SortKey[]): OrderedPlan | null => {
     const expressions = keys.map(({ expression }) => expression)
     const share = Math.min(1, goal.share + 1 / planning.groupsOf(expressions, node.input.rows))
-    const found = inOrder(node.input, { ...goal, keys, share, top: null }, planning)
+    const found = inOrder(node.input, { keys, share, isLimited: goal.isLimited, top: null }, planning)
     if (found === null || !planning.allows('streamed groups')) return null
     const presorted = keys.slice(0, found.sorted) as ColumnOrder[]
     return above({ ...node, presorted }, { ...found, sorted: Math.min(found.sorted, goal.keys.length) })

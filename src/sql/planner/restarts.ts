@@ -46,17 +46,10 @@ function mayReadFar(node: PlanNode): boolean {
     case 'sort':
       return true
     case 'aggregate':
-      return !node.isFirst || mayReadFar(node.input) || mayStartWithNulls(node.input)
+      return !node.isFirst || mayReadFar(node.input)
     default:
       return inputsOf(node).some(mayReadFar)
   }
-}
-
-function mayStartWithNulls(node: PlanNode): boolean {
-  if (node.kind !== 'scan') return true
-  const { index, points } = node.access
-  const key = index?.columns[points.length]
-  return key !== undefined && node.table.columns.find(({ id }) => id === key)?.isNullable !== false
 }
 
 /** Whether a plan may have this many variants of the node. */
