@@ -33,6 +33,16 @@ async function load(posts: number): Promise<CountingSession> {
 const [small, large] = [await load(SMALL), await load(LARGE)]
 const PAGE = 4
 
+// The first site has three quarters of the visits, and each other site has one.
+await large.run(
+  'CREATE TABLE sites (id int PRIMARY KEY, name text UNIQUE)',
+  'CREATE TABLE visits (id int PRIMARY KEY, site int, note text)',
+  'CREATE INDEX ON visits (site)',
+  `INSERT INTO sites SELECT g, 's' || g FROM generate_series(1, ${LARGE / 4}) g`,
+  `INSERT INTO visits SELECT g, CASE WHEN g % 4 = 0 THEN g / 4 ELSE 1 END FROM generate_series(1, ${LARGE}) g`,
+  'ANALYZE sites, visits',
+)
+
 /** Compares a page with the first rows of a full sort, which MATERIALIZED forces. */
 async function assertPage(
   session: CountingSession,
@@ -152,6 +162,24 @@ test('O4: an ordered plan that does not find its rows restarts with the other pl
     await large.run('ROLLBACK')
   }
   await large.assertReads('SELECT max(at) FROM posts WHERE blog = 2', LARGE / 2)
+})
+
+test('O4: a join that finds far more rows than expected restarts with the ordered plan', async () => {
+  const query = `SELECT v.id, note FROM sites s JOIN visits v ON site = s.id WHERE name = 's1'`
+  await assertPage(large, query, '1 DESC', LARGE / 4)
+})
+
+test('O8: a join that keeps its order does not collect the matches of a very common key', async () => {
+  await assertPage(large, 'SELECT s.id, note FROM sites s LEFT JOIN visits ON site = s.id', '1', 300)
+})
+
+test('O8: a bound on ROW_NUMBER() is a limit', async () => {
+  const numbered = (window: string): string =>
+    `SELECT n FROM (SELECT row_number() OVER (${window}) AS n FROM posts) s`
+  const newest = numbered('ORDER BY at DESC')
+  assert.deepEqual(await large.assertReads(`${newest} WHERE n BETWEEN 2 AND 3`, 40), [['2'], ['3']])
+  assert.deepEqual(await small.run(`${newest} WHERE n <= -1`), [])
+  assert.equal((await small.run(`${numbered('PARTITION BY author')} WHERE n = 1`)).length, AUTHORS)
 })
 
 test('O4: volatile and locking queries do not restart', async () => {

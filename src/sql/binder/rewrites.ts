@@ -31,6 +31,7 @@ export const REWRITES = [
   'late joins',
   'late subqueries',
   'window order',
+  'row number limits',
   'aggregate shortcuts',
 
   // Subqueries and conditions

@@ -52,7 +52,13 @@ export function planResult(query: BoundQuery, relation: number, scope: PlanScope
     const found =
       keys.length > 0 || share < 1 ? inOrder(rows, { keys, share, isLimited, top }, planning) : null
     const early = found && planLimit(query, outputs, sorted(found))
-    const page = cheaperPlan(planLimit(query, outputs, whole), early, { share, isVolatile }, planning)
+    const page = cheaperPlan(
+      planLimit(query, outputs, whole),
+      early,
+      { share, isLimited },
+      isVolatile,
+      planning,
+    )
     return projected(withLateJoins(projected(page, subqueries), joins, outputs.keys, scope), outputs.late)
   }
   const node = planFor(query.take)

@@ -34,8 +34,8 @@ export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanSco
   const groups = aggregated(input, grouping, false, scope)
   const probes = isPlain ? probedExtremes(query, grouping, input, scope) : null
   const other = probes ?? (groups.rows > MANY_GROUPS ? inOrder(groups, ALL_ROWS, scope.planning)?.node : null)
-  const risk = { share: probes === null ? 1 : 1 / input.rows, isVolatile: query.isVolatile }
-  const node = cheaperPlan(groups, other ?? null, risk, scope.planning)
+  const goal = probes === null ? ALL_ROWS : { share: 1 / input.rows, isLimited: true }
+  const node = cheaperPlan(groups, other ?? null, goal, query.isVolatile, scope.planning)
   // Another order starts again from the plain plan, whose scans can still be replaced.
   if (node !== groups) scope.planning.reorders.set(node, (goal) => inOrder(groups, goal, scope.planning))
   return filtered(node, grouping.having)

@@ -15,7 +15,7 @@ import {
 } from './costs.ts'
 import { rangeCount } from './index-ranges.ts'
 import { distinctKeys, joinedRows, rowsPerLookup } from './join-estimates.ts'
-import { type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
+import { type JoinNode, type LateralNode, MANY_MATCHES, marksMatches, type PlanNode } from './plan.ts'
 import { lookupPath } from './plan-scan.ts'
 import { distinctOn, type Planning, type PlanScope } from './planning.ts'
 
@@ -120,10 +120,13 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   if (used.length === 0) return null
   const ofKeys = 1 / distinctKeys(used, planning)
   const rowsPerKey = rowsPerLookup(right, access, used, ofKeys, planning)
+  // With one key at a time, a semi-join or anti-join stops at its first match.
+  const stopsEarly = keepsOrder && (type === 'semi' || type === 'anti') && rest.length === 0 && rowsPerKey > MANY_MATCHES
+  const fetched = stopsEarly ? Math.min(rowsPerKey, tableRows / right.rows) : rowsPerKey
   const keyCost = isPointLookup(right.table, access)
     ? GET_COST * rangeCount(access.points)
     : SEEK_COST * rangeCount(access.points) +
-      rowsPerKey * (access.index === null || access.isIndexOnly ? 1 : JOIN_LOOKUP_COST)
+      fetched * (access.index === null || access.isIndexOnly ? 1 : JOIN_LOOKUP_COST)
   const read = left.rows * rowsPerKey
   const lookedUp = {
     ...right,

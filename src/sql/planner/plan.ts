@@ -111,7 +111,12 @@ export type PlanNode =
         /** Keeps the first of the rows that have equal keys. */
         | { readonly kind: 'distinct'; readonly input: PlanNode; readonly keys: readonly ColumnExpression[] }
         /** O4: two plans for the same rows. The second runs if the first takes too long. They may share nodes. */
-        | { readonly kind: 'restart'; readonly inputs: readonly [early: PlanNode, whole: PlanNode] }
+        | {
+            readonly kind: 'restart'
+            readonly inputs: readonly [PlanNode, PlanNode]
+            /** What each may spend in its first attempt. */
+            readonly budgets: readonly [number, number]
+          }
         | { readonly kind: 'common table'; readonly relation: number; readonly table: SharedTable }
         | {
             readonly kind: 'work table'
@@ -164,6 +169,9 @@ export interface JoinLookups {
   readonly scan: AccessPath
   readonly maxKeys: number
 }
+
+/** With more rows for each key, a join that keeps its order looks up one key at a time. */
+export const MANY_MATCHES = 8
 
 /** Whether a join must mark the rows of its hash table that have had a match. */
 export function marksMatches(type: JoinNode['type'], builds: JoinNode['builds']): boolean {

@@ -12,7 +12,7 @@ import { isInlined } from './merged-views.ts'
 import type { PlanNode, SharedTable } from './plan.ts'
 import { filtered, type PlanScope, sharedTable } from './planning.ts'
 import { prepareBlock } from './prepare-block.ts'
-import { isPartitionKey } from './windows.ts'
+import { isPartitionKey, withRowNumberLimit } from './windows.ts'
 
 /** The largest select list item that is copied into a filter. Copies of copies would grow exponentially. */
 const MAX_COPIED_NODES = 20
@@ -37,7 +37,7 @@ export function planPrepared(
   const tables = prepared.with.flatMap((table) => planShared(table, around))
   const scope = { ...around, once: prepared.marks.length > 0 ? tables : undefined }
   const { query, rest } = pushFilters(prepared, filters, scope)
-  const input = filtered(planResult(query, relation, scope), rest)
+  const input = filtered(planResult(withRowNumberLimit(query, rest, scope.planning), relation, scope), rest)
   if (tables.length === 0) return input
   return {
     kind: 'with',

@@ -2,6 +2,7 @@
 
 import { nodesOf } from '../expression/expression.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
+import type { OrderGoal } from './ordering.ts'
 import { expressionsOf, inputsOf, type PlanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 
@@ -9,24 +10,38 @@ import type { Planning } from './planning.ts'
 const MAX_NODES = 100
 /** This many nodes of expressions count as one node of a plan. */
 const EXPRESSION_NODES = 50
+/** A plan is abandoned only once it has spent this many times its estimate. */
+const TOLERANCE = 4
 /** A smaller loss is not worth a second plan. */
 const MIN_LOSS = 500
 
 /**
- * Chooses between a plan that reads all rows and one that expects to read only `share` of them. If the second wins but
- * might take much longer than expected, the first is kept for a restart.
+ * Chooses between a plan that reads all rows and one that expects to read only `share` of them. If the winner might
+ * take much longer than expected, the other one is kept for a restart.
  */
 export function cheaperPlan(
   whole: PlanNode,
   early: PlanNode | null,
-  { share, isVolatile }: { readonly share: number; readonly isVolatile: boolean },
+  { share, isLimited }: Pick<OrderGoal, 'share' | 'isLimited'>,
+  isVolatile: boolean,
   planning: Planning,
 ): PlanNode {
-  if (early === null || early.cost > whole.cost || !planning.allows('ordered plans')) return whole
-  // A restart doubles the cost of `whole`.
-  if (isVolatile || early.cost / share < 2 * whole.cost + MIN_LOSS || !mayReadFar(early)) return early
-  const restart = { kind: 'restart', inputs: [early, whole], rows: whole.rows, cost: early.cost } as const
-  return isSmallPlan(whole, 2) && planning.allows('restarts') ? restart : early
+  if (early === null || !planning.allows('ordered plans')) return whole
+  const inputs = early.cost <= whole.cost ? ([early, whole] as const) : ([whole, early] as const)
+  const [first] = inputs
+  const cost = Math.max(MIN_LOSS, whole.cost)
+  // Two plans can differ much only if the ordered one has far more rows in reach than the other expects to read.
+  const isRisky =
+    isLimited && early.cost / share > 2 * cost && (first === early ? mayReadFar(early) : hasJoin(whole))
+  if (isVolatile || !isRisky || !isSmallPlan(whole, 2) || !planning.allows('restarts')) return first
+  const budgets =
+    first === early ? ([cost, 2 * TOLERANCE * cost] as const) : ([TOLERANCE * cost, 2 * cost] as const)
+  return { kind: 'restart', inputs, budgets, rows: whole.rows, cost: first.cost }
+}
+
+/** The estimate of a join is for an average key, and says little about the largest tenant. */
+function hasJoin(node: PlanNode): boolean {
+  return ('left' in node && node.type !== 'left') || inputsOf(node).some(hasJoin)
 }
 
 /** Whether the node may have to read many rows for one that it returns. */

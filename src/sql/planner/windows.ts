@@ -2,11 +2,12 @@
 
 import type { BoundQuery, NamedExpression } from '../binder/bound-query.ts'
 import { type BoundWindow, isStreamed, type WindowCall, windowKeys } from '../binder/bound-window.ts'
-import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
+import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
 import type { Expression, SortKey } from '../expression/expression.ts'
-import { isSameExpression } from '../expression-binder/conditions.ts'
+import { comparisonOf, isSameExpression } from '../expression-binder/conditions.ts'
 import { isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { testOfInputs } from './index-matching.ts'
 import { type OrderedPlan, sortedOn } from './ordering.ts'
 import type { PlanNode } from './plan.ts'
 import { type Planning, projected } from './planning.ts'
@@ -83,6 +84,44 @@ export function isPartitionKey(
     ({ partition, calls }) =>
       calls.length === 0 || partition.some((key) => isSameExpression(key, expression, { meter })),
   )
+}
+
+/** A condition n <= 20 on the result of a query is also its limit, if n is a ROW_NUMBER() over all of its rows. */
+export function withRowNumberLimit(
+  query: BoundQuery,
+  filters: readonly Expression[],
+  planning: Planning,
+): BoundQuery {
+  const { windows, items, order, expansions, distinct, limit, offset } = query
+  const [window, other] = windows
+  if (window === undefined || other !== undefined || query.isVolatile) return query
+  if (
+    window.partition.length + order.length + expansions.length > 0 ||
+    (distinct ?? limit ?? offset) !== null
+  )
+    return query
+  for (const filter of filters) {
+    const { operator = '', left, right: [bound] = [] } = comparisonOf(filter) ?? {}
+    const item = left?.kind === 'column' ? items[indexOf(left.column)] : undefined
+    const call = window.calls.find(({ column }) => item?.kind === 'column' && item.column === column)
+    if (
+      call?.callee.names[0] !== 'row_number' ||
+      !['<', '<=', '='].includes(operator) ||
+      bound?.kind !== 'value'
+    )
+      continue
+    const holds = testOfInputs(planning.statement.context.inputs, planning.taken)
+    const take = ROW_NUMBER_LIMITS.find((most) => holds(bound, isCountUpTo(most)))
+    if (take !== undefined && planning.allows('row number limits')) return { ...query, limit: bound, take }
+  }
+  return query
+}
+
+/** A cached plan serves all bounds up to the next of these. */
+const ROW_NUMBER_LIMITS = [32, 1_024, 32_768]
+
+function isCountUpTo(most: number): (value: unknown) => boolean {
+  return (value) => Number.isInteger(value) && Number(value) >= 0 && Number(value) <= most
 }
 
 /** Keys and arguments are computed below the node, once for each row. */

@@ -9,7 +9,14 @@ import { StepSort } from '../../../lib/step-sort.ts'
 import type { ColumnExpression } from '../../binder/column-numbers.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { isIntegerType } from '../../functions/function.ts'
-import { type JoinLookups, type JoinNode, marksMatches, type ScanNode } from '../../planner/plan.ts'
+import {
+  expressionsOf,
+  type JoinLookups,
+  type JoinNode,
+  MANY_MATCHES,
+  marksMatches,
+  type ScanNode,
+} from '../../planner/plan.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import { type AccessRange, keyRanges } from '../key-ranges.ts'
 import type { HashKey } from '../pipeline/hash-key.ts'
@@ -29,7 +36,7 @@ import {
   type SubqueryCall,
   stateOf,
 } from './operator-run.ts'
-import { rowsBetween } from './streaming.ts'
+import { picked, rowsBetween } from './streaming.ts'
 
 const OPERATOR = 'JOIN'
 /** The memory for the chunks of all lookup joins of one execution. A chunk takes half of what the others leave. */
@@ -40,8 +47,6 @@ const HASH_CHUNK_BYTES = 32 * 1024 * 1024
 const MIN_FILTERED_COST = 1_000
 const MAX_KEY_FILTERS = 2
 const RANGE_BYTES = 96
-/** With more rows for each key, a join that keeps its order looks up one key at a time. */
-const MANY_MATCHES = 8
 
 interface Side {
   readonly input: CompiledNode
@@ -52,6 +57,7 @@ interface Side {
 
 interface Join {
   readonly node: JoinNode
+  readonly columns: readonly number[]
   readonly build: Side
   readonly probe: Side
   /** The positions of the build side's columns that the hash table keeps. */
@@ -65,15 +71,31 @@ interface Join {
   readonly lookupKeys: readonly Evaluate[]
 }
 
-export function compileJoin(planned: JoinNode, needed: Needed, compile: CompileNode): CompiledNode {
-  const isRowByRow =
-    planned.builds === 'right' && (planned.lookups?.access.rows ?? 0) > MANY_MATCHES * planned.left.rows
-  const node = isRowByRow ? ({ ...planned, builds: 'left' } as const) : planned
+export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode): CompiledNode {
+  const all = withColumnsOf(expressionsOf(node), needed)
+  const inputs = [compile(node.left, all), compile(node.right, all)] as const
+  const join = joinOf(node, inputs, needed, all)
+  const { columns } = join
+  if (node.lookups === null) return { node, columns, run: (operator) => hashJoin(operator, join) }
+  if (node.builds === 'left') return { node, columns, run: (operator) => lookupJoin(operator, join) }
+  const single = joinOf({ ...node, builds: 'left' }, inputs, needed, all)
+  const positions = columns.map(new Layout(single.columns).positionOf)
+  const run = (operator: OperatorRun): Steps =>
+    orderedLookupJoin(operator, join, (batch) => picked(joinEachRow(operator, single, batch), positions))
+  return { node, columns, run }
+}
+
+/** `all` has the columns of the keys and the condition too. */
+function joinOf(
+  node: JoinNode,
+  inputs: readonly [CompiledNode, CompiledNode],
+  needed: Needed,
+  all: Needed,
+): Join {
   const { keys, builds, lookups } = node
   const used = withColumnsOf([node.condition], needed)
-  const all = withColumnsOf(keys.flat(), used)
   const sideOf = (side: 0 | 1): Omit<Side, 'shown'> & { readonly layout: Layout } => {
-    const input = compile(side === 0 ? node.left : node.right, all)
+    const input = inputs[side]
     const layout = new Layout(input.columns)
     return { input, layout, keys: keys.map((key) => layout.compile(key[side])) }
   }
@@ -83,8 +105,9 @@ export function compileJoin(planned: JoinNode, needed: Needed, compile: CompileN
   const stored = build.layout.keep(holdsChunks || filtered.length > 0 ? all : used)
   const inTable = new Layout(stored.columns)
   const [fromProbe, fromTable] = [probe.layout.keep(needed), inTable.keep(needed)]
-  const join: Join = {
+  return {
     node,
+    columns: [...fromProbe.columns, ...fromTable.columns],
     build: { ...build, shown: fromTable.positions },
     probe: { ...probe, shown: fromProbe.positions },
     stored: stored.positions,
@@ -93,13 +116,6 @@ export function compileJoin(planned: JoinNode, needed: Needed, compile: CompileN
       node.condition && new Layout([...probe.input.columns, ...stored.columns]).compile(node.condition),
     filtered: filtered.map(([probed, built]) => [probed, inTable.positionOf(built)]),
     lookupKeys: holdsChunks ? keys.map(([key]) => inTable.compile(key)) : probe.keys,
-  }
-  const lookingUp = isRowByRow ? rowByRowJoin : holdsChunks ? lookupJoin : orderedLookupJoin
-  const run = lookups === null ? hashJoin : lookingUp
-  return {
-    node: planned,
-    columns: [...fromProbe.columns, ...fromTable.columns],
-    run: (operator) => run(operator, join),
   }
 }
 
@@ -196,36 +212,48 @@ function* joinChunk(operator: OperatorRun, join: Join, table: HashTable, wanted 
   operator.take(-bytes, OPERATOR)
 }
 
-/** Keeps the order of the left side. Each of its batches is a chunk, whose matches go into the hash table. */
-function* orderedLookupJoin(operator: OperatorRun, join: Join): Steps {
+/**
+ * Keeps the order of the left side. Each of its batches is a chunk, whose matches go into the hash table. If there are
+ * too many, as expected or not, `rowByRow` joins the batch instead.
+ */
+function* orderedLookupJoin(operator: OperatorRun, join: Join, rowByRow: (batch: Batch) => Steps): Steps {
+  const { lookups, left } = join.node
+  let hasMany = (lookups as JoinLookups).access.rows > MANY_MATCHES * left.rows
   for (const batch of operator.open(join.probe.input, operator.wanted)) {
     if (typeof batch === 'string') {
       yield batch
       continue
     }
-    const { options, bytes } = yield* lookupsOf(operator, join, batch)
-    const table = newTable(join, operator)
-    yield* addRows(operator, join, table, operator.open(join.build.input, undefined, options))
-    yield* probeTable(operator, join, table, [batch])
-    table.release()
-    operator.take(-bytes, OPERATOR)
+    hasMany ||= !(yield* joinBatch(operator, join, batch))
+    if (hasMany) yield* rowByRow(batch)
   }
 }
 
-/** Keeps the order of the left side with chunks of one row, so that it reads no more matches than are consumed. */
-function* rowByRowJoin(operator: OperatorRun, join: Join): Steps {
+/** Yields nothing and returns false if the batch has too many matches. */
+function* joinBatch(operator: OperatorRun, join: Join, batch: Batch): Steps<boolean> {
+  const { options, bytes } = yield* lookupsOf(operator, join, batch)
+  const table = newTable(join, operator)
+  const most = MANY_MATCHES * (batch.count + MANY_MATCHES)
+  const fits = (): boolean => table.count < most && table.bytes < CHUNKS_BYTES
+  for (const matches of operator.open(join.build.input, most, options)) {
+    yield* addRows(operator, join, table, [matches])
+    if (!fits()) break
+  }
+  const isWhole = fits()
+  if (isWhole) yield* probeTable(operator, join, table, [batch])
+  table.release()
+  operator.take(-bytes, OPERATOR)
+  return isWhole
+}
+
+/** With chunks of one row, the order is kept, and no more matches are read than are consumed. */
+function* joinEachRow(operator: OperatorRun, join: Join, batch: Batch): Steps {
   const { type } = join.node
   const wanted = type === 'semi' || type === 'anti' ? 1 : operator.wanted
-  for (const batch of operator.open(join.build.input, operator.wanted)) {
-    if (typeof batch === 'string') {
-      yield batch
-      continue
-    }
-    for (let i = 0; i < batch.count; i++) {
-      const table = newTable(join, operator)
-      yield* addRows(operator, join, table, [rowsBetween(batch, i, i + 1)])
-      yield* joinChunk(operator, join, table, wanted)
-    }
+  for (let i = 0; i < batch.count; i++) {
+    const table = newTable(join, operator)
+    yield* addRows(operator, join, table, [rowsBetween(batch, i, i + 1)])
+    yield* joinChunk(operator, join, table, wanted)
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * The restart operator (O4). It runs a plan that expects to find its rows early, and holds them back. If that plan
- * spends what the other one is estimated to cost, the other one runs instead, on the same snapshot.
+ * The restart operator (O4). It runs one of two equivalent plans, and holds its rows back. If that plan spends its
+ * budget, the other one runs instead, on the same snapshot.
  */
 
 import type { NodeOf } from '../../planner/plan.ts'
@@ -14,8 +14,6 @@ const OPERATOR = 'LIMIT'
 const MAX_HELD_BYTES = 1024 * 1024
 /** The estimate of the second plan can be wrong too, so the plans alternate, with budgets that grow by this factor. */
 const GROWTH = 8
-/** Starting a plan costs about this much. */
-const MIN_BUDGET = 200
 
 interface Alternative {
   readonly input: CompiledNode
@@ -25,7 +23,7 @@ interface Alternative {
 export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile: CompileNode): CompiledNode {
   const inputs = node.inputs.map((input) => compile(input, needed))
   const { columns } = new Layout((inputs[0] as CompiledNode).columns).keep(needed)
-  const [early, whole] = inputs.map(
+  const [first, second] = inputs.map(
     (input): Alternative => ({
       input,
       positions: columns.map(new Layout(input.columns).positionOf),
@@ -33,11 +31,13 @@ export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile:
   ) as [Alternative, Alternative]
   function* run(operator: OperatorRun): Steps {
     const { state } = operator.execution
-    // A subquery must not spend a wrong estimate again for each outer row.
-    for (let cost = Math.max(MIN_BUDGET, node.inputs[state.has(node) ? 0 : 1].cost); ; cost *= GROWTH) {
-      if (yield* attempt(operator, early, cost)) return
+    const { budgets, cost } = node
+    // A subquery must not spend a large budget in vain for each outer row.
+    const isDoubted = state.has(node) && budgets[0] > GROWTH * cost
+    for (let factor = isDoubted ? (GROWTH * Math.max(1, cost)) / budgets[0] : 1; ; factor *= GROWTH) {
+      if (yield* attempt(operator, first, factor * budgets[0])) return
       state.set(node, true)
-      if (yield* attempt(operator, whole, GROWTH * cost)) return
+      if (yield* attempt(operator, second, factor * budgets[1])) return
     }
   }
   return { node, columns, run }
