@@ -57,6 +57,7 @@ async function assertPage(
   )
 }
 
+const VISITS = 'SELECT v.id, note FROM sites s JOIN visits v ON site = s.id'
 const REPLIED = 'posts p LEFT JOIN replies r ON r.post = p.id'
 const PAGES: Record<string, readonly [query: string, order: string]> = {
   'a join': [
@@ -165,8 +166,17 @@ test('O4: an ordered plan that does not find its rows restarts with the other pl
 })
 
 test('O4: a join that finds far more rows than expected restarts with the ordered plan', async () => {
-  const query = `SELECT v.id, note FROM sites s JOIN visits v ON site = s.id WHERE name = 's1'`
-  await assertPage(large, query, '1 DESC', LARGE / 4)
+  await assertPage(large, `${VISITS} WHERE name IN ('s1', 's2')`, '1 DESC', LARGE / 4)
+})
+
+test('O8: a table with a single matching row fixes the first column of an ordered index', async () => {
+  for (const site of ['s1', 's7', 'none'])
+    await assertPage(large, `${VISITS} WHERE name = '${site}'`, '1 DESC', 40)
+})
+
+test('O4: an incremental sort is tried even if most values have many ties', async () => {
+  await large.run('CREATE INDEX ON posts ((id <= 10))', 'ANALYZE posts')
+  await assertPage(large, 'SELECT id <= 10, score FROM posts', '1 DESC, 2', 120)
 })
 
 test('O8: a join that keeps its order does not collect the matches of a very common key', async () => {

@@ -23,6 +23,7 @@ export const REWRITES = [
   'ordered plans',
   'ordered joins',
   'ordered unions',
+  'single row first',
   'incremental sorts',
   'streamed groups',
   'restarts',

@@ -20,13 +20,14 @@ import {
 import { ROW_COST } from './costs.ts'
 import { equivalences, type JoinItem, joinItems } from './join-items.ts'
 import { lateralJoin, planJoin } from './join-methods.ts'
-import { type DependentItem, orderJoins, type Part } from './join-order.ts'
+import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
 import { orderedJoins } from './ordered-sources.ts'
-import { sortedOn } from './ordering.ts'
+import { cheapest, type OrderGoal, sortedOn } from './ordering.ts'
 import { type Parameterize, type ParameterizedPlan, parameterizer } from './parameterized.ts'
 import type { ColumnOrder, LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
 import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
+import { hasAtMostOneMatch } from './unique-joins.ts'
 
 /** A guess of how often a LATERAL source runs, which is planned before the join order is known. */
 const LATERAL_RUNS = 100
@@ -85,10 +86,51 @@ function planItems(
   // The copy differs from the node of a single part, which has its own entry.
   const node = { ...withRangeJoins(orderJoins(problem, scope), parts, false, scope) }
   scope.planning.reorders.set(node, (goal) => {
-    const found = orderedJoins(problem, goal, scope)
+    const sources = independent.map((item) => ({ source: item.source, filters: own.get(item) ?? [] }))
+    const problems = [withSingleRowFirst(problem, sources, goal, scope), problem]
+    const found = cheapest(problems.map((one) => one && orderedJoins(one, goal, scope)))
     return found && { ...found, node: withRangeJoins(found.node, parts, true, scope) }
   })
   return node
+}
+
+/**
+ * Combines the table of the first sort key with one that has a single row, such as a tenant that is found by its name.
+ * An index on the join key and the sort key then has the order. `sources` correspond to the parts of `problem`.
+ */
+function withSingleRowFirst(
+  problem: JoinProblem,
+  sources: readonly { readonly source: Source; readonly filters: readonly Expression[] }[],
+  { keys: [key], isLimited }: OrderGoal,
+  scope: PlanScope,
+): JoinProblem | null {
+  const { planning } = scope
+  const at = problem.parts.findIndex(
+    ({ relations }) => key !== undefined && isWithin(key.expression, relations),
+  )
+  const { source, filters = [] } = sources[at] ?? {}
+  if (!isLimited || source?.kind !== 'table' || !planning.allows('ordered joins')) return null
+  for (const [i, other] of sources.entries()) {
+    if (
+      i === at ||
+      other.source.kind !== 'table' ||
+      !hasAtMostOneMatch(other.source, other.filters, planning)
+    )
+      continue
+    const relations = new Set([source.relation, other.source.relation])
+    const [on, conjuncts] = partition(problem.conjuncts, (one) => isMovable(one) && isWithin(one, relations))
+    if (on.length === 0 || !planning.allows('single row first')) continue
+    const where = [...filters, ...on]
+    for (const one of where) chargeCopies(planning.statement.context.inputs, nodesOf(one))
+    const { inner, parameters } = lateralScope(source, on, scope)
+    const right = planFrom(source, where, ANY_ORDER, { ...inner, runs: 1 })
+    const node = {
+      ...lateralJoin('inner', (problem.parts[i] as Part).node, right, parameters),
+      hasOneLeftRow: true,
+    }
+    return { ...problem, conjuncts, parts: problem.parts.with(at, { node, relations }).toSpliced(i, 1) }
+  }
+  return null
 }
 
 function planOnly(

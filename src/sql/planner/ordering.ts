@@ -123,10 +123,11 @@ function keysBelow(keys: readonly SortKey[], items: readonly NamedExpression[]):
   }))
 }
 
-/** A lateral join that only computes keys has the order of its right side. */
+/** A lateral join with one left row has the order of its right side. */
 function orderedLateral(node: LateralNode, goal: OrderGoal, planning: Planning): OrderedPlan | null {
   const { left, right } = node
-  if (node.type !== 'inner' || (left.kind === 'filter' ? left.input : left) !== ONE_ROW) return null
+  const runsOnce = node.hasOneLeftRow === true || (left.kind === 'filter' ? left.input : left) === ONE_ROW
+  if (node.type !== 'inner' || !runsOnce) return null
   const found = inOrder(right, goal, planning)
   return found && { ...found, node: { ...rescaled(node, right, found.node), right: found.node } }
 }

@@ -184,6 +184,8 @@ export interface LateralNode extends Estimate {
   readonly type: 'inner' | 'left' | 'semi' | 'anti'
   readonly left: PlanNode
   readonly right: PlanNode
+  /** A unique key proves that `left` has at most one row. */
+  readonly hasOneLeftRow?: boolean
   readonly parameters: readonly { readonly slot: number; readonly expression: Expression }[]
 }
 

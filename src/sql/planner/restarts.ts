@@ -3,7 +3,7 @@
 import { nodesOf } from '../expression/expression.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
 import type { OrderGoal } from './ordering.ts'
-import { expressionsOf, inputsOf, type PlanNode } from './plan.ts'
+import { expressionsOf, inputsOf, type NodeOf, type PlanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 
 /** The inputs of a restart are compiled separately, so nested restarts would otherwise grow exponentially. */
@@ -12,6 +12,8 @@ const MAX_NODES = 100
 const EXPRESSION_NODES = 50
 /** A plan is abandoned only once it has spent this many times its estimate. */
 const TOLERANCE = 4
+/** The share of a plan's cost that may be spent on trying one that is expected to be slower. */
+const TRIAL_SHARE = 1 / 16
 /** A smaller loss is not worth a second plan. */
 const MIN_LOSS = 500
 
@@ -27,20 +29,36 @@ export function cheaperPlan(
   planning: Planning,
 ): PlanNode {
   if (early === null || !planning.allows('ordered plans')) return whole
-  const inputs = early.cost <= whole.cost ? ([early, whole] as const) : ([whole, early] as const)
-  const [first] = inputs
+  const best = early.cost <= whole.cost ? early : whole
+  const attempts = isLimited && !isVolatile ? attemptsOf(whole, early, share) : null
+  if (attempts === null || !isSmallPlan(whole, 2) || !planning.allows('restarts')) return best
+  return { kind: 'restart', ...attempts, rows: whole.rows, cost: best.cost }
+}
+
+/** Returns null if the estimates can be trusted. */
+function attemptsOf(
+  whole: PlanNode,
+  early: PlanNode,
+  share: number,
+): Pick<NodeOf<'restart'>, 'inputs' | 'budgets'> | null {
   const cost = Math.max(MIN_LOSS, whole.cost)
-  // Two plans can differ much only if the ordered one has far more rows in reach than the other expects to read.
-  const isRisky =
-    isLimited && early.cost / share > 2 * cost && (first === early ? mayReadFar(early) : hasJoin(whole))
-  if (isVolatile || !isRisky || !isSmallPlan(whole, 2) || !planning.allows('restarts')) return first
-  const budgets =
-    first === early ? ([cost, 2 * TOLERANCE * cost] as const) : ([TOLERANCE * cost, 2 * cost] as const)
-  return { kind: 'restart', inputs, budgets, rows: whole.rows, cost: first.cost }
+  // The plans can differ much only if the ordered one has far more rows in reach than the other expects to read.
+  if (early.cost / share <= 2 * cost) return null
+  if (early.cost <= whole.cost)
+    return mayReadFar(early) ? { inputs: [early, whole], budgets: [cost, 2 * TOLERANCE * cost] } : null
+  if (TRIAL_SHARE * cost > MIN_LOSS && hasIncrementalSort(early))
+    return { inputs: [early, whole], budgets: [TRIAL_SHARE * cost, 2 * TOLERANCE * cost] }
+  return hasJoin(whole) ? { inputs: [whole, early], budgets: [TOLERANCE * cost, 2 * cost] } : null
+}
+
+/** Its estimate is for an average number of ties, but in ORDER BY pinned DESC, … the first value is a rare one. */
+function hasIncrementalSort(node: PlanNode): boolean {
+  return (node.kind === 'sort' && node.presorted.length > 0) || inputsOf(node).some(hasIncrementalSort)
 }
 
 /** The estimate of a join is for an average key, and says little about the largest tenant. */
 function hasJoin(node: PlanNode): boolean {
+  if (node.kind === 'join' && node.isReused) return false
   return ('left' in node && node.type !== 'left') || inputsOf(node).some(hasJoin)
 }
 
@@ -54,7 +72,8 @@ function mayReadFar(node: PlanNode): boolean {
     }
     case 'join':
     case 'lateral':
-      if (node.kind === 'lateral' && node.parameters.length === 0) return inputsOf(node).some(mayReadFar)
+      if (node.kind === 'lateral' && (node.parameters.length === 0 || node.hasOneLeftRow === true))
+        return inputsOf(node).some(mayReadFar)
       return node.type !== 'left' || mayReadFar(node.left)
     case 'filter':
     case 'distinct':
