@@ -22,8 +22,8 @@ async function load(posts: number): Promise<CountingSession> {
       'replies (at)',
     ].map((key) => `CREATE INDEX ON ${key}`),
     `INSERT INTO authors SELECT g, 'a' || g FROM generate_series(1, ${AUTHORS}) g`,
-    `INSERT INTO posts SELECT g, CASE WHEN g <= ${posts / 20} THEN 2 ELSE 1 END, 1 + g % ${AUTHORS}, g / 3, g * 37 % 101,
-       CASE WHEN g % 10 = 0 THEN g END FROM generate_series(1, ${posts}) g`,
+    `INSERT INTO posts SELECT g, CASE WHEN g <= ${posts / 20} THEN 2 ELSE 1 END, 1 + g % ${AUTHORS},
+       g / 3, g * 37 % 101, CASE WHEN g % 10 = 0 THEN g END FROM generate_series(1, ${posts}) g`,
     `INSERT INTO replies SELECT g, ${posts + 1} - g, g / 3 FROM generate_series(1, ${posts}) g`,
     'ANALYZE',
   )

@@ -121,7 +121,8 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const ofKeys = 1 / distinctKeys(used, planning)
   const rowsPerKey = rowsPerLookup(right, access, used, ofKeys, planning)
   // With one key at a time, a semi-join or anti-join stops at its first match.
-  const stopsEarly = keepsOrder && (type === 'semi' || type === 'anti') && rest.length === 0 && rowsPerKey > MANY_MATCHES
+  const stopsEarly =
+    keepsOrder && (type === 'semi' || type === 'anti') && rest.length === 0 && rowsPerKey > MANY_MATCHES
   const fetched = stopsEarly ? Math.min(rowsPerKey, tableRows / right.rows) : rowsPerKey
   const keyCost = isPointLookup(right.table, access)
     ? GET_COST * rangeCount(access.points)

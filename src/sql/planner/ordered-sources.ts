@@ -9,15 +9,8 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { equalSides, isWithin } from './conjuncts.ts'
 import { type JoinProblem, orderJoins, type Part } from './join-order.ts'
-import {
-  byPrefix,
-  cheapest,
-  commonKeys,
-  leading,
-  MAX_CANDIDATES,
-  type OrderedPlan,
-  type OrderGoal,
-} from './ordering.ts'
+import type { OrderedPlan, OrderGoal } from './order-goal.ts'
+import { byPrefix, cheapest, commonKeys, leading, MAX_CANDIDATES } from './ordering.ts'
 import type { ScanNode } from './plan.ts'
 import { planScan } from './plan-scan.ts'
 import type { Planning, PlanScope } from './planning.ts'

@@ -2,7 +2,7 @@
 
 import { nodesOf } from '../expression/expression.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
-import type { OrderGoal } from './ordering.ts'
+import type { OrderGoal } from './order-goal.ts'
 import { expressionsOf, inputsOf, type NodeOf, type PlanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 
@@ -13,7 +13,8 @@ const EXPRESSION_NODES = 50
 /** A plan is abandoned only once it has spent this many times its estimate. */
 const TOLERANCE = 4
 /** The share of a plan's cost that may be spent on trying one that is expected to be slower. */
-const TRIAL_SHARE = 1 / 16
+const TRIAL_SHARE = 1 / 4
+const MAX_TRIAL_COST = 5_000
 /** A smaller loss is not worth a second plan. */
 const MIN_LOSS = 500
 
@@ -46,9 +47,11 @@ function attemptsOf(
   if (early.cost / share <= 2 * cost) return null
   if (early.cost <= whole.cost)
     return mayReadFar(early) ? { inputs: [early, whole], budgets: [cost, 2 * TOLERANCE * cost] } : null
-  if (TRIAL_SHARE * cost > MIN_LOSS && hasIncrementalSort(early))
-    return { inputs: [early, whole], budgets: [TRIAL_SHARE * cost, 2 * TOLERANCE * cost] }
-  return hasJoin(whole) ? { inputs: [whole, early], budgets: [TOLERANCE * cost, 2 * cost] } : null
+  if (!hasJoin(whole) && !hasIncrementalSort(early)) return null
+  const trial = Math.min(MAX_TRIAL_COST, TRIAL_SHARE * cost)
+  return trial > MIN_LOSS
+    ? { inputs: [early, whole], budgets: [trial, TOLERANCE * cost] }
+    : { inputs: [whole, early], budgets: [TOLERANCE * cost, 2 * cost] }
 }
 
 /** Its estimate is for an average number of ties, but in ORDER BY pinned DESC, … the first value is a rare one. */

@@ -8,7 +8,8 @@ import { comparisonOf, isSameExpression } from '../expression-binder/conditions.
 import { isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { testOfInputs } from './index-matching.ts'
-import { type OrderedPlan, sortedOn } from './ordering.ts'
+import type { OrderedPlan } from './order-goal.ts'
+import { sortedOn } from './ordering.ts'
 import type { PlanNode } from './plan.ts'
 import { type Planning, projected } from './planning.ts'
 
@@ -20,7 +21,7 @@ function windowsOf({ windows }: BoundQuery): { window: BoundWindow; keys: readon
     .sort((a, b) => b.keys.length - a.keys.length)
 }
 
-/** The order that a query with ORDER BY `order` needs below its windows, and whether a limit can stop those rows early. */
+/** The order that a query with ORDER BY `order` needs below its windows, and whether a limit can stop its rows. */
 export function orderBelowWindows(
   query: BoundQuery,
   order: readonly SortKey[],
