@@ -22,6 +22,7 @@ export class GatewayContext implements StatementContext {
 
   #host: QueryHost
   #ids: NodeIds | null
+  #catalogs: CatalogLookup | undefined
   /** Whether statement_timestamp() has been evaluated here. */
   hasShownTime = false
 
@@ -71,7 +72,8 @@ export class GatewayContext implements StatementContext {
   }
 
   get catalogs(): CatalogLookup | undefined {
-    return this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter))
+    this.#catalogs ??= this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter))
+    return this.#catalogs
   }
 
   snowflakeId(): Integer {

@@ -20,8 +20,15 @@ type Address = readonly [catalog: CatalogName, oid: number, column?: number]
 function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' = 'n'): SystemRow {
   const [catalog, objid, objsubid = 0] = from
   const [refcatalog, refobjid, refobjsubid = 0] = on
-  const classes = { classid: CATALOG_OIDS[catalog], refclassid: CATALOG_OIDS[refcatalog] }
-  return { ...classes, objid, objsubid, refobjid, refobjsubid, deptype }
+  return {
+    classid: CATALOG_OIDS[catalog],
+    refclassid: CATALOG_OIDS[refcatalog],
+    objid,
+    objsubid,
+    refobjid,
+    refobjsubid,
+    deptype,
+  }
 }
 
 export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {

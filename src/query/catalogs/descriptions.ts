@@ -2,7 +2,7 @@
 
 import type { NamespaceMember } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
-import { type CatalogObjects, columnsOf, constraintsOf, relationsOf } from './objects.ts'
+import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
   readonly catalog: 'pg_class' | 'pg_constraint' | 'pg_type' | 'pg_namespace'
@@ -19,7 +19,7 @@ export function schemaDescriptions(objects: CatalogObjects, namespace: string): 
   return text === null ? [] : [{ catalog: 'pg_namespace', oid, column: 0, text }]
 }
 
-export function descriptionsOf(object: NamespaceMember): ObjectDescription[] {
+export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectDescription[] => {
   const found: ObjectDescription[] = []
   const add = (catalog: ObjectDescription['catalog'], oid = 0, text?: string, column = 0): void => {
     if (text !== undefined) found.push({ catalog, oid, column, text })
@@ -31,4 +31,4 @@ export function descriptionsOf(object: NamespaceMember): ObjectDescription[] {
     for (const { oid, comment } of constraintsOf(object)) add('pg_constraint', oid, comment)
   }
   return found
-}
+})

@@ -1,5 +1,6 @@
 /** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
 
+import { must } from '../../lib/assert.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -18,7 +19,7 @@ import {
   constrainedColumns,
   hasDefault,
 } from './objects.ts'
-import type { CatalogRows } from './pg-catalog.ts'
+import type { CatalogRows, RowParts } from './pg-catalog.ts'
 
 export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
   check_constraints: checks,
@@ -52,37 +53,45 @@ const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
 }
 const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK', f: 'FOREIGN KEY' } as const
 
+const NAME_COLUMNS = new Map(
+  ['table', 'udt', 'sequence', 'constraint', 'unique_constraint'].map((prefix) => [
+    prefix,
+    [`${prefix}_catalog`, `${prefix}_schema`, `${prefix}_name`] as const,
+  ]),
+)
+
 /** The three columns that name an object, such as table_catalog, table_schema and table_name. */
 function named(objects: CatalogObjects, prefix: string, namespace: string, name: string): SystemRow {
-  return {
-    [`${prefix}_catalog`]: objects.reader.environment.database,
-    [`${prefix}_schema`]: objects.schemaName(namespace),
-    [`${prefix}_name`]: name,
-  }
+  const [catalog, schema, own] = must(NAME_COLUMNS.get(prefix), 'columns of a name')
+  const row: Record<string, string> = {}
+  row[catalog] = objects.reader.environment.database
+  row[schema] = objects.schemaName(namespace)
+  row[own] = name
+  return row
 }
 
 function yesOrNo(isTrue: boolean): string {
   return isTrue ? 'YES' : 'NO'
 }
 
-function* schemata(objects: CatalogObjects): Generator<SystemRow> {
+function* schemata(objects: CatalogObjects): Generator<RowParts> {
   const catalog_name = objects.reader.environment.database
   for (const name of objects.namespaces())
     yield { catalog_name, schema_name: objects.schemaName(name), schema_owner: 'root' }
 }
 
-function* tables(objects: CatalogObjects): Generator<SystemRow> {
+function* tables(objects: CatalogObjects): Generator<RowParts> {
   for (const { kind, namespace, name } of objects.relations()) {
     if (kind !== 'r' && kind !== 'v') continue
     const facts = {
       table_type: kind === 'r' ? 'BASE TABLE' : 'VIEW',
       is_insertable_into: yesOrNo(kind === 'r'),
     }
-    yield { ...named(objects, 'table', namespace, name), ...facts, is_typed: 'NO' }
+    yield [named(objects, 'table', namespace, name), facts, { is_typed: 'NO' }]
   }
 }
 
-function* views(objects: CatalogObjects): Generator<SystemRow> {
+function* views(objects: CatalogObjects): Generator<RowParts> {
   const lookup = new SchemaLookup(objects)
   const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
   for (const { oid, kind, namespace, name } of objects.relations())
@@ -94,7 +103,7 @@ function* views(objects: CatalogObjects): Generator<SystemRow> {
       }
 }
 
-function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
+function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow[] {
   const { kind } = type
   const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
   const element = kind === 'array' ? type.element : type
@@ -103,7 +112,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
   const namespace = (element.kind === 'enum' ? objects.owner(element.oid) : extension)?.namespace
   const name = element.kind === 'enum' ? element.name : builtinOf(element)?.name
   const digits = TIME_DIGITS[kind]
-  return {
+  const facts = {
     data_type:
       kind === 'array'
         ? 'ARRAY'
@@ -117,8 +126,8 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
     numeric_precision_radix: kind === 'numeric' ? 10 : kind in BITS ? 2 : null,
     numeric_scale: kind === 'numeric' ? second : kind.endsWith('int') ? 0 : null,
     datetime_precision: digits === undefined ? null : (first ?? digits),
-    ...named(objects, 'udt', namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`),
   }
+  return [facts, named(objects, 'udt', namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`)]
 }
 
 function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRow {
@@ -133,7 +142,7 @@ function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRo
   }
 }
 
-function* columns(objects: CatalogObjects): Generator<SystemRow> {
+function* columns(objects: CatalogObjects): Generator<RowParts> {
   const lookup = new SchemaLookup(objects)
   for (const relation of objects.relations()) {
     const { kind, namespace, name, member } = relation
@@ -141,9 +150,7 @@ function* columns(objects: CatalogObjects): Generator<SystemRow> {
       const { generated, identity } = column
       const stored = hasDefault(column) ? (generated ?? column.default) : null
       const text = stored && isTable(member) ? lookup.storedText(stored, member, false) : null
-      yield {
-        ...named(objects, 'table', namespace, name),
-        ...typeFacts(objects, column.type),
+      const facts = {
         column_name: column.name,
         ordinal_position: column.id,
         column_default: generated === undefined ? text : null,
@@ -152,16 +159,21 @@ function* columns(objects: CatalogObjects): Generator<SystemRow> {
         is_self_referencing: 'NO',
         is_identity: yesOrNo(identity !== undefined),
         identity_generation: identity?.toUpperCase() ?? null,
-        ...identityFacts(objects, column),
         is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
         generation_expression: generated === undefined ? null : text,
         is_updatable: yesOrNo(kind === 'r'),
       }
+      yield [
+        named(objects, 'table', namespace, name),
+        facts,
+        identityFacts(objects, column),
+        ...typeFacts(objects, column.type),
+      ]
     }
   }
 }
 
-function* sequences(objects: CatalogObjects): Generator<SystemRow> {
+function* sequences(objects: CatalogObjects): Generator<RowParts> {
   for (const member of objects.members()) {
     if (member.kind !== 'sequence') continue
     const { namespace, name, type, owner, start, min, max, increment, isCyclic } = member
@@ -175,35 +187,37 @@ function* sequences(objects: CatalogObjects): Generator<SystemRow> {
       continue
     const bounds = { start_value: `${start}`, minimum_value: `${min}`, maximum_value: `${max}` }
     const steps = { increment: `${increment}`, cycle_option: yesOrNo(isCyclic) }
-    yield { ...named(objects, 'sequence', namespace, name), ...typeFacts(objects, type), ...bounds, ...steps }
+    yield [named(objects, 'sequence', namespace, name), ...typeFacts(objects, type), bounds, steps]
   }
 }
 
 function constraintNames(
   objects: CatalogObjects,
   { name, table }: Pick<CatalogConstraint, 'name' | 'table'>,
-): SystemRow {
-  return {
-    ...named(objects, 'constraint', table.namespace, name),
-    ...named(objects, 'table', table.namespace, table.name),
-  }
+): SystemRow[] {
+  return [
+    named(objects, 'constraint', table.namespace, name),
+    named(objects, 'table', table.namespace, table.name),
+  ]
 }
 
-function* constraints(objects: CatalogObjects): Generator<SystemRow> {
+function* constraints(objects: CatalogObjects): Generator<RowParts> {
   const fixed = { is_deferrable: 'NO', initially_deferred: 'NO', enforced: 'YES' }
   for (const constraint of objects.constraints())
-    yield {
+    yield [
       ...constraintNames(objects, constraint),
-      constraint_type: CONSTRAINT_TYPES[constraint.kind],
-      ...fixed,
-      ...(constraint.kind === 'f' && {
-        is_deferrable: yesOrNo(constraint.key.timing !== 'immediate'),
-        initially_deferred: yesOrNo(constraint.key.timing === 'deferred'),
-      }),
-      nulls_distinct: constraint.kind === 'u' ? 'YES' : null,
-    }
+      fixed,
+      {
+        constraint_type: CONSTRAINT_TYPES[constraint.kind],
+        ...(constraint.kind === 'f' && {
+          is_deferrable: yesOrNo(constraint.key.timing !== 'immediate'),
+          initially_deferred: yesOrNo(constraint.key.timing === 'deferred'),
+        }),
+        nulls_distinct: constraint.kind === 'u' ? 'YES' : null,
+      },
+    ]
   for (const check of notNullChecks(objects))
-    yield { ...constraintNames(objects, check), constraint_type: 'CHECK', ...fixed }
+    yield [...constraintNames(objects, check), fixed, { constraint_type: 'CHECK' }]
 }
 
 /** The standard counts NOT NULL as a check. PostgreSQL names it by numbers. */
@@ -218,73 +232,74 @@ function* notNullChecks(
   }
 }
 
-function* checks(objects: CatalogObjects): Generator<SystemRow> {
+function* checks(objects: CatalogObjects): Generator<RowParts> {
   const lookup = new SchemaLookup(objects)
   for (const constraint of objects.constraints()) {
     if (constraint.kind !== 'c') continue
     const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
-    yield { ...constraintNames(objects, constraint), check_clause }
+    yield [...constraintNames(objects, constraint), { check_clause }]
   }
   for (const check of notNullChecks(objects))
-    yield { ...constraintNames(objects, check), check_clause: check.clause }
+    yield [...constraintNames(objects, check), { check_clause: check.clause }]
 }
 
 /** A foreign key counts as a use of the table that it refers to. */
 function usage(
   objects: CatalogObjects,
   constraint: CatalogConstraint,
-): { names: SystemRow; columns: string[] } {
+): { names: SystemRow[]; columns: string[] } {
   const isForeign = constraint.kind === 'f'
   const { table } = isForeign ? objects.referencedIndex(constraint.key) : constraint
   const ids = isForeign ? constraint.key.parentColumns : constrainedColumns(constraint)
   return {
-    names: {
-      ...constraintNames(objects, constraint),
-      ...named(objects, 'table', table.namespace, table.name),
-    },
+    names: [...constraintNames(objects, constraint), named(objects, 'table', table.namespace, table.name)],
     columns: ids.map((id) => columnOf(table, id).name),
   }
 }
 
-function* constraintTables(objects: CatalogObjects): Generator<SystemRow> {
+function* constraintTables(objects: CatalogObjects): Generator<RowParts> {
   for (const constraint of objects.constraints())
     if (constraint.kind !== 'c') yield usage(objects, constraint).names
 }
 
-function* usedColumns(objects: CatalogObjects): Generator<SystemRow> {
+function* usedColumns(objects: CatalogObjects): Generator<RowParts> {
   for (const constraint of objects.constraints()) {
     const { names, columns } = usage(objects, constraint)
-    for (const column_name of columns) yield { ...names, column_name }
+    for (const column_name of columns) yield [...names, { column_name }]
   }
 }
 
-function* keyColumns(objects: CatalogObjects): Generator<SystemRow> {
+function* keyColumns(objects: CatalogObjects): Generator<RowParts> {
   for (const constraint of objects.constraints()) {
     if (constraint.kind === 'c') continue
     const key = constraint.kind === 'f' ? constraint.key : null
     const positions = key?.parentColumns.map((id) => objects.referencedIndex(key).columns.indexOf(id) + 1)
     for (const [at, id] of constrainedColumns(constraint).entries()) {
-      yield {
+      yield [
         ...constraintNames(objects, constraint),
-        column_name: columnOf(constraint.table, id).name,
-        ordinal_position: at + 1,
-        position_in_unique_constraint: positions?.[at] ?? null,
-      }
+        {
+          column_name: columnOf(constraint.table, id).name,
+          ordinal_position: at + 1,
+          position_in_unique_constraint: positions?.[at] ?? null,
+        },
+      ]
     }
   }
 }
 
-function* foreignKeys(objects: CatalogObjects): Generator<SystemRow> {
+function* foreignKeys(objects: CatalogObjects): Generator<RowParts> {
   for (const constraint of objects.constraints()) {
     if (constraint.kind !== 'f') continue
     const { key } = constraint
     const { isPrimary, isConstraint, table, name } = objects.referencedIndex(key)
-    yield {
+    yield [
       ...constraintNames(objects, constraint),
-      ...((isPrimary || isConstraint) && named(objects, 'unique_constraint', table.namespace, name)),
-      match_option: key.isMatchFull ? 'FULL' : 'NONE',
-      update_rule: key.onUpdate.toUpperCase(),
-      delete_rule: key.onDelete.toUpperCase(),
-    }
+      {
+        ...((isPrimary || isConstraint) && named(objects, 'unique_constraint', table.namespace, name)),
+        match_option: key.isMatchFull ? 'FULL' : 'NONE',
+        update_rule: key.onUpdate.toUpperCase(),
+        delete_rule: key.onDelete.toUpperCase(),
+      },
+    ]
   }
 }

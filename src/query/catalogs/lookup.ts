@@ -11,6 +11,7 @@ import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
   isTable,
+  type NamespaceDefinition,
   type NamespaceMember,
   type StoredExpression,
   type TableDefinition,
@@ -23,6 +24,7 @@ import {
   lookUpNamespace,
   lookUpPrimaryKey,
   lookUpRelation,
+  searchedFor,
 } from '../../sql/schema/resolver.ts'
 import {
   isVectorOid,
@@ -52,6 +54,8 @@ export function nodeTree(kind: 'default' | 'check' | 'keys' | 'predicate', oid: 
 
 export class SchemaLookup implements CatalogLookup {
   readonly #objects: CatalogObjects
+  /** Where unqualified names are looked up. */
+  #searched: readonly NamespaceDefinition[] | undefined
 
   constructor(objects: CatalogObjects) {
     this.#objects = objects
@@ -121,9 +125,15 @@ export class SchemaLookup implements CatalogLookup {
     }
   }
 
+  #isOnPath(object: Placed): boolean {
+    const { reader } = this.#objects
+    this.#searched ??= searchedFor(reader, { namespace: '', name: object.name, at: -1 })
+    return isVisible(reader, object, this.#searched)
+  }
+
   #qualified(object: Placed, isAlways = false): string {
     const name = quoteIdentifier(object.name)
-    if (!isAlways && isVisible(this.#objects.reader, object)) return name
+    if (!isAlways && this.#isOnPath(object)) return name
     return `${quoteIdentifier(this.#objects.schemaName(object.namespace))}.${name}`
   }
 
@@ -156,7 +166,7 @@ export class SchemaLookup implements CatalogLookup {
     const isBuiltin = oid === BIT_TYPE.oid || (typeOfOid(oid) !== null && !isVectorOid(oid))
     if (variant === 'regtype' && isBuiltin) return true
     const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
-    return found === undefined || found === null ? null : isVisible(this.#objects.reader, found)
+    return found === undefined || found === null ? null : this.#isOnPath(found)
   }
 
   description(oid: number, catalog: string | null, column: number): string | null {

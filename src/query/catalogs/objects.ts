@@ -230,10 +230,14 @@ export function databasesOf({
  * A definition is immutable, so what is derived from it alone is kept for as long as it is. All schemas that contain
  * the definition share the result, and it is the same for every user.
  */
-function cached<Result>(derive: (member: NamespaceMember) => Result): (member: NamespaceMember) => Result {
-  const results = new WeakMap<NamespaceMember, Result>()
+export function cached<Result, Member extends object = NamespaceMember>(
+  derive: (member: Member) => Result,
+): (member: Member) => Result {
+  const results = new WeakMap<Member, Result>()
   return (member) => {
-    const result = results.get(member) ?? derive(member)
+    const known = results.get(member)
+    if (known !== undefined) return known
+    const result = derive(member)
     results.set(member, result)
     return result
   }

@@ -36,7 +36,9 @@ import {
 import { checkSchemaName } from './portability.ts'
 import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
 
-export type CatalogRows = (objects: CatalogObjects) => Iterable<SystemRow>
+/** A row, or several objects that each have some of its columns. Spreading them into one is several times slower. */
+export type RowParts = SystemRow | SystemRow[]
+export type CatalogRows = (objects: CatalogObjects) => Iterable<RowParts>
 
 const { heap: HEAP, btree: BTREE, hash: HASH } = ACCESS_METHODS
 const DEFAULT_TABLESPACE = 1_663

@@ -22,8 +22,9 @@ export const OWN_FUNCTIONS: ReadonlySet<string> = new Set(
   var_sample vector_dims vector_norm`.split(/\s+/),
 )
 
+const tokens = new SqlTokens()
+
 function callsOwnFunction(text: string): boolean {
-  const tokens = new SqlTokens()
   tokens.read(text, 'postgres')
   for (let at = 1; at < tokens.count; at++)
     if (tokens.slice(at) === '(' && OWN_FUNCTIONS.has(tokens.slice(at - 1).toLowerCase())) return true

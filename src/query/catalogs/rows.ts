@@ -3,7 +3,7 @@
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
 import { TABLE_OID_COLUMN } from '../../sql/binder/table-columns.ts'
 import { keyRanges } from '../../sql/executor/key-ranges.ts'
-import type { ReadRequest } from '../../sql/executor/operators/row-source.ts'
+import { InMemoryRows, type ReadRequest, type RowReader } from '../../sql/executor/operators/row-source.ts'
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { type NamespaceMember, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -15,59 +15,92 @@ import type { SystemRow } from '../system/system-row.ts'
 import { informationSchemaRows } from './information-schema.ts'
 import { candidatesFor } from './key-lookup.ts'
 import { SchemaLookup } from './lookup.ts'
-import { CatalogObjects, type CatalogReader } from './objects.ts'
-import { type CatalogRows, pgCatalogRows } from './pg-catalog.ts'
+import { CatalogObjects, type CatalogReader, cached } from './objects.ts'
+import { type CatalogRows, pgCatalogRows, type RowParts } from './pg-catalog.ts'
 import { CatalogCache } from './row-cache.ts'
 
 /** One for the process, like the caches of parsed statements. */
-const cache = new CatalogCache(16 * 1024 * 1024)
+const cache = new CatalogCache(32 * 1024 * 1024)
 /** These have counters, which change without the schema. */
 const UNCACHED = ['pg_sequences', 'pg_stat_user_tables', 'pg_stats']
 
-export function* catalogTuples(
+export function readCatalog(
   table: TableDefinition,
   reader: CatalogReader,
   request: ReadRequest,
-): Generator<Tuple> {
-  const sources: Readonly<Record<string, CatalogRows>> =
-    table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
-  const candidates = candidatesOf(table, reader, request)
-  const objects = new CatalogObjects(reader, request.frame.context.meter, candidates)
-  function* build(): Generator<readonly Value[]> {
-    for (const row of sources[table.name]?.(objects) ?? []) yield valuesOf(table, row)
-  }
-  // The catalogs without keys are small, and some show the session.
-  const isCached = candidates === undefined && table.indexes.length > 0 && !UNCACHED.includes(table.name)
-  for (const values of isCached ? cache.rows(table, reader, build) : build()) yield tupleOf(table, values)
+  visit: (row: Tuple) => void,
+): RowReader {
+  const tuple = new CatalogTuple(table, [])
+  return new InMemoryRows(rowsOf(table, reader, request), (values) => {
+    if (values === null) return
+    tuple.values = values
+    visit(tuple)
+  })
 }
 
-function candidatesOf(
+function rowsOf(
   table: TableDefinition,
-  { definitions }: CatalogReader,
+  reader: CatalogReader,
   { access, ranges, frame }: ReadRequest,
-): Iterable<NamespaceMember> | undefined {
+): Iterable<readonly Value[] | null> {
+  const build = (candidates?: Iterable<NamespaceMember>): Iterable<readonly Value[]> =>
+    buildRows(table, new CatalogObjects(reader, frame.context.meter, candidates))
+  // The catalogs without keys are small, and some show the session.
+  const isCached = table.indexes.length > 0 && !UNCACHED.includes(table.name)
   const [column] = access.index?.columns ?? []
-  if (column === undefined || access.points.length === 0) return undefined
+  if (column === undefined || access.points.length === 0)
+    return isCached ? cache.rows(table, reader, build) : build()
   const keys = (ranges ?? keyRanges(table, access, frame)).map(({ from }) => from)
-  return candidatesFor(definitions, table.name, columnOf(table, column), keys)
+  const buildSome = (): Iterable<readonly Value[]> | undefined => {
+    const candidates = candidatesFor(reader.definitions, table.name, columnOf(table, column), keys)
+    return candidates && build(candidates)
+  }
+  if (!isCached) return buildSome() ?? build()
+  return cache.lookUp(table, reader, build, { position: column - 1, keys: new Set(keys), build: buildSome })
+}
+
+function* buildRows(table: TableDefinition, objects: CatalogObjects): Generator<readonly Value[]> {
+  const sources: Readonly<Record<string, CatalogRows>> =
+    table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
+  for (const row of sources[table.name]?.(objects) ?? []) yield valuesOf(table, row)
 }
 
 export function catalogTuple(table: TableDefinition, row: SystemRow): Tuple {
-  return tupleOf(table, valuesOf(table, row))
+  return new CatalogTuple(table, valuesOf(table, row))
 }
 
-/** As in a stored table, _seq shows an outer join that there is a row. */
-function tupleOf({ oid = 0 }: TableDefinition, values: readonly Value[]): Tuple {
-  return {
-    at: (id) => (id === SEQ_COLUMN ? 0 : id === TABLE_OID_COLUMN.column ? oid : (values[id - 1] ?? null)),
+class CatalogTuple implements Tuple {
+  values: readonly Value[]
+  readonly #oid: number
+
+  constructor({ oid = 0 }: TableDefinition, values: readonly Value[]) {
+    this.values = values
+    this.#oid = oid
+  }
+
+  /** As in a stored table, _seq shows an outer join that there is a row. */
+  at(id: number): Value {
+    return id === SEQ_COLUMN ? 0 : id === TABLE_OID_COLUMN.column ? this.#oid : (this.values[id - 1] ?? null)
   }
 }
 
-function valuesOf({ namespace, columns }: TableDefinition, row: SystemRow): Value[] {
-  return columns.map(({ name, type }) => {
-    const value = row[name]
-    return value !== undefined ? value : namespace === PG_CATALOG ? zeroOf(type) : null
-  })
+/** The positions of a catalog's columns, and the values of those that a row omits. */
+const layoutOf = cached(({ namespace, columns }: TableDefinition) => ({
+  positions: new Map(columns.map(({ name }, at) => [name, at])),
+  defaults: columns.map(({ type }) => (namespace === PG_CATALOG ? zeroOf(type) : null)),
+}))
+
+function valuesOf(table: TableDefinition, row: RowParts): Value[] {
+  const { positions, defaults } = layoutOf(table)
+  const values = defaults.slice()
+  for (const part of Array.isArray(row) ? row : [row]) {
+    for (const name in part) {
+      const at = positions.get(name)
+      const value = part[name]
+      if (at !== undefined && value !== undefined) values[at] = value
+    }
+  }
+  return values
 }
 
 function zeroOf(type: SqlType): Value {

@@ -87,23 +87,26 @@ function commonColumns(type: SqlType): SystemRow {
 }
 
 /** The row of a type, and that of its array type if it has one. */
-function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow> {
-  yield { ...commonColumns(type), ...row }
+function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
+  yield [commonColumns(type), row]
   if (!row.typarray) return
   const { typarray: oid, oid: typelem = 0, typnamespace = 0, typcollation = 0 } = row
   const array = {
-    ...commonColumns({ kind: 'array', element: type }),
     typcategory: 'A',
     typinput: procedureOid('array_in') ?? 0,
   }
   const typtype = row.typtype === 'p' ? 'p' : 'b'
-  yield { ...array, oid, typname: `_${row.typname}`, typnamespace, typtype, typelem, typcollation }
+  yield [
+    commonColumns({ kind: 'array', element: type }),
+    array,
+    { oid, typname: `_${row.typname}`, typnamespace, typtype, typelem, typcollation },
+  ]
 }
 
 /** No value can have the type `bit`, but pgvector's adapter for psycopg fails unless the catalog lists it. */
 export const BIT_TYPE = { oid: 1560, name: 'bit' } as const
 
-export function* typeRows(objects: CatalogObjects): Generator<SystemRow> {
+export function* typeRows(objects: CatalogObjects): Generator<SystemRow[]> {
   yield* withArray(
     { kind: 'bytes' },
     {

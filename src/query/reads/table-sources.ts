@@ -2,12 +2,7 @@
 
 import type { Actor } from '../../api/actor.ts'
 import type { Row } from '../../engine/state/store.ts'
-import {
-  InMemoryRows,
-  type ReadRequest,
-  type RowReader,
-  type RowSource,
-} from '../../sql/executor/operators/row-source.ts'
+import { InMemoryRows, type RowReader, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import { DeletedRow } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -18,7 +13,7 @@ import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall } from '../call.ts'
 import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
 import { rolesTable } from '../catalogs/roles.ts'
-import { catalogTuple, catalogTuples } from '../catalogs/rows.ts'
+import { catalogTuple, readCatalog } from '../catalogs/rows.ts'
 import type { QueryHost } from '../host.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 import { RangeScan } from '../scans/range-scan.ts'
@@ -110,15 +105,11 @@ export function systemSource(
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
     const { definitions } = tables
-    const tuples = (request: ReadRequest): Iterable<Tuple> =>
+    const read: RowSource['read'] = (request, visit) =>
       isCatalog
-        ? catalogTuples(
-            table,
-            { definitions, environment, actor, session, tables, estimates: host.hosts.estimates },
-            request,
-          )
-        : systemTuples(table, host, actor, definitions)
-    return { rowCount: 0, read: (request, visit) => new InMemoryRows(tuples(request), visit) }
+        ? readCatalog(table, { definitions, environment, actor, session, tables, estimates: host.hosts.estimates }, request, visit)
+        : new InMemoryRows(systemTuples(table, host, actor, definitions), visit)
+    return { rowCount: 0, read }
   }
   const toTuple = isCatalog ? catalogTuple : tupleOf
   const ranges = stored.ranges(host).map((range) => ({ ...range, reverse: false }))

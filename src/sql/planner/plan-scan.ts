@@ -16,15 +16,11 @@ import { likePrefix } from '../functions/like.ts'
 import { isSameType } from '../types/compatibility.ts'
 import type { Value } from '../types/value.ts'
 import { type AccessPath, type AccessRequest, chooseAccessPath } from './access-path.ts'
+import { systemRowCount } from './catalog-estimator.ts'
 import { testOfInputs } from './index-matching.ts'
 import { withoutOptional } from './optional-conditions.ts'
 import type { ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
-
-/** Guesses for what has no row count. */
-const SYSTEM_ROWS = 100
-/** The same for a catalog that grows with the schema. Its indexes find rows, but have no order. */
-const CATALOG_ROWS = 5_000
 
 export function planScan(
   { relation, table, isDeleted }: TableSource,
@@ -32,11 +28,11 @@ export function planScan(
   { order, take, requiresOrder = false }: Pick<AccessRequest, 'order' | 'take' | 'requiresOrder'>,
   planning: Planning,
 ): ScanNode {
-  const { rowsOf, inputs } = planning.statement.context
+  const { rowsOf, inputs, definitions } = planning.statement.context
   const byId = (expression: Expression): Expression =>
     relation === 0 ? expression : renumbered(expression, indexOf)
   const isSystem = table.kind === 'system'
-  const tableRows = !isSystem ? rowsOf(table.id) : table.indexes.length > 0 ? CATALOG_ROWS : SYSTEM_ROWS
+  const tableRows = isSystem ? systemRowCount(table, definitions) : rowsOf(table.id)
   planning.sizes.set(relation, { rows: tableRows, table })
   const holds = testOfInputs(inputs, planning.taken)
   const conditions = withoutOptional(conjuncts.map(byId), table, holds, (rewrite) => planning.allows(rewrite))

@@ -18,6 +18,7 @@ import { rewriteExpression } from '../expression-binder/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type AccessPath, MAX_UNION_WORK } from './access-path.ts'
+import { CatalogEstimator } from './catalog-estimator.ts'
 import { columnUses } from './column-uses.ts'
 import { ROW_COST } from './costs.ts'
 import { EstimateBasis } from './estimate-basis.ts'
@@ -111,6 +112,8 @@ export class Planning {
   }
 
   estimatorOf(table: TableDefinition): Estimator {
+    if (table.kind === 'system' && table.oid !== undefined)
+      return new CatalogEstimator(table, this.statement.context.definitions)
     if (table.kind !== 'shared') return DEFAULT_ESTIMATOR
     const { taken, basis } = this
     const { inputs } = this.statement.context

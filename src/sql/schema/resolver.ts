@@ -131,9 +131,10 @@ export function lookUpPrimaryKey(resolution: NameResolution, name: QualifiedName
 export function isVisible(
   resolution: NameResolution,
   { namespace, name }: Pick<NamespaceMember, 'namespace' | 'name'>,
+  searched = searchedFor(resolution, { namespace: '', name, at: -1 }),
 ): boolean {
   const { definitions, environment } = resolution
-  const first = searchedFor(resolution, { namespace: '', name, at: -1 }).find(
+  const first = searched.find(
     (each) => each.name === namespace || definitions.member(each.name, name, environment.dialect) !== null,
   )
   return first?.name === namespace

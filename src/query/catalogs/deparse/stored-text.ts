@@ -1,6 +1,7 @@
 /** The text of a default, a check or an index expression, as pg_get_expr() prints it. */
 
 import { currentSource } from '../../../sql/ddl/source-text.ts'
+import { isSameEnvironment } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
@@ -10,19 +11,64 @@ import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import { parseExpressionText } from '../../../sql/parser/name-text.ts'
 import type { StoredExpression, TableDefinition } from '../../../sql/schema/definition.ts'
 import { isSameType } from '../../../sql/types/compatibility.ts'
-import type { CatalogObjects } from '../objects.ts'
+import type { CatalogObjects, CatalogReader } from '../objects.ts'
 import { BoundText, unprintable } from './bound-text.ts'
 import { ExpressionPrinter } from './expression-printer.ts'
 import { render } from './layout.ts'
 import type { TermKind } from './term.ts'
 import type { PrintStyle } from './term-builder.ts'
 
+interface PrintedExpression {
+  readonly text: string
+  readonly kind: TermKind
+}
+
+/** Longer texts are not kept. The size of a schema limits their number. */
+const KEPT_LENGTH = 256
+
+/** The plain and pretty texts that were printed for the last reader, and all that they depend on. */
+let printed:
+  | (Pick<CatalogReader, 'definitions' | 'environment'> & {
+      readonly role: string
+      readonly texts: Map<
+        StoredExpression,
+        { readonly table: TableDefinition; readonly forms: PrintedExpression[] }
+      >
+    })
+  | null = null
+
+/** Tools ask for all defaults of a schema in several queries, and printing one parses and binds it. */
 export function printStored(
+  stored: StoredExpression,
+  table: TableDefinition,
+  objects: CatalogObjects,
+  style: PrintStyle,
+): PrintedExpression {
+  const { definitions, environment, actor } = objects.reader
+  if (
+    printed?.definitions !== definitions ||
+    printed.role !== actor.role ||
+    !isSameEnvironment(printed.environment, environment)
+  )
+    printed = { definitions, environment, role: actor.role, texts: new Map() }
+  const known = printed.texts.get(stored)
+  const forms = known?.table === table ? known.forms : []
+  const form = Number(style.isPretty)
+  if (forms[form] !== undefined) return forms[form]
+  const { text, kind } = print(stored, table, objects, style)
+  if (text.length <= KEPT_LENGTH) {
+    forms[form] = { text, kind }
+    printed.texts.set(stored, { table, forms })
+  }
+  return { text, kind }
+}
+
+function print(
   stored: StoredExpression,
   table: TableDefinition,
   { reader: { definitions, environment }, meter }: CatalogObjects,
   style: PrintStyle,
-): { readonly text: string; readonly kind: TermKind } {
+): PrintedExpression {
   const text = currentSource(stored, table, definitions)
   try {
     const { expression, literals } = parseExpressionText(text)
