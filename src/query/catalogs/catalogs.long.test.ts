@@ -92,6 +92,14 @@ test('P10: a lookup by any key finds the rows that a scan finds', async () => {
         WHERE n <> (SELECT count(*) FROM (SELECT FROM ${table} WHERE ${key} = k LIMIT 100000) AS found)`
       assert.match(JSON.stringify(await rowsOf(session, `EXPLAIN ${differences}`)), /using index/)
       assert.deepEqual(await rowsOf(session, differences), [], `${table}.${key}`)
+      // Those lookups have used the rows that the scan cached. Another search path has none yet.
+      const scanned = await rowsOf(session, `SELECT ${key}, count(*) FROM ${table} GROUP BY 1`)
+      for (const [at, [value, count]] of scanned.entries()) {
+        const lookup = `SET search_path = p${at}; SELECT count(*) FROM ${table} WHERE ${key} = '${value}'`
+        if (!/^pg_|^\d{4}$|^1[23]\d{3}$/.test(`${value}`))
+          assert.deepEqual(await rowsOf(session, lookup), [[count]], lookup)
+      }
+      await rowsOf(session, 'RESET search_path')
     }
   }
 })
@@ -108,6 +116,23 @@ test('P10: a query about one table reads no more rows when there are more tables
     read.push(/read (\d+) rows/.exec(JSON.stringify(await rowsOf(session, text)))?.[1])
   }
   assert.ok(read[0] !== undefined && read.every((count) => count === read[0]), `${read}`)
+})
+
+test('P10: the joins of ORMs over catalogs read rows in proportion to their results', async () => {
+  const session = new LocalSession()
+  for (let n = 0; n < 20; n++)
+    await rowsOf(session, `CREATE TABLE t${n} (id serial PRIMARY KEY, p int REFERENCES t0)`)
+  for (const text of [
+    `FROM information_schema.columns LEFT JOIN pg_attribute a ON attname = column_name
+      AND attrelid = (SELECT oid FROM pg_class WHERE relname = table_name) WHERE table_name = 't7'`,
+    `FROM pg_class s JOIN pg_depend d ON objid = s.oid AND classid = 'pg_class'::regclass
+      JOIN pg_class t ON t.oid = refobjid WHERE s.relkind = 'S' AND t.relname = 't7'`,
+    `FROM pg_constraint c JOIN pg_class t ON t.oid = conrelid JOIN pg_namespace n ON n.oid = connamespace
+      WHERE contype = 'f' AND nspname = 'public' AND relname = 't7'`,
+  ]) {
+    const plan = (await rowsOf(session, `EXPLAIN ANALYZE SELECT * ${text}`)).join('\n')
+    assert.match(plan, /Returned [12] rows?, read 1?\d rows/)
+  }
 })
 
 test('P21: the catalogs show the uncommitted schema changes of their own transaction only', async () => {

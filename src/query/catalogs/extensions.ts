@@ -9,7 +9,7 @@ import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { type CatalogObjects, ROOT_OID } from './objects.ts'
+import { type CatalogObjects, cached, ROOT_OID } from './objects.ts'
 
 export const UUID_FUNCTION = 'uuid_generate_v4'
 const PLPGSQL_OID = 13_559
@@ -33,11 +33,11 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects), '1.1'), extrelocatable: true }
 }
 
-function callsUuidFunction(member: NamespaceMember): boolean {
+const callsUuidFunction = cached((member: NamespaceMember): boolean => {
   const texts = isTable(member)
     ? liveColumns(member).map((column) => column.default?.source ?? '')
     : member.kind === 'view'
       ? [member.text]
       : []
   return texts.some((text) => text.toLowerCase().includes(UUID_FUNCTION))
-}
+})

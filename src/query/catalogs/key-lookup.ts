@@ -22,9 +22,10 @@ export function candidatesFor(
   { name, type }: ColumnDefinition,
   keys: readonly string[],
 ): ReadonlySet<NamespaceMember> | undefined {
-  // 0 stands for no object, and is in many rows. The OID of a default does not lead to its table.
+  // 0 stands for no object, and is in many rows. The OID of a default does not lead to its table, nor that of
+  // an object to those that depend on it.
   const isOpen = (key: string): boolean =>
-    key === '0' || (name === 'objid' && Number(key) >= FIRST_DEFAULT_OID)
+    key === '0' || name === 'refobjid' || (name === 'objid' && Number(key) >= FIRST_DEFAULT_OID)
   if (type.kind === 'oid' && keys.some(isOpen)) return undefined
   const found = new Set<NamespaceMember>()
   const addOwner = (oid: number): void => {

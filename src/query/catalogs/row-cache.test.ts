@@ -50,3 +50,21 @@ test('the cache keeps within its size', () => {
     [true, true, true],
   )
 })
+
+test('P10: lookups build the whole catalog once they have cost as much, and then build nothing', () => {
+  const cache = new CatalogCache(100_000)
+  const reader = { definitions, environment: POSTGRES, actor: { role: 'dba' } } as unknown as CatalogReader
+  const rows = Array.from({ length: 200 }, (_, at) => [at])
+  const built: string[] = []
+  const builder = (what: string) => () => {
+    built.push(what)
+    return rows
+  }
+  for (let key = 0; key < 9; key++) {
+    const keys = { position: 0, keys: new Set([`${key}`]), build: builder('some') }
+    let first = null
+    for (first of cache.lookUp(table, reader, builder('all'), keys)) if (first !== null && key > 2) break
+    if (key > 2) assert.deepEqual(first, [key])
+  }
+  assert.deepEqual(built, ['some', 'some', 'some', 'all'])
+})

@@ -45,8 +45,8 @@ function rowsOf(
 ): Iterable<readonly Value[] | null> {
   const build = (candidates?: Iterable<NamespaceMember>): Iterable<readonly Value[]> =>
     buildRows(table, new CatalogObjects(reader, frame.context.meter, candidates))
-  // The catalogs without keys are small, and some show the session.
-  const isCached = table.indexes.length > 0 && !UNCACHED.includes(table.name)
+  // The other catalogs without keys are small, and some show the session.
+  const isCached = table.indexes.length > 0 ? !UNCACHED.includes(table.name) : table.name === 'pg_opclass'
   const [column] = access.index?.columns ?? []
   if (column === undefined || access.points.length === 0)
     return isCached ? cache.rows(table, reader, build) : build()

@@ -107,7 +107,12 @@ export function systemSource(
     const { definitions } = tables
     const read: RowSource['read'] = (request, visit) =>
       isCatalog
-        ? readCatalog(table, { definitions, environment, actor, session, tables, estimates: host.hosts.estimates }, request, visit)
+        ? readCatalog(
+            table,
+            { definitions, environment, actor, session, tables, estimates: host.hosts.estimates },
+            request,
+            visit,
+          )
         : new InMemoryRows(systemTuples(table, host, actor, definitions), visit)
     return { rowCount: 0, read }
   }

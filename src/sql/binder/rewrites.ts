@@ -43,6 +43,7 @@ export const REWRITES = [
   'join removal',
   'parameterized joins',
   'semi-joins',
+  'subquery keys',
   'lifted conditions',
   'join constants',
   'reduced outer joins',

@@ -25,3 +25,16 @@ test('O11: long statements evict others only if they are repeated, and then thei
   }
   assert.deepEqual([keepsOthers(1), keepsOthers(2)], [true, false])
 })
+
+test('O11: texts share a tree only if the literals that are not inputs are equal', () => {
+  const treeFor = (value: number, position: number, days: number) =>
+    parse(`SELECT ${value}, a - INTERVAL '${days} days' FROM fixed ORDER BY ${position}`)[0]?.statement
+  const round = (value: number) => [treeFor(value, 1, 1), treeFor(value, 2, 1), treeFor(value, 1, 2)]
+  const [first, second, third] = [round(7), round(8), round(9)]
+  assert.notEqual(first[1], second[1], 'a variant is admitted at its second use')
+  assert.deepEqual(
+    third.map((tree) => second.indexOf(tree)),
+    [0, 1, 2],
+  )
+  assert.deepEqual(third, first)
+})

@@ -24,6 +24,9 @@ export interface ParsedShape {
 /** The placeholder for each kind of literal in a key. These characters are invalid outside of quotes. */
 const MARKS = ['\x01', '\x02', '\x03', '\x04', '\x05']
 
+/** Begins the key of a text whose fixed literals differ from the cached ones. Like a long text, it may never return. */
+const VARIANT = '\x06'
+
 /** The total weight of a generation, in characters of keys. A tree can take 80 bytes for each character. */
 const GENERATION_WEIGHT = 256 * 1024
 /** A tree also keeps the text that it was parsed from, and its literals, at up to 4 bytes for each character. */
@@ -32,6 +35,9 @@ const TEXT_WEIGHT = 4 / 80
 interface CachedShapes {
   readonly shapes: readonly ParsedShape[]
   readonly weight: number
+  /** The literal tokens that are part of the meaning, as in ORDER BY 1 or INTERVAL '1 day', and their text. */
+  readonly fixed: readonly number[]
+  readonly fixedText: string
 }
 
 /** O11: a cache admits a long statement at its second use, so that those that never return do not evict the rest. */
@@ -45,7 +51,7 @@ export class CacheAdmission {
 
   /** Call it after a miss of a cacheable text. */
   admits(key: string, text: string): boolean {
-    if (text.length <= limits.sqlShapeLength) return true
+    if (text.length <= limits.sqlShapeLength && !key.startsWith(VARIANT)) return true
     let hash = 0
     for (let at = 0; at < key.length; at++) hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0
     if (this.#seen.delete(hash)) return true
@@ -75,17 +81,26 @@ export class ParseCache {
     return from === 0 ? text : key + text.slice(from)
   }
 
-  find(key: string): readonly ParsedShape[] | undefined {
+  /** Returns the shapes of the text, or else the key under which to add them. */
+  find(tokens: SqlTokens, key = ParseCache.keyOf(tokens)): readonly ParsedShape[] | string {
     const young = this.#young.get(key)
-    if (young !== undefined) return young.shapes
-    const old = this.#old.get(key)
-    if (old !== undefined) this.#put(key, old)
-    return old?.shapes
+    const entry = young ?? this.#old.get(key)
+    if (entry === undefined) return key
+    if (young === undefined) this.#put(key, entry)
+    const text = textOf(entry.fixed, tokens)
+    return text === entry.fixedText ? entry.shapes : this.find(tokens, VARIANT + text + key)
   }
 
-  /** Only for texts whose literal tokens are all inputs. Any other literal is part of the statement's meaning. */
-  add(key: string, shapes: readonly ParsedShape[], textLength: number): void {
-    this.#put(key, { shapes, weight: key.length + TEXT_WEIGHT * textLength })
+  /** Only queries and writes are cached if they have fixed literals, because those of others may be passwords. */
+  add(key: string, shapes: readonly ParsedShape[], tokens: SqlTokens): void {
+    const inputs = new Set(shapes.flatMap(({ literalTokens }) => literalTokens))
+    const fixed: number[] = []
+    for (let token = 0; token < tokens.count; token++)
+      if ((tokens.kinds[token] ?? 0) >= INTEGER && !inputs.has(token)) fixed.push(token)
+    if (fixed.length > 0 && !shapes.every(({ statement }) => DATA_KINDS.includes(statement.kind))) return
+    const fixedText = textOf(fixed, tokens)
+    const weight = key.length + fixedText.length + TEXT_WEIGHT * tokens.text.length
+    this.#put(key, { shapes, weight, fixed, fixedText })
   }
 
   #put(key: string, entry: CachedShapes): void {
@@ -97,6 +112,14 @@ export class ParseCache {
     this.#young.set(detachedText(key), entry)
     this.#youngWeight += entry.weight
   }
+}
+
+const DATA_KINDS = ['select', 'insert', 'update', 'delete']
+
+function textOf(fixed: readonly number[], tokens: SqlTokens): string {
+  let text = ''
+  for (const token of fixed) text += `${tokens.slice(token)}${VARIANT}`
+  return text
 }
 
 /** Instantiates a shape with the literals in `tokens`. `isFirst` says that it was parsed from those tokens. */

@@ -24,15 +24,13 @@ export function parse(text: string, dialect: Dialect = 'classic'): readonly Pars
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
   tokens.read(text, dialect)
   const shapes = caches[dialect]
-  const key = CacheAdmission.isCacheable(text) ? ParseCache.keyOf(tokens) : null
-  const known = key === null ? undefined : shapes.find(key)
-  if (known !== undefined) return known.map((shape) => statementOf(shape, tokens, false))
-  const isAdmitted = key !== null && shapes.admission.admits(key, text)
+  const known = CacheAdmission.isCacheable(text) ? shapes.find(tokens) : undefined
+  if (typeof known === 'object') return known.map((shape) => statementOf(shape, tokens, false))
+  const isAdmitted = known !== undefined && shapes.admission.admits(known, text)
   // The text may be a substring of a long message, which a cached tree and its key must not keep in memory.
   if (isAdmitted) tokens.read(detachedText(text), dialect)
   const found = read(dialect)
-  const inputs = found.reduce((sum, shape) => sum + countInputs(shape), 0)
-  if (isAdmitted && inputs === tokens.literals && !found.some(holdsText)) shapes.add(key, found, text.length)
+  if (isAdmitted && !found.some(holdsText)) shapes.add(known, found, tokens)
   return found.map((shape) => statementOf(shape, tokens, true))
 }
 
@@ -61,10 +59,6 @@ export function parseViewQuery(
 /** These trees contain the text of expressions, and with it their literals. */
 function holdsText({ statement: { kind } }: ParsedShape): boolean {
   return kind === 'create table' || kind === 'alter table' || kind === 'create index'
-}
-
-function countInputs({ literalTokens }: ParsedShape): number {
-  return literalTokens.reduce((count, token) => (token < 0 ? count : count + 1), 0)
 }
 
 function read(dialect: Dialect): readonly ParsedShape[] {

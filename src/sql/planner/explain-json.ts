@@ -21,6 +21,7 @@ const NODE_TYPES: Readonly<Partial<Record<PlanNode['kind'], string>>> = {
   limit: 'Limit',
   lock: 'LockRows',
   recursive: 'Recursive Union',
+  restart: 'Restart',
   window: 'WindowAgg',
   'work table': 'WorkTable Scan',
 }
@@ -83,12 +84,16 @@ function propertiesOf({ node, print }: ExplainedNode, plan: QueryPlan): Properti
       return { 'Node Type': 'Aggregate', ...(keys.length > 0 && { 'Group Key': keys }) }
     }
     case 'sort':
-      return { 'Node Type': 'Sort', 'Sort Key': node.keys.map((key) => sortText(key, print)) }
+      return {
+        'Node Type': node.presorted.length > 0 ? 'Incremental Sort' : 'Sort',
+        'Sort Key': node.keys.map((key) => sortText(key, print)),
+      }
     case 'write': {
       const { verb, table } = node.write
       return { 'Node Type': 'ModifyTable', Operation: capitalized(verb), 'Relation Name': table.name }
     }
     case 'set':
+      if (node.mergeKeys.length > 0) return { 'Node Type': 'Merge Append' }
       return { 'Node Type': node.operator === 'union' ? 'Append' : 'SetOp' }
     default:
       return { 'Node Type': NODE_TYPES[node.kind] ?? 'Result' }

@@ -26,9 +26,10 @@ import { orderedJoins } from './ordered-sources.ts'
 import { cheapest, sortedOn } from './ordering.ts'
 import { type Parameterize, type ParameterizedPlan, parameterizer } from './parameterized.ts'
 import type { ColumnOrder, LateralNode, PlanNode } from './plan.ts'
-import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
+import { filtered, ONE_ROW, type PlanScope, projected, resolveOuter } from './planning.ts'
 import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
 import { hasAtMostOneMatch } from './unique-joins.ts'
+import { withSubqueryKeys } from './subquery-keys.ts'
 
 /** A guess of how often a LATERAL source runs, which is planned before the join order is known. */
 const LATERAL_RUNS = 100
@@ -200,14 +201,19 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
     (one) => !isVolatile(one) && isWithin(one, relations) && !runsForEachRow(one),
   )
   const right = planFrom(source, pushed, ANY_ORDER, scope)
-  const conditions = joinConditions(shared, relations)
+  const { on: keyed, computed } = withSubqueryKeys(item, shared, scope.planning)
+  const conditions = joinConditions(keyed, relations)
   const parameterize = parameterizerOf(item, right, [], scope)
   const requires = shared.flatMap(relationsIn).filter((relation) => !relations.has(relation))
   return {
     relations,
     requires,
     joinTo: (left, keepsOrder) =>
-      parameterize(planJoin({ type, left, right, keepsOrder, ...conditions }, scope), left, on),
+      parameterize(
+        planJoin({ type, left: projected(left, computed), right, keepsOrder, ...conditions }, scope),
+        left,
+        on,
+      ),
   }
 }
 

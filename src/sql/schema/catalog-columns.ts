@@ -164,7 +164,7 @@ export const CATALOG_KEYS: Readonly<Partial<Record<CatalogName, string>>> = {
   pg_attribute: 'attrelid',
   pg_class: 'oid relname',
   pg_constraint: 'oid conrelid conindid confrelid conname',
-  pg_depend: 'objid',
+  pg_depend: 'objid refobjid',
   pg_description: 'objoid',
   pg_enum: 'enumtypid',
   pg_index: 'indexrelid indrelid',
