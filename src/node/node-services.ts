@@ -85,6 +85,7 @@ export class NodeServices {
       checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
+      statementListings: new SerialQueue((run) => scheduler.enqueue(run)),
       status,
       files: () => files(meta.id),
       backupRoot,

@@ -10,6 +10,7 @@ import type { TablesView } from '../engine/tables/tables.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import type { SerialQueue } from '../lib/serial-queue.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { groupOfOwner } from '../protocol/shards.ts'
@@ -32,6 +33,8 @@ export interface QueryHost extends TopicHost {
   readonly clientBytes: number
   readonly transactionMemory: SqlMemoryPool
   readonly backends: Backends
+  /** The queries that wait to gather pg_stat_statements. */
+  readonly statementListings: SerialQueue
   readonly status: () => NodeStatus
   /** Logs an unexpected error. The statement fails with INTERNAL. */
   readonly onBug: (error: Error) => void

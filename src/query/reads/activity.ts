@@ -24,7 +24,7 @@ import { catalogTuple } from '../catalogs/rows.ts'
 import type { QueryHost } from '../host.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
 import { lockedObject } from '../locks/lock-failures.ts'
-import { type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
+import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { SelectRun } from './select-run.ts'
 
@@ -50,7 +50,7 @@ const ZERO_COUNTERS: SystemRow = Object.fromEntries(
   (PG_CATALOG_COLUMNS.pg_stat_statements.match(/\w*(?:plan|blk|jit)\w*/g) ?? []).map((name) => [name, 0]),
 )
 
-type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options'>
+type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options' | 'control'>
 
 function isVisible({ actor }: Reader, { client }: HolderRecord): boolean {
   return isAtLeast(actor.role, 'dba') || client.account === actor.user
@@ -140,11 +140,21 @@ export class ClusterActivity implements BackendAccess {
     withStatements: boolean,
     done: (activity: ClusterActivity | FailedOutcome) => void,
   ): void {
-    host.backends.list(reader.options.principal, withStatements, (listing) =>
-      host.group.readBarrier(reader.options, (error) =>
-        done(error === null ? new ClusterActivity(host, reader, listing) : refusedWith(error)),
-      ),
-    )
+    const { options, control } = reader
+    const list = (finished?: () => void): void =>
+      host.backends.list(options.principal, withStatements, (listing) =>
+        host.group.readBarrier(options, (error) => {
+          finished?.()
+          done(error === null ? new ClusterActivity(host, reader, listing) : refusedWith(error))
+        }),
+      )
+    if (!withStatements) return list()
+    // Each node may answer with megabytes, so many readers at once would stall them all.
+    host.statementListings.add((finished) => {
+      if (control.failure === null && host.clock.monotonicMs() < options.deadlineMs) return list(finished)
+      finished()
+      done(failed(control.failure ?? new SqlFailure('QUERY_TIMEOUT')))
+    })
   }
 
   private constructor(host: QueryHost, reader: Reader, { backends, statements }: BackendListing) {

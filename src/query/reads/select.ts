@@ -144,6 +144,8 @@ function readSource(
       if (!(activity instanceof ClusterActivity)) return end(activity)
       context.backends = activity
       run.storedBytes += activity.statementBytes
+      const failure = run.holdPlan(uses.statementStatistics)
+      if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
       readSource(host, reads, run, done)
     })
   } else if (views.length > 0) readViews(host, reads, run, end)

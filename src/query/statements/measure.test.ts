@@ -81,3 +81,21 @@ test('the time for which a cursor waits for its client does not count', async (t
   await a('FETCH ALL c; COMMIT')
   assert.equal(await shown(`rows, total_exec_time < ${pausedMs}`, 'SELECT i'), '9,t')
 })
+
+test('concurrent readers gather the statistics one after another', async (t) => {
+  const node = new SqlNode()
+  const { backends } = node.executor
+  const list = backends.list.bind(backends)
+  let [open, most] = [0, 0]
+  t.mock.method(backends, 'list', (...args: Parameters<typeof list>) => {
+    most = Math.max(most, ++open)
+    setImmediate(() => {
+      open--
+      list(...args)
+    })
+  })
+  await Promise.all(
+    [1, 2, 3].map(() => node.answer('TABLE pg_stat_statements', [], {}, { dialect: 'postgres' })),
+  )
+  assert.equal(most, 1)
+})

@@ -66,6 +66,14 @@ const CASES: Readonly<Record<string, readonly (readonly [text: string, most: num
       '3',
     ],
   ],
+  'P9: a subquery on the left row is the key of a left join': [
+    [
+      `SELECT u.name FROM posts p LEFT JOIN users u ON u.id = (SELECT comment FROM flags WHERE comment = p.id)
+         WHERE p.id IN (7, 8) ORDER BY p.id`,
+      6,
+      ' u8',
+    ],
+  ],
   'P9: a NOT EXISTS within EXISTS may refer to the outermost table': [
     [
       `SELECT id FROM posts p WHERE id = 7 AND EXISTS (SELECT 1 FROM ${AUTHORS} WHERE c.slug = p.slug
