@@ -1,8 +1,10 @@
 /** Tests of Q11: planning takes work in proportion to the text, its limit spares ordinary queries, and plans count. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
+import { SqlTokens } from '../../sql/parser/lexer.ts'
 import { ParseCache } from '../../sql/parser/parse-cache.ts'
 import { EXPENSIVE_SCHEMA, LARGE_PLANS, list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -86,8 +88,13 @@ test('Q11: long expressions count for the plan cache', async (t) => {
 test('Q11: the parser keeps fewer long statements than short ones', () => {
   const keepsFirst = (length: number): boolean => {
     const cache = new ParseCache()
-    for (let at = 0; at < 500; at++) cache.add(`${at}`.padEnd(length), [], length)
-    return cache.find('0'.padEnd(length)) !== undefined
+    const tokens = new SqlTokens()
+    for (let at = 0; at < 500; at++) {
+      tokens.read(`a${at}`.padEnd(length))
+      cache.add(tokens.text, [], tokens)
+    }
+    tokens.read('a0'.padEnd(length))
+    return typeof cache.find(tokens) !== 'string'
   }
   assert.deepEqual([keepsFirst(100), keepsFirst(limits.sqlShapeLength)], [true, false])
 })
