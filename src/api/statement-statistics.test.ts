@@ -56,3 +56,10 @@ test("P27: a flood of statements displaces neither expensive ones nor another ac
   assert.equal(node.list('ann').length, 100)
   assert.equal(node.list('bob')[0]?.identity.queryId, '0')
 })
+
+test('P27: thousands of accounts do not displace the most expensive statements', () => {
+  const node = new StatementStatistics()
+  for (let id = 0; id < 100; id++) node.add(execution('app', id, 100))
+  for (let user = 0; user < 3_000; user++) node.add(execution(`u${user}`, 1, 1))
+  assert.equal(node.list('app').length, 100)
+})

@@ -36,11 +36,15 @@ export type StatementFilter = Partial<Pick<StatementIdentity, 'user' | 'database
 interface KeptEntry extends StatementEntry {
   /** Its total time, decayed so that statements which no longer run eventually make room. */
   usage: number
+  readonly key: string
+  readonly bytes: number
 }
 
 const ENTRY_BYTES = 512
 /** The part of the limit, and of each entry's usage, that is left after an eviction. */
-const [KEPT_PART, DECAY] = [0.9, 0.99]
+const [KEPT_PART, DECAY] = [0.75, 0.98]
+/** The part that the most expensive statements keep, even if thousands of accounts compete for the rest. */
+const RESERVED_PART = 0.25
 
 export class StatementStatistics {
   /** The node's default of log_min_duration_statement. */
@@ -58,9 +62,10 @@ export class StatementStatistics {
       known.usage += counters.totalMs
       return addCounters(known.counters, counters)
     }
-    if (this.#bytes + bytesOf(identity) > limits.sqlStatementStatisticsBytes) this.#evict()
-    this.#entries.set(key, { identity, counters, usage: counters.totalMs })
-    this.#bytes += bytesOf(identity)
+    const bytes = bytesOf(identity)
+    if (this.#bytes + bytes > limits.sqlStatementStatisticsBytes) this.#evict()
+    this.#entries.set(key, { identity, counters, usage: counters.totalMs, key, bytes })
+    this.#bytes += bytes
   }
 
   /** Copies the entries of one owner, or of all for null. */
@@ -72,31 +77,31 @@ export class StatementStatistics {
 
   reset(filter: StatementFilter): void {
     const names = Object.keys(filter) as (keyof StatementFilter)[]
-    for (const { identity } of this.#entries.values())
-      if (names.every((name) => filter[name] === identity[name])) this.#remove(identity)
+    for (const entry of this.#entries.values())
+      if (names.every((name) => filter[name] === entry.identity[name])) this.#remove(entry)
   }
 
   /** Removes the cheapest statements of the accounts that hold the most, so that no account displaces the others. */
   #evict(): void {
+    const maxBytes = limits.sqlStatementStatisticsBytes
     const held = new Map<string, number>()
-    const ranked = [...this.#entries.values()]
-      .sort((a, b) => b.usage - a.usage)
-      .map((entry) => {
-        const { identity } = entry
-        const bytesAhead = held.get(identity.owner) ?? 0
-        held.set(identity.owner, bytesAhead + bytesOf(identity))
-        entry.usage *= DECAY
-        return { identity, bytesAhead }
-      })
-    for (const { identity } of ranked.sort((a, b) => a.bytesAhead - b.bytesAhead).reverse()) {
-      if (this.#bytes <= KEPT_PART * limits.sqlStatementStatisticsBytes) return
-      this.#remove(identity)
+    const ranked: { readonly entry: KeptEntry; readonly bytesAhead: number }[] = []
+    let totalBytes = 0
+    for (const entry of [...this.#entries.values()].sort((a, b) => b.usage - a.usage)) {
+      const { identity, bytes } = entry
+      const bytesAhead = held.get(identity.owner) ?? 0
+      held.set(identity.owner, bytesAhead + bytes)
+      entry.usage *= DECAY
+      totalBytes += bytes
+      if (totalBytes > RESERVED_PART * maxBytes) ranked.push({ entry, bytesAhead })
     }
+    for (const { entry } of ranked.sort((a, b) => a.bytesAhead - b.bytesAhead).reverse())
+      if (this.#bytes > KEPT_PART * maxBytes) this.#remove(entry)
   }
 
-  #remove(identity: StatementIdentity): void {
-    this.#entries.delete(keyOf(identity))
-    this.#bytes -= bytesOf(identity)
+  #remove({ key, bytes }: KeptEntry): void {
+    this.#entries.delete(key)
+    this.#bytes -= bytes
   }
 }
 

@@ -60,12 +60,8 @@ function Statement({ query, account }: Ranked) {
       <div>
         <small>
           <Text of={account} />
-        </small>
-        {!isOpen && (
-          <Button kind="quiet" onClick={() => setOpen(true)}>
-            Show all
-          </Button>
-        )}
+        </small>{' '}
+        {!isOpen && <Button onClick={() => setOpen(true)}>Show all</Button>}
       </div>
     </div>
   )

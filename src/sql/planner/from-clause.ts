@@ -28,8 +28,8 @@ import { type Parameterize, type ParameterizedPlan, parameterizer } from './para
 import type { ColumnOrder, LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, type PlanScope, projected, resolveOuter } from './planning.ts'
 import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
-import { hasAtMostOneMatch } from './unique-joins.ts'
 import { withSubqueryKeys } from './subquery-keys.ts'
+import { hasAtMostOneMatch } from './unique-joins.ts'
 
 /** A guess of how often a LATERAL source runs, which is planned before the join order is known. */
 const LATERAL_RUNS = 100
