@@ -41,6 +41,7 @@ export const REWRITES = [
   'hashed subqueries',
   'merged views',
   'join removal',
+  'hashed EXISTS',
   'parameterized joins',
   'semi-joins',
   'subquery keys',
@@ -64,4 +65,5 @@ export const COSTLY_REWRITES: ReadonlySet<Rewrite> = new Set([
   'parameterized joins',
   'lifted conditions',
   'join constants',
+  'hashed EXISTS',
 ] as const)

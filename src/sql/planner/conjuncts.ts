@@ -5,7 +5,9 @@ import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
 import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { JoinKey } from './plan.ts'
 import type { Planning, PlanScope } from './planning.ts'
 
@@ -106,20 +108,43 @@ const STRICT: ReadonlySet<number> = new Set([
   FUNCTION.greaterOrEqual,
   FUNCTION.like,
   FUNCTION.ilike,
+  FUNCTION.not,
 ])
+
+/**
+ * The relations for which the expression is NULL if all their columns are. It looks only through calls that cannot
+ * fail, because an inner join may evaluate its conditions on rows that have no match.
+ */
+function nullWith(expression: Expression): readonly number[] {
+  if (expression.kind !== 'call') return relationsIn(expression)
+  const { function: number, args, type } = expression
+  if (STRICT.has(number)) return args.flatMap(nullWith)
+  const isTextForm =
+    type.kind === 'text' && (CASTS.has(number) || ['lower', 'upper'].includes(functionOf(number).name))
+  return isTextForm || number === FUNCTION.in ? nullWith(args[0] as Expression) : []
+}
 
 /** The relations for which the condition cannot be true if all their columns are NULL. */
 export function nullRejected(condition: Expression): readonly number[] {
-  if (condition.kind !== 'call') return []
-  const { function: number, args } = condition
-  const [first] = args
-  const isNotNull = number === FUNCTION.not && first?.kind === 'call' && first.function === FUNCTION.isNull
-  const operands = isNotNull
-    ? first.args
-    : STRICT.has(number)
-      ? args
-      : number === FUNCTION.in
-        ? args.slice(0, 1)
-        : []
-  return operands.flatMap((operand) => (operand.kind === 'column' ? [relationOf(operand.column)] : []))
+  if (condition.kind !== 'call') return nullWith(condition)
+  const { args } = condition
+  const first = args[0] as Expression
+  switch (condition.function) {
+    case FUNCTION.and:
+      return [...new Set(args.flatMap(nullRejected))]
+    case FUNCTION.or:
+      return args
+        .map(nullRejected)
+        .reduce((all, branch) => [...new Set(all)].filter((one) => branch.includes(one)))
+    case FUNCTION.isTrue:
+    case FUNCTION.isFalse:
+    case CONTAINER.inArray:
+      return nullWith(first)
+    case FUNCTION.not:
+      return first.kind === 'call' && first.function === FUNCTION.isNull
+        ? first.args.flatMap(nullWith)
+        : nullWith(first)
+    default:
+      return nullWith(condition)
+  }
 }

@@ -40,8 +40,8 @@ export function planFrom(
   request: OrderRequest,
   scope: PlanScope,
 ): PlanNode {
-  if (!scope.planning.allows('join planning')) return filtered(planAsWritten(from, scope), where)
   const resolved = where.map((one) => resolveOuter(one, scope))
+  if (!scope.planning.allows('join planning')) return filtered(planAsWritten(from, scope), resolved)
   const { conjuncts, parameters } = withComputedKeys(from, resolved, request, scope)
   if (parameters.length === 0) return planItems(from, conjuncts, request, scope)
   // A condition on outer values can guard a calculation, as in o.n <> 0 AND id = 10 / o.n.

@@ -10,6 +10,7 @@ import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TypeKind } from '../types/sql-type.ts'
+import { hashedExists } from './hashed-exists.ts'
 import { withoutLimit } from './join-items.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
 import { columnsOfRelation, Planning } from './planning.ts'
@@ -99,9 +100,9 @@ function planSubqueries(
     const operandTypes = expression.args.slice(0, subquery.operands).map(({ type }) => type)
     planning.isInBranch = isInBranch
     planning.guards = planning.subqueryGuards.get(index) ?? []
-    const plan = { ...planSubquery(subquery, ownRuns, planning), operandTypes }
+    const plan = { operandTypes, ...planSubquery(subquery, ownRuns, planning) }
     plans.set(index, plan)
-    planSubqueries(plan.root, ownRuns, plans, planning)
+    planSubqueries(plan.root, plan.slots.length === 0 ? 1 : ownRuns, plans, planning)
     planning.isInBranch = isNodeInBranch
   }
   for (const expression of expressionsOf(node)) visit(expression, isNodeInBranch)
@@ -139,6 +140,8 @@ function planSubquery(
   const relation = planning.statement.newRelation()
   const isExists = subquery.kind === 'exists'
   const query = isExists ? forExists(withoutLimit(bound, planning)) : bound
+  const hashed = isExists ? hashedExists(query, runs, planning) : null
+  if (hashed !== null) return { ...subquery, ...hashed, slots: [], isCacheable: true }
   const root = planQuery(query, relation, [], { planning, outer, runs })
   const isRepeatable =
     planning.allows('cached subqueries') &&

@@ -70,6 +70,8 @@ export interface SubqueryPlan extends Omit<Subquery, 'query'> {
   readonly operandTypes: readonly SqlType[]
   /** The slots of the outer columns, in the order of the call's arguments. */
   readonly slots: readonly number[]
+  /** For a hashed EXISTS, which has no slots: the position of the argument that each of `columns` must equal. */
+  readonly keys?: readonly number[]
   /** Equal arguments give equal results. */
   readonly isCacheable: boolean
 }

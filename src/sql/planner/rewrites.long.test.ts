@@ -88,6 +88,22 @@ const CASES: Readonly<Record<string, readonly (readonly [text: string, most: num
       '',
     ],
   ],
+  'P9: a condition that discards rows of NULLs lets the right side of a left join come first': [
+    [
+      'SELECT count(*) FROM comments c LEFT JOIN posts p ON p.id = c.post WHERE p.id = 7 OR p.id = 8',
+      10,
+      '4',
+    ],
+    ["SELECT count(*) FROM comments c LEFT JOIN posts p ON p.id = c.post WHERE p.id = ANY ('{7}')", 6, '2'],
+  ],
+  'P9: a subquery for the latest row with one of a few values reads an index in order': [
+    [
+      `SELECT sum((SELECT id FROM posts WHERE score = p.score AND id < p.id ORDER BY id DESC LIMIT 1))
+         FROM posts p WHERE id BETWEEN 101 AND 140`,
+      190,
+      '4700',
+    ],
+  ],
   'P9: an unused left join is not read, unless it can repeat rows': [
     [
       'SELECT c.id FROM comments c LEFT JOIN posts p USING (slug) LEFT JOIN users u ON u.id = p.id WHERE c.id = 7',
@@ -104,6 +120,11 @@ for (const posts of [200, 2_000]) {
   describe(`with ${posts} posts`, () => {
     const session = new CountingSession()
     before(() => session.run(...schemaOf(posts)))
+    test('P9: EXISTS under OR runs once if many rows ask for it', async () => {
+      const text = `SELECT count(*) FROM comments c
+        WHERE id = 2 OR EXISTS (SELECT 1 FROM posts p WHERE p.id = c.post AND p.slug LIKE 'p199%' AND p.id < 200)`
+      assert.deepEqual(await session.assertReads(text, 2 * posts + 30), [['3']])
+    })
     for (const [subject, cases] of Object.entries(CASES)) {
       test(subject, async () => {
         for (const [text, most, rows] of cases)

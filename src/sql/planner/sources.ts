@@ -136,7 +136,11 @@ export function probedByOuter(
   scope: PlanScope,
 ): PlanNode {
   const request = { type, left: ONE_ROW, right, keys, rest: [], keepsOrder: true }
-  return hashJoin(request, 'right', Math.max(1, right.rows / scope.runs), scope)
+  const values = scope.planning.groupsOf(
+    keys.map(([, own]) => own),
+    right.rows,
+  )
+  return hashJoin(request, 'right', Math.max(1, right.rows / values), scope)
 }
 
 /** Whether a key or index of the table starts with the column. */

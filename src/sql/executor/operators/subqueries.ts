@@ -43,6 +43,15 @@ function cacheKeyOf(plan: SubqueryPlan, outer: readonly Value[]): HashKey | unde
 export function compileSubquery(plan: SubqueryPlan, compile: CompileNode): RunSubquery {
   const root = compileExactly(plan.root, plan.columns, compile)
   if (plan.kind === 'any') return anySubquery(plan, root)
+  const { keys } = plan
+  if (keys !== undefined) {
+    const find = anySubquery({ ...plan, comparison: FUNCTION.equal, operands: keys.length }, root)
+    return (execution, args) =>
+      find(
+        execution,
+        keys.map((at) => args[at] as Value),
+      )
+  }
   return function* (execution, args) {
     const outer = args.slice(plan.operands)
     const key = cacheKeyOf(plan, outer)
@@ -159,6 +168,7 @@ function anySubquery(plan: SubqueryPlan, all: CompiledNode): RunSubquery {
     const { table, withNulls } = rows
     const key = isEquality ? keyOf(args.slice(0, plan.operands)) : null
     if (table.find(key) !== NO_ROW) return true
+    if (plan.kind === 'exists') return false
     // With a key that is absent, only rows with a NULL can make the result NULL rather than false.
     const count = key === null ? table.count : withNulls.length
     let result: Value = false

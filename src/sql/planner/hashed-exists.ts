@@ -1,0 +1,45 @@
+/**
+ * Hashed EXISTS (P9). Under OR or in the select list, EXISTS cannot become a join. If it is correlated only by equality
+ * and is going to run for many rows, its keys are read once into a hash table, like those of IN.
+ */
+
+import { type BoundQuery, blockOver, leavesOf } from '../binder/bound-query.ts'
+import { columnUses } from './column-uses.ts'
+import { joinConditions, relationsOfSource } from './conjuncts.ts'
+import { BUILD_COST, RUN_COST } from './costs.ts'
+import type { SubqueryPlan } from './plan.ts'
+import { columnsOfRelation, type Planning } from './planning.ts'
+import { onlyFilters } from './table-query.ts'
+
+const MIN_RUNS = 100
+/** The hash table must fit in memory even if the estimate is far too low. */
+const MAX_ROWS = 50_000
+const MAX_COST = 400_000
+
+/** Returns null if the subquery has another form, or if running it `runs` times is cheaper. */
+export function hashedExists(
+  query: BoundQuery,
+  runs: number,
+  planning: Planning,
+): Pick<SubqueryPlan, 'root' | 'columns' | 'operandTypes' | 'keys'> | null {
+  if (runs < MIN_RUNS || query.isVolatile || !onlyFilters(query)) return null
+  const own = relationsOfSource(query.from)
+  const { keys, rest } = joinConditions(query.where, own)
+  const positions = keys.map(([key]) =>
+    query.outer.findIndex(({ column }) => key.kind === 'column' && key.column === column),
+  )
+  if (keys.length === 0 || positions.includes(-1) || keys.some(([, key]) => key.kind !== 'column'))
+    return null
+  const fields = keys.map(([, expression]) => ({ name: '', expression }))
+  const all = { ...query, ...blockOver(query.from, fields), where: rest, outer: [] }
+  const isCorrelated =
+    leavesOf(all.from).some(({ kind }) => kind === 'work table') ||
+    [...columnUses(all).keys()].some((relation) => !own.has(relation))
+  if (isCorrelated || !planning.allows('hashed EXISTS')) return null
+  const relation = planning.statement.newRelation()
+  const root = planning.planQuery(all, relation, [], { planning, outer: new Map(), runs: 1 })
+  if (root.rows > MAX_ROWS || root.cost + BUILD_COST * root.rows > Math.min(MAX_COST, (runs * RUN_COST) / 2))
+    return null
+  const operandTypes = keys.map(([{ type }]) => type)
+  return { root, columns: columnsOfRelation(all, relation), operandTypes, keys: positions }
+}
