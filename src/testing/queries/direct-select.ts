@@ -10,6 +10,7 @@ import { queryMemoryPool } from '../../query/runtime/query-memory.ts'
 import type { QueryExecution } from '../../query/scans/query-task.ts'
 import { SessionState } from '../../query/session/session-state.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
+import { CLASSIC } from '../../sql/environment.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSources } from '../../sql/executor/operators/row-source.ts'
 import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
@@ -43,10 +44,12 @@ export function startSelect(
   text: string,
   context: Omit<PlanContext, 'inputs'>,
   sources: RowSources,
+  environment = CLASSIC,
+  counts: SelectRun['counts'] = null,
 ): StartedSelect {
-  const [parsed] = parse(text)
+  const [parsed] = parse(text, environment.dialect)
   assert(parsed?.statement.kind === 'select', 'Expected a SELECT')
-  const inputs = inputsOf(parsed.literals, [])
+  const inputs = inputsOf(parsed.literals, [], undefined, environment)
   const plan = planStatement(parsed.statement.query, { ...context, inputs })
   const statementContext = fixedStatementContext()
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
@@ -59,6 +62,7 @@ export function startSelect(
   const prepared = new CompiledPlan(plan, inputs)
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, queryMemoryPool())
+  run.counts = counts
   return { plan, values, rows: result.rows, work: run.over(sources) }
 }
 

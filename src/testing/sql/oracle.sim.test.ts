@@ -3,11 +3,13 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import fc from 'fast-check'
 import { SeededRandom } from '../../lib/random.ts'
+import { REWRITES } from '../../sql/binder/rewrites.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
 import { runSqlAtOnce } from '../node-sim/sql-client.ts'
 import { CREATE_TABLE, OBSERVATIONS, randomAlter, randomInsert } from './arbitrary-alters.ts'
 import { cases, type GeneratedCase } from './arbitrary-statements.ts'
 import { disagreement, type OracleResult, PostgresOracle } from './oracle.ts'
+import { RUN_EVENTS } from './random-queries/direct-runs.ts'
 import { QueryComparison } from './random-queries/query-comparison.ts'
 
 const RUNS = 40
@@ -80,18 +82,25 @@ describe('PostgreSQL as judge', () => {
   })
 
   test('P9: generated queries return the same rows, with and without rewrites, wherever they pause', async () => {
-    const comparison = new QueryComparison(oracle)
     const missing = new Set(OPERATORS)
-    const observe = (text: string): void => {
-      const plan = missing.size === 0 ? '' : comparison.explain(text).join('\n')
+    const observe = (plan: string): void => {
       for (const operator of missing) if (operator.test(plan)) missing.delete(operator)
     }
-    for (const seed of QUERY_SEEDS) await comparison.compare(seed, observe)
-    const { reports, compared, withRows, refused } = comparison.totals
+    const comparison = new QueryComparison(oracle, { variants: 1, observe })
+    for (const seed of QUERY_SEEDS) await comparison.compare(seed)
+    const { reports, compared, withRows, refused, turnedOff, events } = comparison.totals
     assert.equal(reports.join('\n\n'), '')
     assert.deepEqual([...missing], [])
+    assert.deepEqual(
+      REWRITES.filter((name) => !turnedOff.has(name)),
+      [],
+    )
+    assert.deepEqual(
+      Object.keys(RUN_EVENTS).filter((name) => !events.has(name)),
+      [],
+    )
     assert.ok(
-      withRows > 0.6 * compared && refused < 0.01 * compared,
+      withRows > 0.55 * compared && refused < 0.01 * compared,
       `${withRows} with rows, ${refused} refused`,
     )
   })

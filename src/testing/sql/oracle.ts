@@ -3,6 +3,7 @@
  */
 
 import type { PGlite, Results } from '@electric-sql/pglite'
+import type { Dialect } from '../../sql/environment.ts'
 import { printText } from '../../sql/printer/expression.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -85,8 +86,8 @@ export class PostgresOracle {
     return resultOfTheirs({ rows: [...answer.rows], fields })
   }
 
-  async ours(text: string): Promise<OracleResult> {
-    const { results, error } = await this.#ours.answer(text, [], {}, { namespace: 'o' })
+  async ours(text: string, dialect: Dialect = 'classic'): Promise<OracleResult> {
+    const { results, error } = await this.#ours.answer(text, [], {}, { namespace: 'o', dialect })
     if (error !== null) {
       const state = error.kind === 'sql' ? error.failure.form.state : error.code
       return { kind: 'error', state, message: error.kind === 'sql' ? error.failure.message : error.detail }

@@ -1,26 +1,23 @@
 /**
- * Comparison of generated queries with PostgreSQL. Kvorum runs each query with and without rewrites (P9), in time
- * slices that end at random steps and on row sources that wait at random (P8). A difference is reduced to a short
- * script.
+ * Comparison of generated queries with PostgreSQL. Kvorum runs each query with all rewrites, without each one that the
+ * planner considers for it, and with none (P9). A difference is reduced to a short script.
  */
 
-import { assert } from '../../../lib/assert.ts'
-import { storedSource } from '../../../query/reads/table-sources.ts'
-import { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { RowSource } from '../../../sql/executor/operators/row-source.ts'
-import { explainSelect } from '../../../sql/planner/explain.ts'
-import type { TableDefinition } from '../../../sql/schema/definition.ts'
-import type { PinnedState } from '../../../storage/lsm/types.ts'
-import { CountedSlice } from '../../counted-slice.ts'
-import { type StartedSelect, startSelect } from '../../queries/direct-select.ts'
+import { must } from '../../../lib/assert.ts'
+import type { Rewrite } from '../../../sql/binder/rewrites.ts'
+import type { Dialect } from '../../../sql/environment.ts'
 import { SeededChoices } from '../../random-choice.ts'
-import { disagreement, type OracleResult, type PostgresOracle, resultOfOurs } from '../oracle.ts'
+import { disagreement, type OracleResult, type PostgresOracle } from '../oracle.ts'
+import { type DirectRun, DirectRuns } from './direct-runs.ts'
 import { PARAMETER_VALUES } from './expression-generator.ts'
 import { reduce, textOf } from './fragment.ts'
+import { randomPageQuery, withoutKeyOrder } from './page-generator.ts'
+import { pageTables } from './page-tables.ts'
 import { type GeneratedQuery, randomQuery } from './query-generator.ts'
 import { type RandomTable, randomTables, statementsOf } from './random-tables.ts'
 
-export const QUERIES_PER_SEED = 500
+export const ALL_REWRITES = 'any rewrite'
+const QUERIES_PER_SEED = 500
 const QUERIES_PER_MESSAGE = 25
 /** Of this many queries, two differ only in their literals. They also run as requests, so they may share a plan. */
 const PAIR_INTERVAL = 20
@@ -28,8 +25,6 @@ const PAIR_INTERVAL = 20
 const PARAMETER_INTERVAL = 5
 /** The differences of one seed that are reduced and reported. */
 const MAX_REPORTS = 3
-/** Slices grow with each pause, so this allows about 100 million steps. */
-const MAX_PAUSES = 20_000
 
 export class ComparisonTotals {
   /** The queries that PostgreSQL answered. */
@@ -39,10 +34,26 @@ export class ComparisonTotals {
   refused = 0
   different = 0
   readonly reports: string[] = []
+  /** For each rewrite, the queries that ran without it, and those for which EXPLAIN then showed another plan. */
+  readonly turnedOff = new Map<string, number>()
+  readonly changedPlans = new Map<string, number>()
+  /** For each of RUN_EVENTS, the queries in which it occurred. */
+  readonly events = new Map<string, number>()
+}
+
+function count(counts: Map<string, number>, name: string): void {
+  counts.set(name, (counts.get(name) ?? 0) + 1)
+}
+
+interface ComparisonOptions {
+  /** The most runs of a query with something turned off. The rewrites that were turned off least often come first. */
+  readonly variants: number
+  /** Gets each plan that is run. */
+  readonly observe?: (plan: string) => void
 }
 
 interface Trial extends GeneratedQuery {
-  /** Determines where the query pauses. */
+  /** Determines the statistics, and where the query pauses. */
   readonly seed: number
   /** The requests that precede its own; null if it does not run as a request. */
   readonly requests: readonly GeneratedQuery[] | null
@@ -52,18 +63,26 @@ export class QueryComparison {
   readonly totals = new ComparisonTotals()
   readonly #oracle: PostgresOracle
   #tables: readonly RandomTable[] = []
-  #plannedRows = new Map<number, number>()
-  #state: PinnedState | null = null
+  readonly #observe: (plan: string) => void
+  readonly #variants: number
+  #seed = 0
+  #runs: DirectRuns | null = null
 
-  constructor(oracle: PostgresOracle) {
+  constructor(oracle: PostgresOracle, { variants, observe = () => {} }: ComparisonOptions) {
+    this.#variants = variants
+    this.#observe = observe
     this.#oracle = oracle
   }
 
-  /** Compares the queries of one seed on its tables. `observe` gets the text of each query that is compared. */
-  async compare(seed: number, observe: (text: string) => void = () => {}): Promise<void> {
+  /** Compares the queries of one seed on its tables. */
+  async compare(seed: number): Promise<void> {
     const { totals } = this
     const choices = new SeededChoices(seed)
-    const tables = randomTables(choices)
+    const [makeTables, makeQuery] = hasPages(seed)
+      ? [pageTables, randomPageQuery]
+      : [randomTables, randomQuery]
+    const tables = makeTables(choices)
+    this.#seed = seed
     await this.#load(tables)
     const failed: Trial[] = []
     let previous: Trial | null = null
@@ -73,7 +92,7 @@ export class QueryComparison {
         const first = position === 1 ? previous : null
         const requests = first !== null ? [first] : position === 0 ? [] : null
         const hasParameters = (position + 1) % PARAMETER_INTERVAL === 0
-        previous = { ...randomQuery(first?.seed ?? own, own + 1, tables, hasParameters), seed: own, requests }
+        previous = { ...makeQuery(first?.seed ?? own, own + 1, tables, hasParameters), seed: own, requests }
         return previous
       })
       const texts = trials.map(({ text }) => textOf(text))
@@ -85,21 +104,14 @@ export class QueryComparison {
           totals.refused++
           continue
         }
-        if (!isPrepared(text)) observe(text)
         totals.compared++
         if (expected.rows.length > 0) totals.withRows++
-        if ((await this.#difference(trial, text, expected)) !== '') failed.push(trial)
+        if ((await this.#difference(trial, text, expected, totals)) !== '') failed.push(trial)
       }
     }
     totals.different += failed.length
     for (const trial of failed.slice(0, MAX_REPORTS))
       totals.reports.push(`-- Seed ${seed}\n${await this.#reduced(trial, tables)}`)
-  }
-
-  /** The plan of a query on the current tables. */
-  explain(text: string, rewrites = true): readonly string[] {
-    const { plan, values } = this.#start(text, rewrites, (source) => source)
-    return explainSelect(plan, values)
   }
 
   #theirs(text: string): Promise<OracleResult> {
@@ -111,21 +123,21 @@ export class QueryComparison {
     await oracle.reset()
     const results = await oracle.allTheirs(tables.flatMap((table) => statementsOf(table, false)))
     for (const text of tables.flatMap((table) => statementsOf(table, true)))
-      results.push(await oracle.ours(text))
+      results.push(await oracle.ours(text, hasPages(this.#seed) ? 'postgres' : 'classic'))
+    results.push(await oracle.ours('ANALYZE', 'postgres'))
     for (const result of results) if (result.kind === 'error') throw new Error(result.message)
-    const { engine, store } = oracle.node.executor
-    const idOf = (name: string): number => engine.tables.definitions.table('o', name)?.id ?? -1
     this.#tables = tables
-    this.#plannedRows = new Map(tables.map(({ name, plannedRows }) => [idOf(name), plannedRows]))
-    this.#state = store.pin()
+    this.#runs = new DirectRuns(oracle.node, tables, this.#seed)
   }
 
   /** Returns '' if every way of running the query gives the expected result. */
   async #difference(
-    { isOrdered, seed, requests }: Trial,
-    text: string,
+    { isOrdered, dialect = 'classic', seed, requests }: Trial,
+    written: string,
     expected: OracleResult,
+    totals = new ComparisonTotals(),
   ): Promise<string> {
+    const text = withoutKeyOrder(written)
     const theirs = withoutScales(expected)
     const compared = (how: string, ours: OracleResult): string => {
       const difference = disagreement(theirs, withoutScales(ours), isOrdered)
@@ -136,59 +148,46 @@ export class QueryComparison {
         `With the parameters ${PARAMETER_VALUES}`,
         await this.#oracle.oursPrepared(...withParameters(text)),
       )
-    const choices = new SeededChoices(seed)
-    const difference =
-      compared('With rewrites', this.#run(text, true, choices)) ||
-      compared('Without rewrites', this.#run(text, false, choices))
-    if (difference !== '' || requests === null) return difference
-    const before = requests.map((request) => textOf(request.text))
-    for (const other of before) await this.#oracle.ours(other)
-    return compared(['As a request', ...before].join(', after '), await this.#oracle.ours(text))
-  }
-
-  #start(text: string, rewrites: boolean, wrap: (source: RowSource) => RowSource): StartedSelect {
-    const { tables } = this.#oracle.node.executor.engine
-    const pinned = { state: this.#state as PinnedState, ready: () => {} }
-    const rowsOf = (table: number): number => this.#plannedRows.get(table) ?? 0
-    return startSelect(
-      text,
-      { definitions: tables.definitions, namespace: 'o', rowsOf, allows: () => rewrites },
-      (table: TableDefinition) => wrap(storedSource(table, 'root', tables.rowsOf(table.id), pinned)),
+    for (const [how, { plan, result }] of this.#directRuns(text, dialect, seed, totals)) {
+      this.#observe(plan)
+      const difference = compared(`${plan}\nIn ${dialect}, ${how}`, result)
+      if (difference !== '') return difference
+    }
+    if (requests === null) return ''
+    const before = requests.map((request) => withoutKeyOrder(textOf(request.text)))
+    for (const other of before) await this.#oracle.ours(other, dialect)
+    return compared(
+      [`As a ${dialect} request`, ...before].join(', after '),
+      await this.#oracle.ours(text, dialect),
     )
   }
 
-  #run(text: string, rewrites: boolean, choices: SeededChoices): OracleResult {
-    let [pauses, isWaiting] = [0, false]
-    const waitingAtRandom = (source: RowSource): RowSource => ({
-      ...source,
-      read: (...request) => {
-        const reader = source.read(...request)
-        return {
-          step: (slice) => {
-            assert(!isWaiting, 'A table was read while another one was waiting')
-            isWaiting = choices.below(8 + pauses) === 0
-            return isWaiting ? 'waiting' : reader.step(slice)
-          },
-        }
-      },
+  #directRuns(
+    text: string,
+    dialect: Dialect,
+    seed: number,
+    totals: ComparisonTotals,
+  ): ReadonlyMap<string, DirectRun> {
+    const run = (allows: (rewrite: Rewrite) => boolean): DirectRun =>
+      must(this.#runs, 'tables').run(text, dialect, seed, allows)
+    const considered = new Set<Rewrite | typeof ALL_REWRITES>([ALL_REWRITES])
+    const first = run((rewrite) => {
+      considered.add(rewrite)
+      return true
     })
-    const steps = choices.pick([2, 10, 50, 300])
-    try {
-      const { plan, rows, work } = this.#start(text, rewrites, waitingAtRandom)
-      // Slices grow, so that long queries do not spend their time on pauses.
-      for (; pauses < MAX_PAUSES; pauses++) {
-        const outcome = work.step(new CountedSlice(1 + choices.below(steps + (pauses >> 1))))
-        if (outcome instanceof Error) throw outcome
-        assert(isWaiting === (outcome === 'waiting'), 'The query must wait exactly when a table does')
-        if (outcome === 'done') return resultOfOurs(plan.columns, rows)
-        isWaiting = false
-      }
-      throw new Error('The query does not end')
-    } catch (error) {
-      if (error instanceof SqlFailure)
-        return { kind: 'error', state: error.form.state, message: error.message }
-      return { kind: 'error', state: '', message: `${(error as Error).stack}` }
+    const runs = new Map([['with all rewrites', first]])
+    const timesOf = (name: string): number => totals.turnedOff.get(name) ?? 0
+    // A query that is being reduced has totals of its own, and must repeat whichever run has failed.
+    const most = totals === this.totals ? this.#variants : considered.size
+    for (const rewrite of [...considered].sort((a, b) => timesOf(a) - timesOf(b)).slice(0, most)) {
+      const without = run((other) => rewrite !== other && rewrite !== ALL_REWRITES)
+      runs.set(`without ${rewrite}`, without)
+      count(totals.turnedOff, rewrite)
+      if (without.plan !== first.plan) count(totals.changedPlans, rewrite)
     }
+    for (const event of new Set([...runs.values()].flatMap(({ events }) => events)))
+      count(totals.events, event)
+    return runs
   }
 
   /** Simplifies the query and its tables for as long as the results differ, and returns them as a script. */
@@ -207,8 +206,10 @@ export class QueryComparison {
     if (!(await stillFails())) return `${textOf(trial.text)};\n-- It fails only after other queries.`
     while (await reduce(trial.text, stillFails));
     const text = textOf(trial.text)
-    let kept = tables.filter(({ name }) => new RegExp(`\\b${name} r`).test(text))
-    for (const [at] of kept.entries()) {
+    let kept = tables.filter(({ name }) => text.includes('_v') || new RegExp(`\\b${name} r`).test(text))
+    if (!text.includes('_v')) kept = kept.map((table) => ({ ...table, views: [] }))
+    // The tables of page queries take too long to load again for each attempt.
+    for (const at of hasPages(this.#seed) ? [] : kept.keys()) {
       for (const part of ['indexes', 'rows'] as const) {
         const items = (): readonly string[] => kept[at]?.[part] ?? []
         for (let size = items().length; size > items().length / 16; size >>= 1) {
@@ -226,11 +227,13 @@ export class QueryComparison {
       `-- Planned with ${table.plannedRows} rows`,
       ...statementsOf(table, true).map((statement) => `${statement};`),
     ])
-    await this.#load(kept)
-    const plan =
-      isError(difference) || isPrepared(text) ? [] : this.explain(text, !difference.startsWith('Without'))
-    return [...script, `${text};`, ...plan, difference].join('\n')
+    return [...script, `${text};`, difference].join('\n')
   }
+}
+
+/** Every second seed has page queries, whose indexes only the `postgres` dialect can create. */
+function hasPages(seed: number): boolean {
+  return seed % 2 === 0
 }
 
 function isPrepared(text: string): boolean {

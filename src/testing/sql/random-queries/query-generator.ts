@@ -3,6 +3,7 @@
  * matters, as for LIMIT, the query orders them by everything that it returns.
  */
 
+import type { Dialect } from '../../../sql/environment.ts'
 import { SeededChoices } from '../../random-choice.ts'
 import {
   CAST_TYPES,
@@ -21,6 +22,8 @@ export interface GeneratedQuery {
   readonly text: SqlFragment
   /** Whether the order of its rows is part of the result. */
   readonly isOrdered: boolean
+  /** The default is `classic`. */
+  readonly dialect?: Dialect
 }
 
 interface FromItem {
@@ -69,7 +72,7 @@ function isUnique(columns: readonly FamilyColumn[], name: string): boolean {
   return columns.filter((column) => column.name === name).length === 1
 }
 
-function conjunction(conditions: readonly SqlFragment[]): SqlFragment {
+export function conjunction(conditions: readonly SqlFragment[]): SqlFragment {
   return conditions.reduce((a, b) => reducible(sql`${a} AND ${b}`, a, b))
 }
 
@@ -467,11 +470,23 @@ class QueryGenerator implements SubqueryGenerator {
       const { name, columns } = this.#relation(scope)
       return this.#withWholeRow(this.#aliased(name, columns))
     }
+    // A subquery that only filters and joins can be merged (O7).
+    const simple = (families: readonly TypeFamily[]): SqlFragment => {
+      const { from, where, scope: rows } = this.#input(inner)
+      const items = families.map((family) =>
+        expressions[choices.chance(80) ? 'column' : 'value'](rows, family),
+      )
+      return sql`SELECT ${list(items)}${from}${where}`
+    }
     const subquery = (families: readonly TypeFamily[]): SqlFragment =>
-      this.#within(1 + choices.below(2), () => this.#query(inner, families, choices.pick(FROM_SHAPES)))
+      this.#within(1 + choices.below(2), () =>
+        !isLateral && choices.chance(40)
+          ? simple(families)
+          : this.#query(inner, families, choices.pick(FROM_SHAPES)),
+      )
     return choices.weighted(
       [scope.withQueries.length > 0 ? 60 : 30, table],
-      [this.hasRoom() ? (isLateral ? 18 : 6) : 0, () => this.#withWholeRow(derived(subquery))],
+      [this.hasRoom() ? (isLateral ? 18 : 10) : 0, () => this.#withWholeRow(derived(subquery))],
       [2, () => derived(values)],
       [isLateral ? 4 : 1, call],
     )

@@ -21,6 +21,8 @@ export interface RandomTable {
   readonly key: readonly FamilyColumn[]
   readonly indexes: readonly string[]
   readonly rows: readonly string[]
+  /** The queries of the views that are named after the table, from name_v0 on. */
+  readonly views: readonly string[]
   /** The row count that the planner is given. */
   readonly plannedRows: number
 }
@@ -90,7 +92,7 @@ function randomTable(choices: SeededChoices, name: string, size: number): Random
   )
   const unique = choices.chance(25) ? choices.some(comparable, 2) : []
   const indexes = [
-    ...choices.times(2, () => ['INDEX', choices.some(comparable, 2)] as const),
+    ...choices.times(4, () => ['INDEX', choices.some(columns, 2)] as const),
     ...(unique.length > 0 ? [['UNIQUE INDEX', unique] as const] : []),
   ].map(([kind, of], at) => `CREATE ${kind} ${name}_${at} ON ${name} (${namesOf(of)})`)
 
@@ -115,7 +117,7 @@ function randomTable(choices: SeededChoices, name: string, size: number): Random
     rows.push(`(${values.join(', ')})`)
   }
   const plannedRows = choices.pick([rows.length, rows.length, 1, 50, 5_000, 1_000_000])
-  return { name, columns, key, indexes, rows, plannedRows }
+  return { name, columns, key, indexes, rows, views: [], plannedRows }
 }
 
 export function namesOf(columns: readonly FamilyColumn[]): string {
@@ -123,12 +125,16 @@ export function namesOf(columns: readonly FamilyColumn[]): string {
 }
 
 /** The statements that create and fill a table. Keys and indexes change no result, so they can be left out. */
-export function statementsOf({ name, columns, key, indexes, rows }: RandomTable, hasKeys: boolean): string[] {
+export function statementsOf(
+  { name, columns, key, indexes, rows, views }: RandomTable,
+  hasKeys: boolean,
+): string[] {
   const definitions = columns.map((column) => `${column.name} ${column.type}`)
   if (hasKeys && key.length > 0) definitions.push(`PRIMARY KEY (${namesOf(key)})`)
   return [
     `CREATE TABLE ${name} (${definitions.join(', ')})`,
     ...(hasKeys ? indexes : []),
     ...(rows.length > 0 ? [`INSERT INTO ${name} VALUES ${rows.join(', ')}`] : []),
+    ...views.map((query, at) => `CREATE VIEW ${name}_v${at} AS ${query}`),
   ]
 }
