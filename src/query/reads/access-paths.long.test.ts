@@ -59,6 +59,8 @@ for (const size of [260, 2_600]) {
       const rows = await session.assertReads(`SELECT id, note FROM items ${text}`, most)
       assert.equal(rows.map(([id]) => id).join(), ids, text)
     }
+    const offset = size > 2_000 ? 1_300 : 20
+    await session.assertReads(`SELECT note FROM items ORDER BY rank LIMIT 4 OFFSET ${offset}`, offset + 8)
     const suffix = 'SELECT id FROM items WHERE kind = 1 AND id > 200 ORDER BY id LIMIT 2'
     assert.equal(`${await session.assertReads(suffix, 2)}`, '201,206')
     const previous = `SELECT (SELECT note FROM items p WHERE p.kind = i.kind AND p.rank < i.rank

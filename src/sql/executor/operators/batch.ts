@@ -28,11 +28,13 @@ export class BatchBuilder {
   #columns: Value[][]
   #bytes = 0
   #capacity: number
+  #wanted: number
   readonly #maxRows: number
 
-  /** The first batch ends after `wanted` rows, so that a LIMIT causes no needless work. Later ones grow. */
+  /** A batch ends after `wanted` rows in all, so that a LIMIT causes no needless work. Later ones grow. */
   constructor(width: number, wanted: number) {
     this.#columns = emptyColumns(width)
+    this.#wanted = wanted
     this.#maxRows = wanted === ROW_BY_ROW ? 1 : Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / (width + 1)))
     this.#capacity = Math.min(this.#maxRows, Math.max(1, wanted))
   }
@@ -77,7 +79,9 @@ export class BatchBuilder {
 
   take(): Batch {
     const batch = { count: this.count, columns: this.#columns, bytes: this.#bytes }
-    if (this.isFull) this.#capacity = Math.min(this.#maxRows, 2 * this.#capacity)
+    this.#wanted -= this.count
+    if (this.#wanted >= 1) this.#capacity = Math.min(this.#maxRows, this.#wanted)
+    else if (this.isFull) this.#capacity = Math.min(this.#maxRows, 2 * this.#capacity)
     this.count = 0
     this.#bytes = 0
     this.#columns = emptyColumns(batch.columns.length)
