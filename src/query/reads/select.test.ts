@@ -124,8 +124,8 @@ test('LIKE with a fixed beginning reads a range of the key or of an index, and n
     "word LIKE '%39'": /Scan/,
     "word LIKE '_39'": /Scan/,
     "word ILIKE 'w39%'": /Scan/,
-    "word LIKE 'w\\39%'": /Scan/,
-    "word LIKE 'w39%' ESCAPE '!'": /Scan/,
+    "word LIKE 'w\\39%'": /words where word LIKE/,
+    "word LIKE 'w39%' ESCAPE '!'": /words where word LIKE/,
     "word NOT LIKE 'w39%'": /Scan/,
   }
   for (const [condition, way] of Object.entries(ways)) {
@@ -136,7 +136,7 @@ test('LIKE with a fixed beginning reads a range of the key or of an index, and n
     )
   }
   const found = ['w39', ...Array.from({ length: 10 }, (_none, i) => `w39${i}`)]
-  for (const like of ["word LIKE 'w39%'", "other LIKE 'o39%'"]) {
+  for (const like of ["word LIKE 'w39%'", "other LIKE 'o39%'", "word LIKE 'w!39%' ESCAPE '!'"]) {
     assert.deepEqual((await node.rows(`SELECT word FROM words WHERE ${like}`)).flat(), found)
   }
 })
