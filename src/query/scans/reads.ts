@@ -13,6 +13,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Slice, WeighedSlice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { compileRowList } from '../../sql/executor/operators/row-lists.ts'
 import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-filters.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
@@ -194,13 +195,14 @@ export class SqlReads {
       return done(this.#wrongGroup(), { seq: 0, changes: 0 })
     const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
-    const matches = condition === null ? null : compile(condition)
     const conjuncts = condition === null ? [] : conjunctsOf(condition)
+    const filters = conjuncts.map((one) => compileRowList(one) ?? compile(one))
     const row = new StoredRow(frame.context.meter)
     const visitRecord: VisitBorrowedRow = (record) => {
       frame.context.beginRow?.()
       row.read(table, record)
-      return (matches !== null && matches(row, frame) !== true) || visit(record.key, row)
+      for (const holds of filters) if (holds(row, frame) !== true) return true
+      return visit(record.key, row)
     }
     let state: SearchedState = { seq: 0, changes: 0 }
     this.pinned(

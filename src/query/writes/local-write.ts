@@ -2,13 +2,15 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
-import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
+import { type CompiledWritePlan, compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
+import type { Evaluate } from '../../sql/expression/expression.ts'
+import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import { extentOf } from '../../sql/types/value.ts'
-import type { WritePlan } from '../../sql/write-format/write-plan.ts'
+import type { SearchSnapshot, WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
@@ -29,7 +31,7 @@ export function runWritePlanLocally(
   done: (outcome: LocalOutcome<StatementEffect>) => void,
 ): void {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
-  const plan = compiledTemplate(template)
+  const plan = localPlan(compiledTemplate(template), inputs.found)
   const inputBytes = sizeOfInputs(inputs)
   call.control.heldBytes += inputBytes
   runLocally(
@@ -37,7 +39,7 @@ export function runWritePlanLocally(
     (context, statement) =>
       runStatement(
         new WritePlanTables(context, header, new WriteBudget()),
-        plan.kind === 'insert' ? { ...plan, basis: null } : plan,
+        plan,
         { ...inputs, found: null },
         { values: inputs.values, context: statement },
       ),
@@ -47,6 +49,15 @@ export function runWritePlanLocally(
     },
     isFresh,
   )
+}
+
+/** A row that has not changed since the search still matches, and its condition can be a list of thousands of rows. */
+function localPlan(plan: CompiledWritePlan, found: SearchSnapshot | null): CompiledWritePlan {
+  if (plan.kind === 'insert') return { ...plan, basis: null }
+  const matches = plan.target.condition
+  if (found === null || matches === null) return plan
+  const condition: Evaluate = (row, frame) => Number(row.at(SEQ_COLUMN)) <= found.seq || matches(row, frame)
+  return { ...plan, target: { ...plan.target, condition } }
 }
 
 function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {

@@ -23,6 +23,7 @@ import { type EntryPlan, EntryScan, planEntries, type ScanConjunct } from './ent
 import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import type { Needed } from './layout.ts'
 import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
+import { compileRowList } from './row-lists.ts'
 import type { ReadRequest, RowReader } from './row-source.ts'
 import { type SpanFilter, spanFilterOf } from './span-filters.ts'
 
@@ -37,7 +38,7 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
   const ids = columns.map(indexOf)
   const conjuncts = (filter === null ? [] : conjunctsOf(filter)).map((expression) => ({
     expression,
-    holds: compileOutput(expression),
+    holds: compileRowList(expression) ?? compileOutput(expression),
   }))
   // A lookup join has two paths for one scan.
   const entryPlans = new Map<AccessPath, EntryPlan | null>()

@@ -11,6 +11,7 @@ import type { AccessPath } from '../../planner/access-path.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
 import { entryColumns } from '../entry-row.ts'
 import { SpanReader } from '../span-reader.ts'
+import { compileRowList } from './row-lists.ts'
 import type { EntryVisitor } from './row-source.ts'
 import { MAX_SPAN_BYTES, MAX_SPAN_FILTERS } from './scan.ts'
 import { spanFilterOf } from './span-filters.ts'
@@ -43,7 +44,7 @@ export function entryFilter(
   const available = entryColumns(table, index)
   const filters = conjuncts
     .filter((one) => !enforced.has(one) && [...columnsOf(one)].every((id) => available.has(id)))
-    .map((one) => compile(one))
+    .map((one) => compileRowList(one) ?? compile(one))
   if (filters.length === 0) return undefined
   const mayMatch: EntryVisitor['mayMatch'] = (entry) => {
     frame.context.beginRow?.()
