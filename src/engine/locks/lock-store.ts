@@ -10,6 +10,7 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readClient, readRequest, writeClient, writeRequest } from './lock-codec.ts'
+import { LOCK_KINDS } from './lock-request.ts'
 import {
   type HolderClient,
   type HolderId,
@@ -70,6 +71,8 @@ export class LockStore {
   /** Of limited accounts only. */
   readonly #accountBytes = new Map<string, number>()
   readonly totals = { holders: 0, claims: 0, waiters: 0, bytes: 0 }
+  /** It never decreases, not even in a rollback. */
+  exclusiveObjectGrants = 0
   /** Reverts the changes since commit(), oldest first. */
   #undo: (() => void)[] = []
 
@@ -270,6 +273,7 @@ export class LockStore {
     if (lock.grants.length === 0) lock.grants = [claim]
     else lock.grants.splice(at, 0, claim)
     holder.grants.push(claim)
+    if (claim.mode === 'exclusive' && claim.name.startsWith(LOCK_KINDS.object)) this.exclusiveObjectGrants++
     this.#undo.push(() => {
       lock.grants.splice(at, 1)
       holder.grants.pop()

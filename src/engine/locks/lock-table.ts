@@ -80,6 +80,10 @@ export class LockTable implements LocksView {
     return { holders, grants: claims - waiters, waiters, bytes, deadlocks: this.#deadlocks }
   }
 
+  get exclusiveObjectGrants(): number {
+    return this.store.exclusiveObjectGrants
+  }
+
   holder(session: number, number: number): StoredHolder | null {
     return this.store.holder(session, number)
   }

@@ -79,6 +79,8 @@ export interface LockStats {
 
 export interface LocksView {
   readonly stats: LockStats
+  /** How often this replica has granted the exclusive lock of a schema object. It is not replicated. */
+  readonly exclusiveObjectGrants: number
   readonly busy: Pick<BusyPeriod, 'extensionMs'>
   holder(session: number, number: number): HolderRecord | null
   /** The holders of one node session, or all of them, sorted by id. */

@@ -167,22 +167,22 @@ test('P11: classic keeps its row counts and system columns, and a writing query 
   assert.match(generic.join('\n'), /^Delete from "default".a.*Parameters: \$1 INT$/s)
 })
 
-/** The cells of the result, and whether the statement has sent a command to the log. */
-async function withCommands(session: LocalSession, text: string): Promise<[string[], boolean]> {
+/** The cells of the result, and the number of lock commands that the statement has sent. */
+async function withCommands(session: LocalSession, text: string): Promise<[string[], number]> {
   const { executor } = session.node
   executor.isRecording = true
   executor.seen.length = 0
   const found = await cells(session, text)
-  return [found, executor.seen.some(({ command }) => command.spec.kind === 'write')]
+  return [found, executor.seen.filter(({ command }) => command.spec.name === 'internal|lock').length]
 }
 
-test('P15: repeated polls of an idle queue write nothing to the log, and find a new job at once', async () => {
+test('P15: repeated polls of an idle queue take no locks, and find a new job at once', async () => {
   const session = await withJobs(0)
   for (const [id, poll] of [...IDIOMS, `${FREE_JOBS} 1`].entries()) {
     assert.deepEqual(await cells(session, poll), [], poll)
-    assert.deepEqual(await withCommands(session, poll), [[], false], poll)
+    assert.deepEqual(await withCommands(session, poll), [[], 0], poll)
     await session.query(`INSERT INTO jobs VALUES ('${id}')`)
-    assert.deepEqual(await withCommands(session, poll), [[`${id}`], true], poll)
+    assert.deepEqual(await withCommands(session, poll), [[`${id}`], 1], poll)
   }
   assert.deepEqual(await cells(session, 'SELECT runs FROM jobs ORDER BY id'), ['1', '1', '1', '0'])
 })
@@ -195,10 +195,42 @@ test('P15: a poll of an idle queue waits for LOCK TABLE, and sees what its holde
   assert.deepEqual(await cells(worker, `${FREE_JOBS} 1`), ['late'])
 })
 
-test('P15: a poll that starts again returns the rows before its first lock once', async () => {
-  const session = await withJobs(0)
-  const poll = `WITH next AS (${FREE_JOBS} 1) SELECT 'first' UNION ALL SELECT id FROM next`
-  assert.deepEqual(await cells(session, poll), ['first'])
-  await session.query("INSERT INTO jobs VALUES ('job')")
-  assert.deepEqual(await cells(session, poll), ['first', 'job'])
+test('P15: a repeated poll locks its table and its rows in one command', async () => {
+  const session = await withJobs(3)
+  await session.query(`BEGIN; ${FREE_JOBS} 2`)
+  await session.query('ROLLBACK')
+  assert.deepEqual(await withCommands(session, `BEGIN; ${FREE_JOBS} 2`), [['00000', '00001'], 1])
+  assert.deepEqual(await cells(session, 'SELECT locktype FROM pg_locks ORDER BY 1'), [
+    'relation',
+    'tuple',
+    'tuple',
+  ])
 })
+
+for (const change of [
+  "BEGIN; LOCK TABLE jobs; INSERT INTO jobs VALUES ('0')",
+  "BEGIN; LOCK TABLE jobs; INSERT INTO jobs VALUES ('0'); COMMIT",
+  "TRUNCATE jobs | INSERT INTO jobs VALUES ('0')",
+]) {
+  test(`P15: a poll starts again if this comes between its snapshot and its table lock: ${change}`, async () => {
+    const admin = await withJobs(1)
+    const worker = new LocalSession(admin.node, {
+      processId: 2,
+      onLockWait: () => void admin.query('COMMIT'),
+    })
+    const poll = `BEGIN; WITH next AS (${FREE_JOBS} 1) SELECT 'first' UNION ALL SELECT id FROM next`
+    assert.deepEqual(await cells(worker, poll), ['first', '00000'])
+    await worker.query('ROLLBACK')
+    const { executor } = admin.node
+    const { execute } = executor
+    executor.execute = async (...args) => {
+      if (args[0].spec.name === 'internal|lock') {
+        executor.execute = execute
+        for (const text of change.split('|')) await admin.query(text)
+      }
+      execute(...args)
+    }
+    assert.deepEqual(await cells(worker, poll), ['first', '0'])
+    assert.deepEqual(await cells(admin, ROW_LOCKS), ['1'])
+  })
+}

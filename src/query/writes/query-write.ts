@@ -5,11 +5,10 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { objectLock } from '../../engine/locks/lock-request.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
@@ -21,6 +20,7 @@ import { inTransaction } from '../write-sets/in-transaction.ts'
 import { mayBePrivate } from '../write-sets/private-tables.ts'
 import { workOf } from '../write-sets/work.ts'
 import { beginLargeWrite, cascadesOf, endLargeWrite } from './large-write.ts'
+import { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { runOnTables, TransactionWriter } from './transaction-writer.ts'
 
@@ -29,8 +29,8 @@ type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
 type WritingQuery = PreparedQuery & { readonly isLarge?: boolean }
 
-/** The plans whose last execution polled a queue in vain. Predicting that spares a busy queue a second scan. */
-const idlePolls = new WeakSet<PreparedQuery['prepared']>()
+/** The plans that have polled a queue, and can take their table locks late. */
+const polls = new WeakSet<PreparedQuery['prepared']>()
 
 /** Throws SqlFailure before it starts, if the result type of a prepared statement has changed. */
 export function runQueryWrite(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
@@ -68,7 +68,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   const { transaction, session } = call
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
-  const begin = idlePolls.has(query.prepared) ? probe : lockTables
+  const begin = polls.has(query.prepared) && transaction.canRestore(state) ? lockTablesLate : lockTables
   begin(deps, call, query, (outcome) => {
     const { plan } = query.prepared
     const { write } = plan
@@ -128,48 +128,49 @@ function lockTables(deps: WriteDeps, call: TransactionCall, query: WritingQuery,
   )
 }
 
-/**
- * P15: runs a statement without its table locks, so that the workers of an idle queue write nothing to the log. If it
- * has anything to lock or write after all, or would have had to wait for a table, it starts again with them.
- */
-function probe(deps: WriteDeps, call: TransactionCall, query: WritingQuery, done: Done): void {
-  execute(deps, call, query, done, () => lockTables(deps, call, query, done))
+function lockTablesLate(deps: WriteDeps, call: TransactionCall, query: WritingQuery, done: Done): void {
+  const holder = holderOf(deps.host, call.session)
+  const { lastCommand } = holder
+  execute(deps, call, query, done, () =>
+    holder.release(lastCommand, () => lockTables(deps, call, query, done)),
+  )
 }
 
-/** A query starts again if its snapshot is evicted or its sequence values were taken. It keeps only its locks. */
+/** Some functions have effects that would outlast an attempt, and the snapshots of two groups are not simultaneous. */
+function mayLockLate({ host }: WriteDeps, { plan: { uses, tables } }: PreparedQuery['prepared']): boolean {
+  return !uses.sequences && !usesSession(uses) && !(host.hosts.hasShards && [...tables.keys()].some(isOwned))
+}
+
+/**
+ * A query starts again if its snapshot is evicted or its sequence values were taken. It keeps only its locks.
+ * `onTooLate` is given if it has not locked its tables, and then may be called in place of `done`.
+ */
 function execute(
   deps: WriteDeps,
   call: TransactionCall,
   { prepared, frame, isLarge = false }: WritingQuery,
   done: Done,
-  afterFailedProbe?: () => void,
+  onTooLate?: () => void,
 ): void {
   const { transaction } = call
   const { state } = transaction
   const largeTable = isLarge ? must(prepared.plan.write, 'write').table.id : null
-  const { locked, uses } = prepared.plan
-  const isBlocked = ({ oid = 0 }: TableDefinition): boolean =>
-    holderOf(deps.host, call.session).isBlocked(objectLock(oid, 'shared'))
   let current: TransactionWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
     current = new TransactionWriter(deps, call, frame.context, query, largeTable)
-    current.isProbing = afterFailedProbe !== undefined
-    if (current.isProbing && locked.some(isBlocked)) current.noteRequest()
+    if (onTooLate !== undefined)
+      current.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), prepared.plan.locked)
+    if (current.tableLocks?.isTooLate) throw new SqlFailure('CANCELED')
     return current
   }
   const end: Done = (outcome) => {
     const writer = current
     if (writer === null) return done(outcome)
-    // The effects of these functions would outlast a probe.
-    if (writer.isIdlePoll && !uses.sequences && !usesSession(uses)) idlePolls.add(prepared)
-    else idlePolls.delete(prepared)
-    if (afterFailedProbe !== undefined && writer.hasRequested) {
-      transaction.restore(state)
-      return writer.close(afterFailedProbe)
-    }
+    if (writer.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
+    if (onTooLate !== undefined && writer.tableLocks?.isTooLate) return writer.close(onTooLate)
     const close: Done = (last) => writer.close(() => done(last))
     if (writer.failure !== null || outcome.kind !== 'result') return close(writer.failure ?? outcome)
     const result = resultOf(outcome.result as QueryResult, prepared.plan.write, writer)

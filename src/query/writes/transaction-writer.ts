@@ -3,7 +3,7 @@
  * query's task waits meanwhile.
  */
 
-import { rowLock } from '../../engine/locks/lock-request.ts'
+import { type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import type {
   CompiledAssignment,
@@ -40,6 +40,7 @@ import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
 import { workOf } from '../write-sets/work.ts'
+import type { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
 
 const OPERATOR = 'The locked and written rows'
@@ -72,11 +73,10 @@ export function runOnTables<T>(
 export class TransactionWriter implements RowWriter {
   /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
-  /** P15: set if the statement has not locked its tables. Its first request then stops it instead of being sent. */
-  isProbing = false
-  /** The query has needed to lock or write something. */
-  hasRequested = false
-  #skipsLocked = false
+  /** The table locks that the statement has yet to take. They go with its first request. */
+  tableLocks: LateTableLocks | null = null
+  /** The query has looked for rows with SKIP LOCKED. */
+  isPoll = false
   /** The id of the table that a large statement writes; otherwise null. */
   readonly #largeTable: number | null
   /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
@@ -120,17 +120,6 @@ export class TransactionWriter implements RowWriter {
     return this.#deps.host.group.state.locks.stats.holders > own
   }
 
-  /** The query has looked for rows with SKIP LOCKED, and found nothing to do. */
-  get isIdlePoll(): boolean {
-    return this.#skipsLocked && !this.hasRequested
-  }
-
-  /** Throws SqlFailure to stop a probe. */
-  noteRequest(): void {
-    this.hasRequested = true
-    if (this.isProbing) throw new SqlFailure('CANCELED')
-  }
-
   countOf(write: WriteOperation): number {
     return this.#counts.get(write) ?? 0
   }
@@ -164,7 +153,7 @@ export class TransactionWriter implements RowWriter {
   }
 
   needsLocks({ table, wait }: RowMark): boolean {
-    this.#skipsLocked ||= wait === 'skip locked'
+    this.isPoll ||= wait === 'skip locked'
     return table.id !== this.#largeTable
   }
 
@@ -203,10 +192,15 @@ export class TransactionWriter implements RowWriter {
     const holder = holderOf(this.#deps.host, call.session)
     const isSkipping = wait === 'skip locked'
     // A row that is locked now may be finished by the time the request is applied, and locking it would be in vain.
-    const requests = keys
+    const isWorthTrying = (request: LockRequest): boolean => !isSkipping || !holder.isBlocked(request)
+    let requests = keys
       .filter((key) => !hasProvisionalKey(table, key))
       .map((key) => rowLock(key, strength))
-      .filter((request) => !isSkipping || !holder.isBlocked(request))
+      .filter(isWorthTrying)
+    if (this.tableLocks !== null && requests.length > 0) {
+      yield* this.#lockTables(requests.slice(0, most))
+      requests = requests.filter(isWorthTrying)
+    }
     const wanted = isSkipping ? Math.min(most, requests.length) : requests.length
     if (!requests.slice(0, wanted).every((request) => holder.holds(request))) {
       yield* this.#request<null>((done) =>
@@ -364,13 +358,25 @@ export class TransactionWriter implements RowWriter {
     return value
   }
 
-  #run<T>(work: Work<T>): Waits<T> {
-    return this.#request((done) => runOnTables(this.#call, this.#context.nowMicros, work, done))
+  *#lockTables(rows: readonly LockRequest[]): Waits<void> {
+    const locks = this.tableLocks
+    if (locks === null) return
+    yield* this.#request<null>((done) =>
+      locks.take(this.#call, rows, (error) =>
+        done(error === null ? { kind: 'done', value: null } : { kind: 'error', error }),
+      ),
+    )
+    if (locks.isTooLate) throw new SqlFailure('CANCELED')
+    this.tableLocks = null
+  }
+
+  *#run<T>(work: Work<T>): Waits<T> {
+    yield* this.#lockTables([])
+    return yield* this.#request((done) => runOnTables(this.#call, this.#context.nowMicros, work, done))
   }
 
   /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */
   *#request<T>(send: (done: (outcome: LocalOutcome<T>) => void) => void): Waits<T> {
-    this.noteRequest()
     const { host, reads } = this.#deps
     const sentMs = host.clock.monotonicMs()
     const paused = {

@@ -70,7 +70,6 @@ class RowLocking {
     this.#marks = marks
   }
 
-  /** A rival takes its table lock before any row's, so it is usually known by the time it competes. */
   get #spare(): number {
     return this.#marks[0]?.wait === 'skip locked' && this.#operator.execution.writer?.hasRivals
       ? SPARE_ROWS
