@@ -11,8 +11,10 @@ export const PROBE_COST = 0.5
 export const ENTRY_COST = 1
 /** Reading an index entry and fetching its row. */
 export const LOOKUP_COST = 10
-/** The same in a lookup join, which competes with a scan whose key filter drops most rows before they are decoded. */
+/** The same in a lookup join, whose rows are scattered over the table. */
 export const JOIN_LOOKUP_COST = 3 * LOOKUP_COST
+/** The part of a scanned row's cost that is saved if a key filter drops it. */
+export const KEY_FILTER_SAVING = 0.4
 /** Computing a primary key and reading its row. */
 export const GET_COST = 20
 /** Computing a key range and finding its start. */

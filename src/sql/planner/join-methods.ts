@@ -3,11 +3,13 @@
 import { isPointLookup } from '../executor/key-ranges.ts'
 import type { Expression } from '../expression/expression.ts'
 import { conjunction, usesOuterValue } from '../expression-binder/conditions.ts'
+import { isSameRepresentation } from '../types/widening.ts'
 import type { JoinConditions } from './conjuncts.ts'
 import {
   BUILD_COST,
   GET_COST,
   JOIN_LOOKUP_COST,
+  KEY_FILTER_SAVING,
   OVERFLOW_COST,
   PROBE_COST,
   ROW_COST,
@@ -15,7 +17,14 @@ import {
 } from './costs.ts'
 import { rangeCount } from './index-ranges.ts'
 import { distinctKeys, joinedRows, rowsPerLookup } from './join-estimates.ts'
-import { type JoinNode, type LateralNode, MANY_MATCHES, marksMatches, type PlanNode } from './plan.ts'
+import {
+  type JoinNode,
+  type LateralNode,
+  MANY_MATCHES,
+  marksMatches,
+  type PlanNode,
+  type ScanNode,
+} from './plan.ts'
 import { lookupPath } from './plan-scan.ts'
 import { distinctOn, type Planning, type PlanScope } from './planning.ts'
 
@@ -136,10 +145,7 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     cost: left.rows * keyCost,
   }
   // To keep the order, the join holds the matches of a chunk instead of the chunk, so it must not read all rows.
-  // In a scan, a key filter drops most rows without a match.
-  const scanning = keepsOrder
-    ? Number.POSITIVE_INFINITY
-    : right.cost + PROBE_COST * Math.min(right.rows, rows)
+  const scanning = keepsOrder ? Number.POSITIVE_INFINITY : probingCost(right, keys, rows, planning)
   // An index scan holds the primary keys of all rows that it finds.
   const maxKeys = Math.min(scanning / keyCost, MAX_BUILD_ROWS / (access.index === null ? 1 : rowsPerKey))
   const scans = Math.ceil(left.rows / CHUNK_ROWS) * scanning
@@ -157,6 +163,17 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     rows,
     cost: buildCost(left) + Math.min(lookedUp.cost, scans) + ROW_COST * rows,
   }
+}
+
+/** The cost of scanning a table for `rows` matches. A key filter drops most other rows before they are decoded. */
+function probingCost(scan: ScanNode, keys: JoinInputs['keys'], rows: number, planning: Planning): number {
+  const matches = Math.min(scan.rows, rows)
+  const isFiltered =
+    scan.access.index === null &&
+    keys.some(([, key]) => key.kind === 'column' && isSameRepresentation(key.type.kind, 'int')) &&
+    planning.estimatorOf(scan.table).hasStatistics
+  const saved = isFiltered ? KEY_FILTER_SAVING * (1 - matches / scan.rows) : 0
+  return (1 - saved) * scan.cost + PROBE_COST * matches
 }
 
 /** A semi-join equals an inner join with the subquery's distinct keys, which can then be looked up in the table. */
