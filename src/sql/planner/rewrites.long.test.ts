@@ -157,6 +157,13 @@ describe('merged views', () => {
     assert.equal(await rowsOf('SELECT id FROM (SELECT id FROM posts ORDER BY id DESC) s'), '3 2 1')
   })
 
+  test('O7: a statement that is too complex with its views merged is planned without that', async () => {
+    const view =
+      '(SELECT id FROM users a JOIN users b USING (id) JOIN users c USING (id) JOIN users d USING (id))'
+    const operands = Array.from({ length: 48 }, () => `SELECT id FROM ${view} x JOIN ${view} y USING (id)`)
+    assert.equal(await rowsOf(`${operands.join(' UNION ')} ORDER BY 1`), '2 3 4 5 6 7')
+  })
+
   test('O7: nested views that repeat a calculation do not grow exponentially', async () => {
     let text = 'SELECT id::bigint AS n FROM posts WHERE id = 1'
     for (let depth = 0; depth < 40; depth++) text = `SELECT n + n AS n FROM (${text}) s`

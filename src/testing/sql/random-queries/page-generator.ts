@@ -122,6 +122,15 @@ class PageGenerator {
       const inner = sql`SELECT ${named(total)} ${from}${this.#page(total)}`
       return sql`SELECT ${list(order.map((_, at) => `c${at}`))} FROM (${inner}) s${this.#page(order)}`
     }
+    const numbered = (): SqlFragment => {
+      const inner = sql`SELECT row_number() OVER (${this.#order(total)}) AS n, ${named(items)} ${from}`
+      const bound = `${choices.pick(['<', '<=', '='])} ${this.#literals.pick([0, 1, 3, 40])}`
+      return sql`SELECT * FROM (${inner}) s WHERE n ${bound}${choices.pick(['', ' AND c0 IS NOT NULL'])} ORDER BY n`
+    }
+    const annotated = (): SqlFragment => {
+      const inner = sql`SELECT ${named(total)}, ${this.#scalar(alias)} AS n ${from}`
+      return sql`SELECT *${choices.pick(['', ', n + 1'])} FROM (${inner}) s${this.#page(positions(total))}`
+    }
     return choices.weighted(
       [12, () => sql`SELECT ${named(items)} ${from}${this.#page(total)}`],
       [5, () => sql`SELECT ${choices.pick(['', '', 'DISTINCT '])}${named(keys)} ${from}${this.#page(keys)}`],
@@ -140,6 +149,8 @@ class PageGenerator {
       [1, () => sql`SELECT ${named(items)}, rank() OVER (${this.#order(keys)}) ${from}${this.#page(total)}`],
       [1, () => sql`SELECT ${named(keys)} ${from} ${this.#order(keys)} FETCH FIRST 3 ROWS WITH TIES`],
       [1, () => sql`SELECT * FROM (SELECT ${named(items)} ${from} ${this.#order(total)}) s LIMIT 3`],
+      [1, numbered],
+      [1, annotated],
       [2, union],
       [2, nested],
     )
@@ -187,6 +198,7 @@ class PageGenerator {
       [10, () => `${term} = ${value()}`],
       [4, () => `${term} IN (${value()}, ${value()}, ${orNull()})`],
       [column === 'i1' || column === 'i2' ? 0 : 3, () => `${term} IS NULL`],
+      [column.startsWith('i') ? 2 : 0, () => `${term} = ANY ('{${value()},${orNull()}}')`],
       [1, () => `(${term} = ${value()} OR ${term} IS NULL)`],
       [1, () => ((given) => `(${given} IS NULL OR ${term} = ${given})`)(orNull())],
       [column === 't1' ? 2 : 0, () => `${term}::text ${choices.pick(["LIKE 'a%'", "= 'b'"])}`],
@@ -256,12 +268,20 @@ class PageGenerator {
     return [reducible(sql`(${table}${this.#parent(alias, ['p0']).text})`, table), alias]
   }
 
+  /** A subquery that gives an id for each row of `outer`. */
+  #scalar(outer: string): SqlFragment {
+    const [table, alias] = this.#relation(['p0', 'p1'])
+    const rows = sql`FROM ${table}${this.#filter(alias, this.#link(alias, outer))}`
+    if (this.#choices.chance(50)) return sql`(SELECT max(${alias}.i1) ${rows})`
+    return sql`(SELECT ${alias}.i1 ${rows} ${this.#order([`${alias}.d1`, `${alias}.i1`])} LIMIT 1)`
+  }
+
   #parent(outer: string, tables: readonly string[]): Joined {
     const [table, alias] = this.#relation(tables)
     return this.#joined(table, alias, `${alias}.i1 = ${outer}.${this.#choices.pick(['i2', 'i3'])}`, [])
   }
 
-  #joined(table: SqlFragment, alias: string, link: string, ids: readonly string[]): Joined {
+  #joined(table: SqlFragment, alias: string, link: SqlFragment, ids: readonly string[]): Joined {
     const choices = this.#choices
     const filter = choices.chance(30) ? optional(sql` AND ${this.#condition(alias)}`) : ''
     const text = sql` ${choices.pick(['', 'LEFT '])}JOIN ${table} ON ${link}${filter}`
@@ -284,6 +304,17 @@ class PageGenerator {
       sql`(SELECT ${alias}.${choices.pick(['i2', 'i3'])}, count(*) FROM ${table}${this.#filter(alias)} GROUP BY 1)`
     return choices.weighted(
       [5, () => this.#parent(outer, tables)],
+      [
+        2,
+        () =>
+          this.#joined(
+            table,
+            alias,
+            `${alias}.i2 = ${outer}.i2 AND ${alias}.i1 = ${this.#literal('i2')}`,
+            [],
+          ),
+      ],
+      [1, () => this.#joined(table, alias, sql`${alias}.i1 = ${this.#scalar(outer)}`, [])],
       [4, () => this.#joined(table, alias, this.#link(alias, outer), [`${alias}.i1`])],
       [3, () => derived(counts(), `${name}.k = ${outer}.${choices.pick(['i1', 'i2', 'i3'])}`)],
       [1, () => derived(sql`LATERAL (SELECT max(${alias}.i1), count(*) ${rows()})`, 'true')],
