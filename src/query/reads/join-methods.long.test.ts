@@ -36,7 +36,7 @@ function planLine(text: string, pattern: RegExp): string {
 const JOIN = 'parents p JOIN children c ON c.parent = p.id'
 
 test('a lookup join scans instead if it gets far more keys than expected', () => {
-  const text = `SELECT COUNT(*) FROM ${JOIN} WHERE p.flag = 1 AND p.id % 2 = 0`
+  const text = `SELECT COUNT(*) FROM ${JOIN} WHERE p.flag + 1 = 2 AND p.id % 2 = 0`
   assert.deepEqual(rowsOf(text), [[PARENTS]])
   assert.match(planLine(text, /Read .*children/), new RegExp(`actually ${CHILDREN}$`))
 })
@@ -48,7 +48,8 @@ test('a hash join looks up its keys instead if it gets far fewer than expected',
 })
 
 test('a left side that is larger than the memory of a query is joined in chunks', () => {
-  const long = `SELECT id, repeat(CAST(id AS TEXT), 10000) AS t FROM parents WHERE flag = 1`
+  // OFFSET keeps the subquery from being merged, so that the join holds the long values.
+  const long = `SELECT id, repeat(CAST(id AS TEXT), 10000) AS t FROM parents WHERE flag + 1 = 2 OFFSET 0`
   const text = `SELECT COUNT(*), COUNT(c.line), SUM(length(t))
     FROM (${long}) p LEFT JOIN children c ON c.parent = p.id + 500`
   const digits = 2 * (10 + 2 * 90 + 3 * 900 + 4 * 500) + 4 * 500
@@ -57,7 +58,7 @@ test('a left side that is larger than the memory of a query is joined in chunks'
 })
 
 test('a hash table that is larger than the memory of a query is joined in chunks, even without an index', () => {
-  const long = `(SELECT big, repeat(CAST(id AS TEXT), 10000) AS t FROM parents WHERE flag = 1) p`
+  const long = `(SELECT big, repeat(CAST(id AS TEXT), 10000) AS t FROM parents WHERE flag + 1 = 2 OFFSET 0) p`
   const sum = (text: string) => rowsOf(`SELECT COUNT(*), SUM(length(t)) FROM ${text}`)
   const digits = 10 + 2 * 90 + 3 * 900 + 4 * 1_000
   // Every fifth parent has no child with its value.
@@ -83,10 +84,11 @@ test('a key filter keeps every match of the largest integers, and the unmatched 
 
 test('a few keys are looked up below a grouping or another join', () => {
   const counts = '(SELECT parent AS id, COUNT(*) AS n FROM notes GROUP BY parent) g USING (id)'
-  const grouped = `SELECT id, n FROM parents LEFT JOIN ${counts} WHERE id IN (7, 8) ORDER BY id`
+  // The planner expects many parents here. For a few, it would choose a parameterized join.
+  const grouped = `SELECT id, n FROM parents LEFT JOIN ${counts} WHERE id + flag IN (8, 9) ORDER BY id`
   assert.deepEqual(rowsOf(grouped).toString(), '7,2,8,2')
   assert.match(planLine(grouped, /app\.notes/), /actually 4$/)
-  const exists = `SELECT id FROM parents p WHERE id = 7
+  const exists = `SELECT id FROM parents p WHERE abs(id - 7) < 1
     AND EXISTS (SELECT 1 FROM notes n JOIN children c ON c.parent = n.id % 100 WHERE n.parent = p.id)`
   assert.deepEqual(rowsOf(exists), [[7]])
   assert.match(planLine(exists, /app\.notes/), /actually 2$/)

@@ -84,7 +84,8 @@ class PageGenerator {
       ...joins.flatMap((join) => (join.alias && choices.chance(25) ? [this.#condition(join.alias)] : [])),
       ...(choices.chance(isLarge ? 3 : 35) ? [this.#existence(alias, others)] : []),
     ]
-    const from = sql`FROM ${table}${{ parts: joins.map(({ text }) => optional(text)), simpler: [] }}${where(conditions)}`
+    const joined = joins.reduce((left, { text }) => sql`${left}${optional(text)}`, table)
+    const from = sql`FROM ${joined}${where(conditions)}`
     const terms = [...COLUMNS.map((column) => `${alias}.${column}`), ...joins.flatMap(({ terms }) => terms)]
     const names = choices.chance(70)
       ? key.slice(0, 1 + choices.below(key.length))
@@ -114,7 +115,8 @@ class PageGenerator {
     const union = (): SqlFragment => {
       const [table, other] = this.#relation(['p0', 'p1'])
       const own = keys.filter((key) => key.startsWith(`${alias}.`))
-      const second = sql`SELECT ${list(own.map((key) => key.replace(alias, other)))} FROM ${table}${this.#filter(other)}`
+      const same = list(own.map((key) => key.replace(alias, other)))
+      const second = sql`SELECT ${same} FROM ${table}${this.#filter(other)}`
       return sql`SELECT ${named(own)} ${from} UNION ALL ${second}${this.#page(positions(own))}`
     }
     const nested = (): SqlFragment => {
@@ -298,8 +300,9 @@ class PageGenerator {
       ids,
     })
     const rows = (): SqlFragment => sql`FROM ${table}${this.#filter(alias, this.#link(alias, outer))}`
+    const byDate = [`${alias}.d1`, `${alias}.i1`]
     const newest = (limit: string): SqlFragment =>
-      sql`LATERAL (SELECT ${alias}.i1, ${alias}.i3 ${rows()} ${this.#order([`${alias}.d1`, `${alias}.i1`])} LIMIT ${limit})`
+      sql`LATERAL (SELECT ${alias}.i1, ${alias}.i3 ${rows()} ${this.#order(byDate)} LIMIT ${limit})`
     const counts = (): SqlFragment =>
       sql`(SELECT ${alias}.${choices.pick(['i2', 'i3'])}, count(*) FROM ${table}${this.#filter(alias)} GROUP BY 1)`
     return choices.weighted(
