@@ -142,12 +142,13 @@ export class PlanCache<Plan> {
     inputs: StatementInputs,
   ): boolean {
     const { isCurrent, suits } = this.#checks
+    const values = added.values.length === 0 ? inputs.values : [...inputs.values, ...added.values]
     return (
       namespace === call.namespace &&
       isSameEnvironment(environment, call.environment) &&
-      fitsInputs(key, inputs) &&
+      fitsInputs(key, inputs, values) &&
       isCurrent?.(plan) !== false &&
-      suits?.(plan, added.values.length === 0 ? inputs.values : [...inputs.values, ...added.values]) !== false
+      suits?.(plan, values) !== false
     )
   }
 }

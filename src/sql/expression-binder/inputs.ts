@@ -184,7 +184,12 @@ export function keyOfInputs(inputs: StatementInputs, given = inputs.types.length
   return { types, assumptions, isCacheable: !assumptions.some(isLong) }
 }
 
-export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementInputs): boolean {
+/** `values` are those of the inputs, followed by the literals of the views, which a probe may read too. */
+export function fitsInputs(
+  { types, assumptions }: InputsKey,
+  inputs: StatementInputs,
+  values: readonly Value[],
+): boolean {
   return (
     types.length === inputs.types.length &&
     types.every(
@@ -192,9 +197,7 @@ export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementI
         isSameType(type, inputs.types[at] as SqlType) &&
         (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
     ) &&
-    assumptions.every(
-      ({ index, probe, found }) => probe(inputs.values[index] as Value, inputs.values) === found,
-    )
+    assumptions.every(({ index, probe, found }) => probe(values[index] as Value, values) === found)
   )
 }
 
