@@ -19,3 +19,14 @@ test("O5: a switch that compares a value with a view's literal is decided for ea
         [kind === 'x' ? '2' : '1'],
       ])
 })
+
+test('O2: a transaction plans for the rows that it has inserted', async () => {
+  const session = new CountingSession()
+  const plan = async () => `${await session.run('EXPLAIN SELECT * FROM t WHERE a = 5')}`
+  await session.run(TABLE)
+  const empty = await plan()
+  await session.run('BEGIN', 'INSERT INTO t SELECT g, g FROM generate_series(1, 400) g')
+  assert.match(await plan(), /using index/)
+  await session.run('ROLLBACK')
+  assert.equal(await plan(), empty)
+})

@@ -34,8 +34,8 @@ const MAX_VARIANTS = 8
 export interface PlanChecks<Plan> {
   /** If false, the plan is discarded. */
   readonly isCurrent?: (plan: Plan) => boolean
-  /** If false, it is kept for other values. */
-  readonly suits?: (plan: Plan, values: readonly Value[]) => boolean
+  /** If false, it is kept for other executions. */
+  readonly suits?: (plan: Plan, values: readonly Value[], call: PlannedCall) => boolean
 }
 
 interface CacheEntry<Plan> {
@@ -53,7 +53,8 @@ interface CacheEntry<Plan> {
 export type PlannedCall = Pick<
   StatementCall,
   'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment' | 'actor'
->
+> &
+  Partial<Pick<StatementCall, 'tables'>>
 
 export interface BoundPlan<Plan> {
   readonly plan: Plan
@@ -148,7 +149,7 @@ export class PlanCache<Plan> {
       isSameEnvironment(environment, call.environment) &&
       fitsInputs(key, inputs, values) &&
       isCurrent?.(plan) !== false &&
-      suits?.(plan, values) !== false
+      suits?.(plan, values, call) !== false
     )
   }
 }

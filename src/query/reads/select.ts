@@ -17,7 +17,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { type BoundPlan, PlanCache } from '../plan-cache.ts'
+import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { bytesOfConstants, bytesOfParameters } from '../runtime/kept-values.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
@@ -36,23 +36,29 @@ export type SelectPlans = PlanCache<CompiledPlan>
 /** Creates the plan cache for SELECT, and for the writes that run as queries. */
 export function selectPlans(host: QueryHost): SelectPlans {
   const { estimates } = host.hosts
+  // A transaction also reads the rows that it has inserted, and must pass those that it has deleted.
+  const rowsIn = (tables: PlannedCall['tables'], id: number): number =>
+    Math.max(estimates.rowsOf(id), tables?.rowsOf(id) ?? 0)
   return new PlanCache(
-    ({ parsed: { statement }, definitions, namespace }, inputs) => {
+    (call, inputs) => {
+      const { parsed, definitions, namespace } = call
       const held = inputs.meter.heldBytes
-      return new CompiledPlan(
-        planStatement(queryOf(statement), { definitions, namespace, inputs, ...estimates }),
-        inputs,
-        held,
-      )
+      let { tables } = call
+      const rowsOf = (id: number): number => rowsIn(tables, id)
+      const context = { definitions, namespace, inputs, ...estimates, rowsOf }
+      const plan = planStatement(queryOf(parsed.statement), context)
+      // The cached plan keeps rowsOf, which must not keep the transaction in memory.
+      tables = undefined
+      return new CompiledPlan(plan, inputs, held)
     },
     ({ plan }) => plan.uses,
     {
-      isCurrent: ({ plan }) => {
+      isCurrent: ({ plan }) => plan.basis.isCurrent,
+      suits: ({ plan }, values, { tables }) => {
         for (const [{ kind, id }, rows] of plan.tables)
-          if (kind !== 'system' && !fitsTableSize(rows, estimates.rowsOf(id))) return false
-        return plan.basis.isCurrent
+          if (kind !== 'system' && !fitsTableSize(rows, rowsIn(tables, id))) return false
+        return plan.basis.fits(values)
       },
-      suits: ({ plan }, values) => plan.basis.fits(values),
     },
   )
 }
