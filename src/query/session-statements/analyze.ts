@@ -2,12 +2,15 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
-import { mayWrite } from '../authorization.ts'
+import { authorizeRelationUse, mayWrite } from '../authorization.ts'
 import { type RunnerOf, tableOf } from '../call.ts'
 import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
 
 export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
   const { definitions, environment, actor, options, control } = call
+  // For this role, a hidden table must fail like a missing one.
+  if (actor.role === 'user')
+    for (const name of statement.tables) authorizeRelationUse(actor.role, call, name, 'read')
   const named = statement.tables.map((name) => tableOf(call, name))
   const result = messageResult(statement.kind.toUpperCase())
   if (!statement.analyzes) return done(result)

@@ -129,3 +129,12 @@ test('O1: statistics of a column with another type do no harm', async () => {
   await node.rows('ALTER TABLE c MODIFY COLUMN v TEXT')
   assert.deepEqual(await node.rows("SELECT id FROM c WHERE v > '5' OR v = 'x' OR v LIKE '6%'"), [[3]])
 })
+
+test('O1: ANALYZE and VACUUM do not reveal whether a hidden relation exists', async () => {
+  const root = new CountingSession()
+  await root.run('CREATE TABLE secret (id serial PRIMARY KEY); CREATE VIEW hidden AS TABLE secret')
+  const user = new LocalSession(root.node, { principal: new TestAccount('ann', 'user').principal })
+  for (const command of ['ANALYZE', 'VACUUM'])
+    for (const names of ['secret', 'hidden', 'secret_id_seq', 'secret, missing'])
+      assert.deepEqual(await user.query(`${command} ${names}`), await user.query(`${command} missing`))
+})
