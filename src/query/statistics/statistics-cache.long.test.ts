@@ -60,3 +60,13 @@ test('O1: when memory is short, all tables keep statistics with less detail', as
     assert.deepEqual([frequencies, distinct, histogram.length > 4], [[0.5], 100, true])
   }
 })
+
+test('O1: a sample gives up on an expensive index expression, and keeps the others', async () => {
+  const rows = await new CountingSession().run(
+    'CREATE TABLE t AS SELECT g::text AS s FROM generate_series(100, 399) g',
+    "CREATE INDEX costly ON t (md5(repeat(s, 200000))) WHERE s = ''; CREATE INDEX cheap ON t (md5(s))",
+    'ANALYZE',
+    'SELECT tablename FROM pg_stats ORDER BY 1',
+  )
+  assert.deepEqual(rows, [['cheap'], ['t']])
+})

@@ -32,6 +32,8 @@ const MAX_VALUE_BYTES = 256
 const OMITTED: readonly TypeKind[] = ['json', 'jsonb', 'file', 'embedding', 'vector', 'array', 'record']
 /** One in this many sampled rows is compared with the row after it. */
 const PAIR_INTERVAL = 4
+/** An expression gets no statistics if its sample costs more, because the other tables wait. A unit is a nanosecond. */
+const MAX_EXPRESSION_COST = 500_000_000
 /** What decoding a value, and starting a range, weigh in a time slice. */
 const VALUE_WEIGHT = 32
 const RANGE_WEIGHT = 4_096
@@ -44,6 +46,8 @@ interface Field {
   values: SampledValue[]
   /** The pairs of adjacent rows in which it differs. */
   changes: number
+  /** What evaluating it has cost. */
+  cost: number
 }
 
 export type SampleSteps<Result> = Generator<'again' | 'waiting', Result, Slice>
@@ -103,14 +107,16 @@ export class TableSample {
     const count = this.#count
     if (count === 0) return null
     const columns = new Map<number, ColumnStatistics>()
-    for (const { key, type, values, changes } of this.#columns) {
+    for (const { key, type, values, changes } of this.#columns.filter(isAffordable)) {
       yield 'again'
       // Equal values often lie together, as the items of an order do, and a sample then has no two of them.
       const runs = (this.#rows * (changes + 1)) / (this.#pairs + 1)
       columns.set(key, summarize(type, values, this.#rows, runs))
     }
     const indexes = new Map(
-      this.#predicates.map(({ key, values }) => [key, values.filter(Boolean).length / count]),
+      this.#predicates
+        .filter(isAffordable)
+        .map(({ key, values }) => [key, values.filter(Boolean).length / count]),
     )
     return { rows: this.#rows, sampledRows: count, columns, indexes }
   }
@@ -154,7 +160,9 @@ export class TableSample {
     this.#meter.begin()
     this.#meter.slice?.weigh?.(VALUE_WEIGHT * this.#fields.length)
     for (const field of this.#fields) {
-      const value = field.read(row)
+      const { cost } = this.#meter
+      const value = isAffordable(field) ? field.read(row) : undefined
+      field.cost += this.#meter.cost - cost
       if (this.#isPairDue && (value === undefined || value !== field.values.at(-1))) field.changes++
       if (!isTaken) continue
       field.values.push(value)
@@ -206,5 +214,9 @@ function fieldOf(key: number, type: SqlType, compute: Field['read']): Field {
       throw error
     }
   }
-  return { key, type, read, values: [], changes: 0 }
+  return { key, type, read, values: [], changes: 0, cost: 0 }
+}
+
+function isAffordable({ cost }: Field): boolean {
+  return cost <= MAX_EXPRESSION_COST
 }

@@ -26,6 +26,11 @@ export class QueryMeter implements Meter {
     this.#meter.begin(true)
   }
 
+  /** The units charged in this step. */
+  get cost(): number {
+    return this.#meter.cost
+  }
+
   get heldBytes(): number {
     return this.#meter.heldBytes
   }
