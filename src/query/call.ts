@@ -167,6 +167,8 @@ export interface ExecutableStatement extends ParsedStatement {
   readonly resultType?: ResultType | undefined
   /** The columns that it assigns uploaded files to. */
   readonly fileTargets?: readonly FileTarget[]
+  /** No client has sent it, so pg_stat_statements omits it. */
+  readonly isInternal?: true
 }
 
 export type TransactionCall = StatementCall & { readonly transaction: Transaction }

@@ -150,7 +150,7 @@ function evaluate(
   const query = innerStatement(`SELECT ${expressions.join(', ')}`, [])
   state
     .executor(control, () => ({ add }))
-    .execute([query], (outcome) => {
+    .execute([{ ...query, isInternal: true }], (outcome) => {
       if (outcome.kind === 'error')
         return outcome.needsTransaction ? retryInTransaction() : fail(reportOf(outcome.error))
       const [result] = outcome.results

@@ -121,6 +121,10 @@ export class RunControl {
     this.#timeout.timer = null
   }
 
+  get isWaitingForClient(): boolean {
+    return this.#clientWaitBeganMs !== null
+  }
+
   endClientWait(): void {
     if (this.#clientWaitBeganMs === null || this.#clock === null) return
     this.waits.clientMs += this.#clock.monotonicMs() - this.#clientWaitBeganMs

@@ -294,7 +294,7 @@ export class StatementExecutor implements SessionExecutor {
         error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
       )
     }
-    const measured = this.#measured([parsed], end)
+    const measured = parsed.isInternal ? end : this.#measured([parsed], end)
     this.#attempt((actor, done) => {
       if (this.#outer !== null) checkNestable(parsed)
       const effective = this.#authorize(parsed, actor)

@@ -99,3 +99,11 @@ test('concurrent readers gather the statistics one after another', async (t) => 
   )
   assert.equal(most, 1)
 })
+
+test('closing a cursor is no interruption, and the arguments of EXECUTE are no statement', async (t) => {
+  const { a, shown } = await setUp(t)
+  await a('BEGIN; DECLARE c CURSOR FOR SELECT i FROM generate_series(1, 9) i; FETCH c; COMMIT')
+  await a('PREPARE p (int) AS SELECT $1; EXECUTE p (1)')
+  assert.equal(await shown('calls, interrupted_calls', 'SELECT i'), '1,0')
+  assert.equal(await shown('query', 'SELECT CAST'), 'SELECT 0')
+})

@@ -41,6 +41,8 @@ export function measure(
     const { environment } = executor.resolution
     const database = canonicalDatabase(environment.database)
     const { length } = statements
+    // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
+    const interrupted = outcome.kind === 'error' && !control.isWaitingForClient ? 1 : 0
     control.endClientWait()
     const elapsedMs = clock.monotonicMs() - beganMs - (control.waits.clientMs - clientMs)
     const ms = elapsedMs / length
@@ -54,7 +56,7 @@ export function measure(
         identity: { owner: actor.owner, user: actor.user, database, queryId, query },
         counters: {
           calls: 1,
-          interrupted: outcome.kind === 'error' ? 1 : 0,
+          interrupted,
           rows: result === undefined || result.kind === 'done' ? 0 : result.count,
           totalMs: ms,
           minMs: ms,
