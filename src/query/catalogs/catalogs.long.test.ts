@@ -136,6 +136,15 @@ test('P10: the joins of ORMs over catalogs read rows in proportion to their resu
   }
 })
 
+test('P10: a default is printed for the current search path', async () => {
+  const session = new LocalSession()
+  await rowsOf(session, 'CREATE SCHEMA app; CREATE TABLE app.t (id serial)')
+  const printed = (path: string) =>
+    rowsOf(session, `SET search_path = ${path}; SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef`)
+  assert.deepEqual(await printed('app'), [["nextval('t_id_seq'::regclass)"]])
+  assert.deepEqual(await printed('public'), [["nextval('app.t_id_seq'::regclass)"]])
+})
+
 test('P21: the catalogs show the uncommitted schema changes of their own transaction only', async () => {
   const own = new LocalSession()
   const other = new LocalSession(own.node)
