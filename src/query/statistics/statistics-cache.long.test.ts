@@ -61,12 +61,16 @@ test('O1: when memory is short, all tables keep statistics with less detail', as
   }
 })
 
-test('O1: a sample gives up on an expensive index expression, and keeps the others', async () => {
+test('O1: an expensive index expression gets a smaller sample, or none', async () => {
   const rows = await new CountingSession().run(
     'CREATE TABLE t AS SELECT g::text AS s FROM generate_series(100, 399) g',
-    "CREATE INDEX costly ON t (md5(repeat(s, 200000))) WHERE s = ''; CREATE INDEX cheap ON t (md5(s))",
+    "CREATE INDEX costly ON t (md5(repeat(s, 200000))) WHERE s = ''",
+    "CREATE INDEX thinned ON t (md5(repeat(left(s, 1), 20000))) WHERE s = ''",
     'ANALYZE',
-    'SELECT tablename FROM pg_stats ORDER BY 1',
+    'SELECT tablename, n_distinct FROM pg_stats ORDER BY 1',
   )
-  assert.deepEqual(rows, [['cheap'], ['t']])
+  assert.deepEqual(rows, [
+    ['t', '-1'],
+    ['thinned', '3'],
+  ])
 })

@@ -32,8 +32,11 @@ const MAX_VALUE_BYTES = 256
 const OMITTED: readonly TypeKind[] = ['json', 'jsonb', 'file', 'embedding', 'vector', 'array', 'record']
 /** One in this many sampled rows is compared with the row after it. */
 const PAIR_INTERVAL = 4
-/** An expression gets no statistics if its sample costs more, because the other tables wait. A unit is a nanosecond. */
+/** An expression skips rows evenly to stay within this many units of the cost meter, because other tables wait. */
 const MAX_EXPRESSION_COST = 500_000_000
+const SKIPPED = Symbol('skipped')
+/** If that leaves fewer values, it gets no statistics. */
+const MIN_VALUES = 30
 /** What decoding a value, and starting a range, weigh in a time slice. */
 const VALUE_WEIGHT = 32
 const RANGE_WEIGHT = 4_096
@@ -43,7 +46,7 @@ interface Field {
   readonly key: number
   readonly type: SqlType
   readonly read: (row: StoredRow) => SampledValue
-  values: SampledValue[]
+  values: (SampledValue | typeof SKIPPED)[]
   /** The pairs of adjacent rows in which it differs. */
   changes: number
   /** What evaluating it has cost. */
@@ -61,6 +64,8 @@ export class TableSample {
   readonly #columns: Field[] = []
   readonly #predicates: Field[] = []
   readonly #fields: readonly Field[]
+  /** The number of rows that it expects to pass. */
+  #expected = 0
   #stride = 1
   #strideStart = 0
   /** The position of the next row among those that are passed, and that of the next one to take. */
@@ -107,16 +112,14 @@ export class TableSample {
     const count = this.#count
     if (count === 0) return null
     const columns = new Map<number, ColumnStatistics>()
-    for (const { key, type, values, changes } of this.#columns.filter(isAffordable)) {
+    for (const { key, type, values, changes } of usable(this.#columns)) {
       yield 'again'
       // Equal values often lie together, as the items of an order do, and a sample then has no two of them.
       const runs = (this.#rows * (changes + 1)) / (this.#pairs + 1)
       columns.set(key, summarize(type, values, this.#rows, runs))
     }
     const indexes = new Map(
-      this.#predicates
-        .filter(isAffordable)
-        .map(({ key, values }) => [key, values.filter(Boolean).length / count]),
+      usable(this.#predicates).map(({ key, values }) => [key, values.filter(Boolean).length / values.length]),
     )
     return { rows: this.#rows, sampledRows: count, columns, indexes }
   }
@@ -128,9 +131,10 @@ export class TableSample {
       bytes,
       this.#random,
     )
-    for (const field of this.#fields) field.values = []
+    for (const field of this.#fields) [field.values, field.cost] = [[], 0]
     this.#count = this.#bytes = this.#storedBytes = this.#position = this.#next = this.#strideStart = 0
-    this.#stride = Math.max(1, (fraction * this.#rows) / SAMPLE_ROWS)
+    this.#expected = fraction * this.#rows
+    this.#stride = Math.max(1, this.#expected / SAMPLE_ROWS)
     const visit: VisitBorrowedRow = (record) => this.#visit(record)
     visit.span = ({ count }) => {
       const skipped = this.#isPairDue ? 0 : Math.min(count, this.#next - this.#position)
@@ -159,9 +163,15 @@ export class TableSample {
     const row = this.#row.read(this.#table, record)
     this.#meter.begin()
     this.#meter.slice?.weigh?.(VALUE_WEIGHT * this.#fields.length)
+    const budget = MAX_EXPRESSION_COST * Math.min(1, this.#position / this.#expected)
     for (const field of this.#fields) {
+      if (field.cost > budget) {
+        if (this.#isPairDue) field.changes++
+        if (isTaken) field.values.push(SKIPPED)
+        continue
+      }
       const { cost } = this.#meter
-      const value = isAffordable(field) ? field.read(row) : undefined
+      const value = field.read(row)
       field.cost += this.#meter.cost - cost
       if (this.#isPairDue && (value === undefined || value !== field.values.at(-1))) field.changes++
       if (!isTaken) continue
@@ -217,6 +227,10 @@ function fieldOf(key: number, type: SqlType, compute: Field['read']): Field {
   return { key, type, read, values: [], changes: 0, cost: 0 }
 }
 
-function isAffordable({ cost }: Field): boolean {
-  return cost <= MAX_EXPRESSION_COST
+/** The fields that have enough values, without the rows that they have skipped. */
+function usable(fields: readonly Field[]): (Omit<Field, 'values'> & { values: SampledValue[] })[] {
+  return fields.flatMap((field) => {
+    const values = field.values.filter((value) => value !== SKIPPED)
+    return values.length < Math.min(MIN_VALUES, field.values.length) ? [] : [{ ...field, values }]
+  })
 }
