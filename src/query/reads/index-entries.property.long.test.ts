@@ -51,8 +51,8 @@ class RandomTable {
     ]
   }
 
-  /** A query on the table `@` that follows the columns of one index. */
-  query(): string {
+  /** A condition that follows the columns of one index. It fixes those of `keys` that precede `rest`. */
+  #search() {
     const keys = [...new Set([...this.#pick(this.#indexes), ...this.#key, 'id'])]
     const fixed = this.#random.below(keys.length)
     const rest = keys.slice(fixed)
@@ -67,6 +67,20 @@ class RandomTable {
       ]),
       this.#pick(['true', 'true', any(), this.#test(rest[0] as string)]),
     ].join(' AND ')
+    return { keys, rest, where }
+  }
+
+  /** An UPDATE or DELETE of some rows of the table `@`. */
+  write(): string {
+    const where = `WHERE ${this.#search().where} AND id % 4 = ${this.#random.below(4)}`
+    const name = this.#pick(COLUMNS)
+    return this.#random.below(5) === 0
+      ? `DELETE FROM @ ${where}`
+      : `UPDATE @ SET ${name} = ${this.#value(name)} ${where}`
+  }
+
+  query(): string {
+    const { keys, rest, where } = this.#search()
     if (this.#random.below(5) === 0)
       return `SELECT count(${this.#pick(['*', ...COLUMNS])}) FROM @ WHERE ${where}`
     const direction = this.#pick(['', ' DESC'])
@@ -117,7 +131,7 @@ class RandomTable {
   }
 }
 
-test('ranges and entries of random indexes agree with a table scan, also over uncommitted rows', async () => {
+test('ranges and entries of random indexes agree with a table scan in reads and writes, also over uncommitted rows', async () => {
   for (let seed = 0; seed < 12; seed++) {
     const table = new RandomTable(new SeededRandom(seed))
     const session = new CountingSession()
@@ -135,6 +149,10 @@ test('ranges and entries of random indexes agree with a table scan, also over un
         await compare('DELETE FROM @ WHERE id % 5 = 0')
       }
       await compare(table.query())
+      if (round % 5 !== 0) continue
+      const write = `${table.write()} RETURNING id`
+      const changed = async (name: string) => (await session.run(write.replace('@', name))).flat().sort()
+      assert.deepEqual(await changed('indexed'), await changed('plain'), `seed ${seed}: ${write}`)
     }
   }
 })
