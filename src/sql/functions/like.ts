@@ -111,7 +111,7 @@ export function matcherOf(pattern: string, escapeChar: string): Matcher {
   }
 }
 
-/** The prefix that every match starts with. It is '' if there is none, or if the pattern has escapes. */
+/** A prefix that every match starts with, or ''. It ends before any escaped character other than % and _. */
 export function likePrefix(pattern: Value, escapeChar: Value = '\\'): string {
   if (typeof pattern !== 'string' || typeof escapeChar !== 'string') return ''
   // An invalid escape must still fail for the first row.
