@@ -25,6 +25,7 @@ import type { Definitions } from '../sql/schema/definition.ts'
 import type { Value } from '../sql/types/value.ts'
 import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
+import { isSerializable } from './host.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
 const CACHE_BYTES = 32 * 1024 * 1024
@@ -42,6 +43,7 @@ interface CacheEntry<Plan> {
   readonly plan: Plan
   readonly namespace: string
   readonly environment: SqlEnvironment
+  readonly isSerializable: boolean
   readonly key: InputsKey
   /** The literals of the views that the plan uses. */
   readonly added: Pick<StatementInputs, 'types' | 'values'>
@@ -54,7 +56,7 @@ export type PlannedCall = Pick<
   StatementCall,
   'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment' | 'actor'
 > &
-  Partial<Pick<StatementCall, 'tables'>>
+  Partial<Pick<StatementCall, 'tables' | 'transaction'>>
 
 export interface BoundPlan<Plan> {
   readonly plan: Plan
@@ -131,14 +133,14 @@ export class PlanCache<Plan> {
     const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
     if (key.isCacheable) {
       const kept = variants.filter((one) => this.#checks.isCurrent?.(one.plan) !== false)
-      const entry = { plan, namespace, environment, key, added, bytes }
+      const entry = { plan, namespace, environment, isSerializable: isSerializable(call), key, added, bytes }
       this.#entries.set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
     }
     return { plan, inputs }
   }
 
   #serves(
-    { plan, namespace, environment, key, added }: CacheEntry<Plan>,
+    { plan, namespace, environment, isSerializable: wasSerializable, key, added }: CacheEntry<Plan>,
     call: PlannedCall,
     inputs: StatementInputs,
   ): boolean {
@@ -146,6 +148,7 @@ export class PlanCache<Plan> {
     const values = added.values.length === 0 ? inputs.values : [...inputs.values, ...added.values]
     return (
       namespace === call.namespace &&
+      wasSerializable === isSerializable(call) &&
       isSameEnvironment(environment, call.environment) &&
       fitsInputs(key, inputs, values) &&
       isCurrent?.(plan) !== false &&

@@ -58,8 +58,8 @@ export function storedSource(
         visit,
         wanted,
         onSwitch,
-        // P17 detects that a row has left a range by its primary key, which only a fetch logs.
-        entries: log === null ? entries : undefined,
+        entries,
+        isLogged: log !== null,
       }
       return (isDeleted ? scanDeleted : scanByAccess)(read, state, ready)
     },

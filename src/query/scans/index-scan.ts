@@ -47,18 +47,19 @@ export class IndexScan implements QueryExecution {
   #slice: Slice = { shouldContinue: () => false }
 
   constructor(read: AccessRead, reader: TableReader) {
-    const { access, tableRows } = read
+    const { access, tableRows, isLogged } = read
     const { index, union, rowOrder, rivals } = access
-    this.#read = read
+    // P17 detects that a row has left a range by its primary key, which only a fetch logs.
+    this.#read = isLogged ? { ...read, entries: undefined } : read
     this.#reader = reader
     this.#maxRows = Math.max(FEW_ROWS, ((access.isTentative ? TENTATIVE_SHARE : 1) * tableRows) / LOOKUP_COST)
     this.#diveEntries = Math.min(DIVE_ENTRIES, this.#maxRows)
     this.#diveAfter =
-      rivals.length === 0
+      rivals.length === 0 || isLogged
         ? Number.POSITIVE_INFINITY
         : Math.min(this.#maxRows, Math.max(DIVE_ENTRIES, access.diveAfter))
     const streams =
-      rowOrder === 'index' || isInKeyOrder(access) || (rowOrder === 'any' && read.entries?.isCovering)
+      rowOrder === 'index' || isInKeyOrder(access) || (rowOrder === 'any' && this.#read.entries?.isCovering)
     const parts = (index === null ? union : [access]).map((path) => ({ path, ranges: reader.rangesOf(path) }))
     this.#steps =
       index !== null && streams ? this.#stream(index, parts[0]?.ranges ?? []) : this.#sorted(parts)
@@ -86,10 +87,10 @@ export class IndexScan implements QueryExecution {
 
   /** Visits the rows in index order. If that is also key order, another path can take over after any row. */
   *#stream(index: IndexDefinition, ranges: readonly AccessRange[]): ScanSteps {
-    const { access, entries, wanted = BATCH.first } = this.#read
+    const { access, entries, isLogged, wanted = BATCH.first } = this.#read
     const reader = this.#reader
     const entry = this.#entryRow(index)
-    const maySwitch = access.rowOrder !== 'index' && isInKeyOrder(access)
+    const maySwitch = !isLogged && access.rowOrder !== 'index' && isInKeyOrder(access)
     let keys: ByteString[] = []
     let batch = Math.max(BATCH.least, Math.min(wanted, BATCH.first, this.#diveAfter))
     let left = batch

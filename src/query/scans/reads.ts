@@ -23,7 +23,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { CatalogView, QueryHost } from '../host.ts'
+import { type CatalogView, estimatesFor, isSerializable, type QueryHost } from '../host.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
@@ -214,14 +214,24 @@ export class SqlReads {
         state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
         const tableRows = call.tables.rowsOf(table.id)
         const access = searchPath(table, condition, frame.values, {
-          ...host.hosts.estimates,
+          ...estimatesFor(host, call),
           rowsOf: () => tableRows,
         })
-        // P17 knows a row by its primary key, which only a fetch logs.
-        const entries = call.transaction?.snapshot ? undefined : entryFilter(table, access, conjuncts, frame)
+        const entries = entryFilter(table, access, conjuncts, frame)
         visitRecord.span = spanSkipper(table, conjuncts, frame)
         const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
-        const read = { table, keyspace, access, from, tableRows, frame, memory, entries, visit: visitRecord }
+        const read = {
+          table,
+          keyspace,
+          access,
+          from,
+          tableRows,
+          frame,
+          memory,
+          entries,
+          isLogged: isSerializable(call),
+          visit: visitRecord,
+        }
         return metered(scanByAccess(read, pinned, ready), frame.context)
       },
       (outcome) => {
@@ -323,7 +333,7 @@ export interface ReadingTransaction {
   readonly host: QueryHost
   readonly tables: CatalogView
   readonly state: { readonly writeSet: WriteSet }
-  readonly snapshot: { open(): ReadableState | null; close(): void } | null
+  readonly snapshot: { readonly isSerializable: boolean; open(): ReadableState | null; close(): void } | null
   viewOf(table: number, state: ReadableState): ReadableState
 }
 

@@ -22,6 +22,8 @@ export interface AccessRead
   readonly keyspace: TableKeyspace
   /** If given, rows with lower primary keys are skipped. The scan must then be ascending. */
   readonly from?: ByteString
+  /** P17: every range that the scan begins can make its transaction fail, so it tries no others just to be faster. */
+  readonly isLogged?: boolean
   readonly tableRows: number
   readonly frame: EvalFrame
   readonly memory: MemoryAccount

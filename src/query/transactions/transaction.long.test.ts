@@ -132,6 +132,29 @@ test('P17: a serializable commit fails only for changes in what it has read', as
   assert.deepEqual(await rows(b, 'SELECT count(*) FROM log'), [['2']])
 })
 
+test('P17: serializable transactions of two large tenants do not conflict, even if a table scan is faster', async () => {
+  const [a, b] = await twoSessions(
+    'CREATE TABLE t (id int PRIMARY KEY, tenant int, made int, n int); CREATE TABLE log (n int)',
+    'CREATE INDEX ON t (tenant); CREATE INDEX ON t (made)',
+    'INSERT INTO t SELECT g, CASE WHEN g <= 2000 THEN 1 ELSE 2 END, g, 0 FROM generate_series(1, 2300) g',
+    'ANALYZE',
+  )
+  for (const text of [
+    'SELECT sum(n) FROM t WHERE tenant = 1',
+    'SELECT sum(n) FROM t WHERE tenant = 1 AND made > 0',
+    'SELECT min(made), max(made) FROM t WHERE tenant = 1',
+    'SELECT n FROM t WHERE tenant = 1 ORDER BY id LIMIT 1',
+    'UPDATE t SET n = 1 WHERE tenant = 1 AND n = 5',
+  ]) {
+    // This caches the plan for read committed.
+    await rows(a, text)
+    for (const step of ['BEGIN ISOLATION LEVEL SERIALIZABLE', text, 'INSERT INTO log VALUES (1)'])
+      await rows(a, step)
+    await rows(b, 'UPDATE t SET n = n + 1 WHERE id = 2300')
+    assert.equal(await errorCode(a, 'COMMIT'), null, text)
+  }
+})
+
 test('P17: a duplicate that a serializable snapshot lacks is a serialization failure', async () => {
   for (const duplicate of ['(1, 2)', '(2, 1)']) {
     const [a, b] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)')

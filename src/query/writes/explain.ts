@@ -9,6 +9,7 @@ import { explainWrite } from '../../sql/write-plan/explain.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { RunStatement, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { estimatesFor } from '../host.ts'
 import { analyze, linesResult, planResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
@@ -44,7 +45,7 @@ export function runExplain(
     plan,
     values: evaluateAll(plan.values, { values: inputs.values, context }),
     query,
-    estimates: { ...host.hosts.estimates, rowsOf: (table) => call.tables.rowsOf(table) },
+    estimates: { ...estimatesFor(host, call), rowsOf: (table) => call.tables.rowsOf(table) },
   })
   done(linesResult(call, options, lines))
 }
