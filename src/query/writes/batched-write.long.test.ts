@@ -8,13 +8,13 @@ import { SqlNode } from '../../testing/queries/sql-node.ts'
 const ROWS = 2 * limits.sqlChangedRows + 100
 const WIDE = "SET wide_statements = 'batches'; "
 
-async function numbers(columns: string): Promise<SqlNode> {
+async function numbers(columns: string, rest = '1'): Promise<SqlNode> {
   const node = new SqlNode()
   await node.rows("CREATE NAMESPACE plain WITH (compatibility = 'postgresql')")
   await node.rows(`CREATE TABLE plain.t (${columns})`)
   for (let from = 0; from < ROWS; from += limits.sqlChangedRows) {
     const count = Math.min(limits.sqlChangedRows, ROWS - from)
-    const values = Array.from({ length: count }, (_none, at) => `(${from + at}, 1)`)
+    const values = Array.from({ length: count }, (_none, at) => `(${from + at}, ${rest})`)
     await node.rows(`INSERT INTO plain.t VALUES ${values.join()}`)
   }
   return node
@@ -111,4 +111,12 @@ test('what cannot be done in steps is refused by name', async () => {
   assert.match(String(await run(node, "SET wide_statements = 'yes'")), /must be 'refuse' or 'batches'$/)
   assert.deepEqual(await node.rows(`${WIDE}SHOW wide_statements`), [['batches']])
   assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t'), [[ROWS]])
+})
+
+test('Q8: a batch continues after the last one, also if its search switches from an index to the table', async () => {
+  const node = await numbers('id INT PRIMARY KEY, n INT, gone INT UNIQUE', '1, NULL')
+  const update = 'UPDATE plain.t SET n = n + 1 WHERE gone IS NULL'
+  assert.match(`${await node.rows(`EXPLAIN ${update}`)}`, /using index/)
+  assert.equal(await run(node, WIDE + update), ROWS)
+  assert.deepEqual(await node.rows('SELECT MIN(n), MAX(n) FROM plain.t'), [[2, 2]])
 })
