@@ -81,7 +81,7 @@ test('a cached plan depends on whether an optional condition is in effect', asyn
 
 test('no row is fetched if its entry is enough, unless the transaction is serializable', async () => {
   const session = await itemsOf(250)
-  const count = 'SELECT count(*) FROM items WHERE owner < 5'
+  const count = 'SELECT count(*) FROM items WHERE owner IN (0, 1, 2, 3, 4)'
   for (const [text, answer, fetched] of [
     [count, '8', 0],
     ['SELECT sum(id) FROM items WHERE kind = 0', '6375', 0],
@@ -111,4 +111,19 @@ test('a scan whose range is far wider than expected continues on another index',
     assert.equal(`${await session.assertReads(text, 250)}`, `${ids}`)
     assert.match(`${await session.run(`EXPLAIN ANALYZE ${text}`)}`, /switched to index by_b/)
   }
+})
+
+test('a long list next to an OR is not repeated in each branch of its union', async () => {
+  const session = new CountingSession()
+  await session.run(
+    'CREATE TABLE t (id int PRIMARY KEY, a int, b int, c int); CREATE INDEX ON t (a, c); CREATE INDEX ON t (b, c)',
+    'INSERT INTO t SELECT g, g, g, g FROM generate_series(1, 500) g',
+    'ANALYZE',
+  )
+  const list = Array.from({ length: 200 }, (_item, at) => at)
+  for (const inList of [`IN (${list})`, `= ANY ('{${list}}')`])
+    assert.equal(
+      `${await session.assertReads(`SELECT id FROM t WHERE (a = 1 OR b = 300) AND c ${inList}`, 4)}`,
+      '1',
+    )
 })

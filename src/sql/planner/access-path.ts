@@ -4,7 +4,7 @@
  */
 
 import { entryColumns } from '../executor/entry-row.ts'
-import { columnsOf, type Expression, type SortKey } from '../expression/expression.ts'
+import { columnsOf, type Expression, nodesOf, type SortKey } from '../expression/expression.ts'
 import { branchesOf, conjunctsOf, isOr, usesOuterValue } from '../expression-binder/conditions.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
@@ -14,6 +14,7 @@ import {
   isFlag,
   isRangeCondition,
   type ValueKnowledge,
+  valueCountOf,
 } from './constraints.ts'
 import { ENTRY_COST, LOOKUP_COST, SEEK_COST, SORT_COST } from './costs.ts'
 import { coversRows, isInPredicate, type ValueTest, withKeyColumns } from './index-matching.ts'
@@ -95,6 +96,8 @@ const DIVE_FACTOR = 10
 const FILTER_RISK = 4
 /** Planning cannot pause, so a statement weighs only so many pairs of an index and a condition for its unions. */
 export const MAX_UNION_WORK = 10_000
+/** Each branch of a union weighs the conditions next to its OR again, unless they have more nodes or values than this. */
+const MAX_SHARED_SIZE = 64
 /** Each estimate is repeated whenever the cached plan is used, so a longer OR gets the default ones. */
 const MAX_ESTIMATED_BRANCHES = 8
 
@@ -389,7 +392,10 @@ class PathSearch {
   #unions(single: PathCandidate): readonly PathCandidate[] {
     const { allows, joinKeys, unionWork = { left: MAX_UNION_WORK } } = this.#request
     if (allows === undefined || joinKeys !== undefined || single.path.cost <= LOOKUP_COST) return []
-    const others = this.#conditions.filter((one) => !isOr(one))
+    if (!this.#conditions.some(isOr)) return []
+    const others = this.#conditions.filter(
+      (one) => !isOr(one) && Math.max(nodesOf(one), valueCountOf(one)) <= MAX_SHARED_SIZE,
+    )
     return this.#conditions.flatMap((condition, at) => {
       if (!isOr(condition) || isRangeCondition(condition)) return []
       const branches = branchesOf(condition).map(conjunctsOf)

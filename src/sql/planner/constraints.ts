@@ -89,6 +89,11 @@ export function constraintsOf(
   }
 }
 
+/** The number of values with which a condition compares a column. An array counts with its expected length. */
+export function valueCountOf(condition: Expression): number {
+  return knownComparison(condition)?.values.length ?? 0
+}
+
 /** Whether the index ranges that are made of a condition hold only entries that satisfy it. */
 export function isRangeCondition(condition: Expression): boolean {
   const found = knownComparison(condition)
