@@ -131,7 +131,7 @@ class RandomTable {
   }
 }
 
-test('ranges and entries of random indexes agree with a table scan in reads and writes, also over uncommitted rows', async () => {
+test('reads and writes through random indexes agree with a table scan, also over uncommitted rows', async () => {
   for (let seed = 0; seed < 12; seed++) {
     const table = new RandomTable(new SeededRandom(seed))
     const session = new CountingSession()

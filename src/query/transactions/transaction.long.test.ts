@@ -132,7 +132,7 @@ test('P17: a serializable commit fails only for changes in what it has read', as
   assert.deepEqual(await rows(b, 'SELECT count(*) FROM log'), [['2']])
 })
 
-test('P17: serializable transactions of two large tenants do not conflict, even if a table scan is faster', async () => {
+test('P17: serializable transactions of two large tenants do not conflict', async () => {
   const [a, b] = await twoSessions(
     'CREATE TABLE t (id int PRIMARY KEY, tenant int, made int, n int); CREATE TABLE log (n int)',
     'CREATE INDEX ON t (tenant); CREATE INDEX ON t (made)',

@@ -96,7 +96,7 @@ const DIVE_FACTOR = 10
 const FILTER_RISK = 4
 /** Planning cannot pause, so a statement weighs only so many pairs of an index and a condition for its unions. */
 export const MAX_UNION_WORK = 10_000
-/** Each branch of a union weighs the conditions next to its OR again, unless they have more nodes or values than this. */
+/** Each branch of a union weighs the conditions next to its OR again, up to this many nodes or values. */
 const MAX_SHARED_SIZE = 64
 /** Each estimate is repeated whenever the cached plan is used, so a longer OR gets the default ones. */
 const MAX_ESTIMATED_BRANCHES = 8
