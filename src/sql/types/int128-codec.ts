@@ -1,6 +1,6 @@
 /** Codec for 128-bit integers and UUIDs: their 16 bytes in rows, write plans and saved states. It must never change. */
 
-import { type ByteString, fromByteString, readU32 } from '../../lib/bytes.ts'
+import { type ByteString, readU32 } from '../../lib/bytes.ts'
 
 /** Little-endian. */
 export function writeI128(bytes: Buffer, at: number, value: bigint): void {
@@ -27,9 +27,21 @@ export function writeUuid(bytes: Buffer, at: number, uuid: string): void {
   bytes.write(uuid.replaceAll('-', ''), at, 'hex')
 }
 
+const HEX_DIGITS = Buffer.from('0123456789abcdef')
+/** Where the two digits of each byte are in the text of a UUID. */
+const DIGITS_AT = Uint8Array.of(0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34)
+/** Character codes give a flat string without a call into native code, which is several times faster. */
+const uuidCodes = Array.from('-'.repeat(36), (hyphen) => hyphen.charCodeAt(0))
+
+function setDigits(index: number, byte: number): void {
+  const at = DIGITS_AT[index] as number
+  uuidCodes[at] = HEX_DIGITS[byte >> 4] as number
+  uuidCodes[at + 1] = HEX_DIGITS[byte & 15] as number
+}
+
 export function readUuid(bytes: Buffer, at = 0): string {
-  const hex = bytes.toString('hex', at, at + 16)
-  return hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  for (let i = 0; i < 16; i++) setDigits(i, bytes[at + i] as number)
+  return String.fromCharCode(...uuidCodes)
 }
 
 export function uuidToKey(uuid: string): ByteString {
@@ -37,5 +49,6 @@ export function uuidToKey(uuid: string): ByteString {
 }
 
 export function uuidOfKey(key: ByteString): string {
-  return readUuid(fromByteString(key))
+  for (let i = 0; i < 16; i++) setDigits(i, key.charCodeAt(i))
+  return String.fromCharCode(...uuidCodes)
 }
