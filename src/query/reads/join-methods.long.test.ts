@@ -116,3 +116,25 @@ test('a lookup join reads only its keys if outer values also bound its index', (
   assert.deepEqual(rowsOf(text), [[300]])
   assert.match(planLine(text, /Read .*events/), /actually 300$/)
 })
+
+const STRING_KEYS = {
+  UUID: 'CAST(md5(CAST(id AS TEXT)) AS UUID)',
+  TEXT: "CAST(id AS TEXT) || repeat('x', id % 2 * 100) || repeat('é', id % 3)",
+}
+
+for (const [type, key] of Object.entries(STRING_KEYS)) {
+  test(`keys of type ${type} filter a scan, and a few are looked up`, () => {
+    const table = `by_${type}`
+    rowsOf(`CREATE TABLE ${table} (k ${type} PRIMARY KEY, other ${type}, id INT)`)
+    rowsOf(`INSERT INTO ${table} SELECT ${key}, CASE WHEN id <> 5 THEN ${key} END, id FROM parents`)
+    const stored = `SELECT COUNT(*) FROM ${table} a JOIN ${table} b USING (other)
+      WHERE a.id IN (1, 5, 700, 701, 702, 703) AND b.id >= 0`
+    assert.deepEqual(rowsOf(stored), [[5]])
+    assert.match(planLine(stored, /Filter.*b\.id/), /actually \d\d?$/)
+    const grouped = (count: number) => `SELECT COUNT(n) FROM ${table} a
+      LEFT JOIN (SELECT k, COUNT(*) AS n FROM ${table} b GROUP BY k) g USING (k) WHERE a.id + 0 < ${count}`
+    assert.deepEqual(rowsOf(grouped(300)), [[300]])
+    assert.deepEqual(rowsOf(grouped(2)), [[2]])
+    assert.match(planLine(grouped(2), / as b/), /actually 2$/)
+  })
+}

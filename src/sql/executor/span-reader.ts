@@ -152,6 +152,26 @@ export class SpanReader {
     return true
   }
 
+  /** Keeps the rows whose UUID is not NULL and passes a test of its 16 bytes. It keeps all if it cannot find those. */
+  keepUuids(column: number, matches: (view: DataView, at: number) => boolean): void {
+    const slot = this.#layout.slots[column]
+    if (slot?.type.kind !== 'uuid') return
+    const { form, at, nullAt, nullBit } = slot
+    const isKey = form === FORM.key && at === 0
+    if (!isKey && form !== FORM.uuid) return
+    const { bytes, starts, keyStarts } = this.#span
+    const offset = isKey ? suffixStartIn(bytes, keyStarts[0] as number) - (keyStarts[0] as number) : at
+    const bases = isKey ? keyStarts : starts
+    let kept = 0
+    for (let i = 0; i < this.count; i++) {
+      const row = selected[i] as number
+      const base = bases[row] as number
+      if (((bytes[base + nullAt] as number) & nullBit) === 0 && matches(this.#view, base + offset))
+        selected[kept++] = row
+    }
+    this.count = kept
+  }
+
   /**
    * Writes the column's value in each selected row to `values`, from index `to` on. Returns false, and writes nothing,
    * unless these rows store the column as an integer, a decimal or a text.

@@ -165,7 +165,7 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   }
 }
 
-/** The cost of scanning a table for `rows` matches. A key filter drops most other rows before they are decoded. */
+/** The cost of scanning a table for `rows` matches. A filter of integer keys drops most other rows at little cost. */
 function probingCost(scan: ScanNode, keys: JoinInputs['keys'], rows: number, planning: Planning): number {
   const matches = Math.min(scan.rows, rows)
   const isFiltered =

@@ -6,9 +6,7 @@
 
 import { GrowingMap } from '../../../lib/growing-map.ts'
 import { StepSort } from '../../../lib/step-sort.ts'
-import type { ColumnExpression } from '../../binder/column-numbers.ts'
-import type { Evaluate, Expression } from '../../expression/expression.ts'
-import { isIntegerType } from '../../functions/function.ts'
+import type { Evaluate } from '../../expression/expression.ts'
 import {
   expressionsOf,
   type JoinLookups,
@@ -23,7 +21,7 @@ import type { HashKey } from '../pipeline/hash-key.ts'
 import type { MemoryAccount } from '../pipeline/operator.ts'
 import { type Batch, BatchBuilder, type Column } from './batch.ts'
 import { HashTable, type KeyOf, keyFunction, NO_ROW } from './hash-table.ts'
-import { type KeyFilter, KeySet } from './key-filter.ts'
+import { filterKindOf, type KeyFilter, type KeyFilterKind, keySetOf } from './key-filter.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   type CompiledNode,
@@ -66,7 +64,7 @@ interface Join {
   /** Over the columns of the probe side, followed by those of the hash table. */
   readonly condition: Evaluate | null
   /** For each key filter, the number of the probed column and the position of the key in the hash table. */
-  readonly filtered: readonly (readonly [column: number, position: number])[]
+  readonly filtered: readonly (readonly [column: number, position: number, kind: KeyFilterKind])[]
   /** The keys of a lookup join's left side, over the rows of a chunk. */
   readonly lookupKeys: readonly Evaluate[]
 }
@@ -114,32 +112,31 @@ function joinOf(
     keyOf: keyFunction(keys.flat().map(({ type }) => type)),
     condition:
       node.condition && new Layout([...probe.input.columns, ...stored.columns]).compile(node.condition),
-    filtered: filtered.map(([probed, built]) => [probed, inTable.positionOf(built)]),
+    filtered: filtered.map(([probed, built, kind]) => [probed, inTable.positionOf(built), kind]),
     lookupKeys: holdsChunks ? keys.map(([key]) => inTable.compile(key)) : probe.keys,
   }
 }
 
 /** The keys that can filter the scans of the probe side, as the numbers of their probed and built columns. */
-function filteredColumns(node: JoinNode): readonly (readonly [number, number])[] {
+function filteredColumns(node: JoinNode): readonly (readonly [number, number, KeyFilterKind])[] {
   const [probe, side] = node.builds === 'left' ? ([node.right, 1] as const) : ([node.left, 0] as const)
   const cost = node.lookups?.scan.rows ?? probe.cost
   if (cost < MIN_FILTERED_COST || keepsUnmatched(node, 'probe')) return []
-  const isInteger = (key: Expression): key is ColumnExpression =>
-    key.kind === 'column' && isIntegerType(key.type)
   return node.keys
     .flatMap((key) => {
       const [probed, built] = side === 0 ? key : [key[1], key[0]]
-      return isInteger(probed) && isInteger(built) ? [[probed.column, built.column] as const] : []
+      const kind = filterKindOf(probed.type)
+      if (probed.kind !== 'column' || built.kind !== 'column' || kind === null) return []
+      return kind === filterKindOf(built.type) ? [[probed.column, built.column, kind] as const] : []
     })
     .slice(0, MAX_KEY_FILTERS)
 }
 
 function filtersOf({ node, filtered }: Join, { columns }: HashTable): readonly KeyFilter[] {
-  return filtered.map(([column, position]) => ({
-    column,
-    keys: new KeySet(columns[position] as Column),
-    allowsLookups: node.lookups === null,
-  }))
+  return filtered.flatMap(([column, position, kind]) => {
+    const keys = keySetOf(kind, columns[position] as Column)
+    return keys === null ? [] : [{ column, keys, allowsLookups: node.lookups === null }]
+  })
 }
 
 function* hashJoin(operator: OperatorRun, join: Join): Steps {

@@ -126,11 +126,15 @@ class Scan {
   }
 
   visit(row: Tuple): void {
-    const { counts } = this.#operator
+    const { counts, frame } = this.#operator
     const ids = this.#ids
     if (counts !== null) counts.read++
     this.#operator.spend(this.rowCost)
-    for (const { column, keys } of this.#keyFilters) if (!keys.mayHave(row.at(indexOf(column)))) return
+    for (const { column, keys } of this.#keyFilters) {
+      // The texts of rejected rows must not add up in the cost meter.
+      frame.context.beginRow?.()
+      if (!keys.mayHave(row.at(indexOf(column)))) return
+    }
     if (!this.#matches(row, this.#conjuncts)) return
     for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(row.at(ids[i] as number)))
     this.out.endRow()
