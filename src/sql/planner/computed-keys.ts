@@ -4,16 +4,30 @@
  */
 
 import { leavesOf, type Source, type TableSource } from '../binder/bound-query.ts'
+import { indexOf, relationOf } from '../binder/column-numbers.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
 import { type CallExpression, columnsOf, type Expression } from '../expression/expression.ts'
-import { comparisonOf, usesOuterValue } from '../expression-binder/conditions.ts'
+import { condition } from '../expression-binder/coerce.ts'
+import {
+  branchesOf,
+  comparisonOf,
+  conjunctsOf,
+  isOr,
+  isSameExpression,
+  usesOuterValue,
+} from '../expression-binder/conditions.ts'
 import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { isSameType } from '../types/compatibility.ts'
 import { isNarrowed } from './access-path.ts'
-import { correlatedConditions, isMovable, relationsIn } from './conjuncts.ts'
+import { correlatedConditions, hasVolatileParts, isMovable, relationsIn } from './conjuncts.ts'
 import type { LateralNode } from './plan.ts'
 import { planScan } from './plan-scan.ts'
 import { outerValue, type PlanScope } from './planning.ts'
 import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest } from './sources.ts'
+
+/** A keyset condition has one branch for each sort key. */
+const MAX_KEYSET_BRANCHES = 8
 
 /** A comparison of a column with a calculation that is the same for all rows. */
 interface ComputedKey {
@@ -26,13 +40,15 @@ interface ComputedKey {
   readonly conjunct: Expression
 }
 
-/** Replaces such calculations in `where` by slots, which a lateral join must fill from `parameters`. */
+/** Replaces such calculations in the conditions by slots, which a lateral join must fill from `parameters`. */
 export function withComputedKeys(
   from: Source,
-  where: readonly Expression[],
+  written: readonly Expression[],
   request: OrderRequest,
   scope: PlanScope,
 ): { readonly conjuncts: readonly Expression[]; readonly parameters: LateralNode['parameters'] } {
+  const bounds = new Set(written.flatMap((conjunct) => keysetBound(conjunct, from, scope) ?? []))
+  const where = [...written, ...bounds]
   const keys = new Map<Expression, ComputedKey>()
   for (const conjunct of where) {
     const key = computedKeyOf(conjunct, scope)
@@ -52,13 +68,50 @@ export function withComputedKeys(
   )
   for (const [conjunct, { column, expression, value }] of keys) {
     const isKept =
-      used.has(value) || (hasSubquery(expression) && tables.some((one) => isIndexed(one, column)))
+      used.has(value) ||
+      bounds.has(conjunct) ||
+      (hasSubquery(expression) && tables.some((one) => isIndexed(one, column)))
     if (!isKept) keys.delete(conjunct)
   }
   return {
     conjuncts: where.map((conjunct) => keys.get(conjunct)?.conjunct ?? conjunct),
     parameters: [...keys.values()].map(({ slot, expression }) => ({ slot, expression })),
   }
+}
+
+/**
+ * Prisma writes a cursor as (a = (SELECT …) AND b <= (SELECT …)) OR a < (SELECT …). This returns the bound that it
+ * implies for an indexed column: a <= GREATEST of its subqueries. Only the first condition of each branch counts,
+ * because it may guard the others.
+ */
+function keysetBound(conjunct: Expression, from: Source, { planning }: PlanScope): Expression | null {
+  if (!isOr(conjunct) || !hasSubquery(conjunct)) return null
+  const branches = branchesOf(conjunct)
+  if (branches.length > MAX_KEYSET_BRANCHES) return null
+  const firsts = branches.flatMap((branch) => comparisonOf(conjunctsOf(branch)[0] as Expression) ?? [])
+  const column = firsts[0]?.left
+  if (firsts.length < branches.length || column?.kind !== 'column') return null
+  const args = firsts.flatMap(({ right }) => right)
+  const isBound = (arg: Expression): boolean =>
+    hasSubquery(arg) && columnsOf(arg).size === 0 && !usesOuterValue(arg) && isSameType(arg.type, column.type)
+  if (!firsts.every(({ left }) => isSameExpression(left, column)) || !args.every(isBound)) return null
+  const isUpper = firsts.every(({ operator }) => ['=', '<', '<='].includes(operator))
+  const isLower = firsts.every(({ operator }) => ['=', '>', '>='].includes(operator))
+  if (isUpper === isLower || !isInAnyKey(from, column.column) || !planning.allows('implied by OR'))
+    return null
+  if (hasVolatileParts(from, args, planning)) return null
+  const extreme = isUpper ? FUNCTION.greatest : FUNCTION.least
+  return condition(isUpper ? FUNCTION.lessOrEqual : FUNCTION.greaterOrEqual, [
+    column,
+    { kind: 'call', type: column.type, function: extreme, args },
+  ])
+}
+
+function isInAnyKey(from: Source, column: number): boolean {
+  const source = leavesOf(from).find(({ relation }) => relation === relationOf(column))
+  if (source?.kind !== 'table') return false
+  const { primaryKey, indexes } = source.table
+  return [primaryKey, ...indexes.map(({ columns }) => columns)].some((ids) => ids.includes(indexOf(column)))
 }
 
 function computedKeyOf(conjunct: Expression, { planning }: PlanScope): ComputedKey | null {

@@ -10,6 +10,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { isOwned } from '../schema/definition.ts'
 import { correlatedConditions } from './conjuncts.ts'
 import { planFrom } from './from-clause.ts'
+import { testOfInputs } from './index-matching.ts'
 import { lateralJoin } from './join-methods.ts'
 import { cheapest, inOrder } from './ordering.ts'
 import type { AggregateNode, PlanNode } from './plan.ts'
@@ -27,7 +28,7 @@ export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanSco
   const isPlain = grouping.sets === null
   const shortcut =
     scope.planning.allows('aggregate shortcuts') && isPlain
-      ? (storedCount(query, grouping) ?? groupedByOuter(query, grouping, scope))
+      ? (storedCount(query, grouping, scope) ?? groupedByOuter(query, grouping, scope))
       : null
   if (shortcut !== null) return filtered(shortcut, grouping.having)
   const input = expanded(planFrom(query.from, query.where, ANY_ORDER, scope), grouping.expansions)
@@ -88,13 +89,21 @@ function isNamed({ aggregate }: Aggregate, ...names: readonly string[]): boolean
   return names.some((name) => aggregate.names.includes(name))
 }
 
+const isTrue = (value: unknown): boolean => value === true
+
 /** COUNT(*) of a whole table is its row counter. That counter is not kept per owner. */
-function storedCount({ from, where }: BoundQuery, { keys, relation, aggregates }: Grouping): PlanNode | null {
+function storedCount(
+  { from, where }: BoundQuery,
+  { keys, relation, aggregates }: Grouping,
+  { planning }: PlanScope,
+): PlanNode | null {
   if (from.kind !== 'table' || from.table.kind === 'system' || isOwned(from.table)) return null
   const countsRows = (one: Aggregate): boolean =>
     isNamed(one, 'count') && one.args.length === 0 && one.filter === null
-  if (where.length > 0 || keys.length > 0 || aggregates.length === 0 || !aggregates.every(countsRows))
-    return null
+  if (keys.length > 0 || aggregates.length === 0 || !aggregates.every(countsRows)) return null
+  // ORMs write an empty filter as 1 = 1.
+  const holds = testOfInputs(planning.statement.context.inputs, planning.taken)
+  if (!where.every((conjunct) => holds(conjunct, isTrue))) return null
   const columns = aggregates.map((_aggregate, i) => columnNumber(relation, i))
   return { kind: 'count', table: from.table, columns, rows: 1, cost: 1 }
 }

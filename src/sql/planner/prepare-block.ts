@@ -4,13 +4,16 @@ import { type BoundQuery, mapExpressions } from '../binder/bound-query.ts'
 import type { Expression } from '../expression/expression.ts'
 import { conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
 import { hoist, usesStatementContext } from '../expression-binder/hoist.ts'
+import { isMovable } from './conjuncts.ts'
+import { testOfInputs } from './index-matching.ts'
 import { withoutUnusedJoins } from './join-removal.ts'
 import { withMergedViews } from './merged-views.ts'
-import { type PlanScope, resolveOuter } from './planning.ts'
+import { type Planning, type PlanScope, resolveOuter } from './planning.ts'
 
 /** Simplifies a block, hoists its constants and resolves its outer columns. The result must not be prepared again. */
 export function prepareBlock(bound: BoundQuery, scope: PlanScope): BoundQuery {
-  const query = withoutUnusedJoins(withMergedViews(bound, scope.planning), scope.planning)
+  const merged = withMergedViews(withoutZeroOffset(bound, scope.planning), scope.planning)
+  const query = withoutUnusedJoins(merged, scope.planning)
   const { taken, isInBranch, guards, subqueryGuards } = scope.planning
   const subqueries = { enclosing: guards, found: new Map<number, readonly Expression[]>() }
   scope.planning.countReferences(query)
@@ -28,3 +31,19 @@ export function prepareBlock(bound: BoundQuery, scope: PlanScope): BoundQuery {
   for (const [index, found] of subqueries.found) subqueryGuards.set(index, found)
   return prepared
 }
+
+/**
+ * Prisma writes each aggregate as SELECT max(x) FROM (SELECT x … OFFSET 0). People write OFFSET 0 to keep a subquery
+ * separate, so it is dropped only if the subquery computes no column, and no condition or join could move into it.
+ */
+function withoutZeroOffset(block: BoundQuery, planning: Planning): BoundQuery {
+  const { from, where, grouping } = block
+  if (from.kind !== 'query' || where.length > 0 || grouping?.keys.length !== 0) return block
+  const { limit, offset, items } = from.query
+  if (limit !== null || offset === null || items.some(({ kind }) => kind !== 'column')) return block
+  const holds = testOfInputs(planning.statement.context.inputs, null)
+  if (!isMovable(offset) || !holds(offset, isZero) || !planning.allows('merged views')) return block
+  return { ...block, from: { ...from, query: { ...from.query, offset: null } } }
+}
+
+const isZero = (value: unknown): boolean => value === 0
