@@ -35,8 +35,9 @@ test('R7: golden bytes of the segment header', () => {
     header.subarray(0, 40).toString('hex'),
     '4b564f52554c4f472e5306ae01000000020000000700000004030201090000000000000000000000',
   )
-  const fields = { formatVersion: 1, engineLevel: 2, number: 7, salt: SALT, lastSequence: 9 }
+  const fields = { formatVersion: 1, engineLevel: 2, number: 7, salt: SALT, lastSequence: 9, size: 0 }
   assert.deepEqual(decodeSegmentHeader(header), fields)
+  assert.equal(encodeSegmentHeader(2, 7, SALT, 9, 0x0102).toString('hex', 36, 44), '0201000000000000')
   const released = '4b564f52554c4f479536d64b0100000002000000070000000403020100000000'
   assert.equal(encodeSegmentHeader(2, 7, SALT, 0).subarray(0, 32).toString('hex'), released)
 })

@@ -11,8 +11,8 @@
  *       20    4  segment number          16    8  batch sequence, 1 and up, never reused in a chain
  *       24    4  salt                    24    8  offset of this frame in the segment
  *       28    8  last sequence           32    8  bytes of the batch before this frame
- *       36    -  zero                    40    4  CRC-32 of those bytes, seeded with the salt
- *                                        44    4  the CRC at 4 of the previous commit frame (0: first of the log)
+ *       36    8  size when prepared      40    4  CRC-32 of those bytes, seeded with the salt
+ *       44    -  zero                    44    4  the CRC at 4 of the previous commit frame (0: first of the log)
  */
 import { align8, readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -55,6 +55,8 @@ export interface SegmentHeader {
   readonly salt: number
   /** The sequence of the newest durable batch when the segment was prepared; 0 if none or not recorded. */
   readonly lastSequence: number
+  /** The file can grow beyond this, but never shrinks. It is 0 if not recorded. */
+  readonly size: number
 }
 
 export function encodeSegmentHeader(
@@ -62,6 +64,7 @@ export function encodeSegmentHeader(
   number: number,
   salt: number,
   lastSequence: number,
+  size = 0,
 ): Buffer {
   const bytes = Buffer.alloc(SEGMENT_HEADER_SIZE)
   MAGIC.copy(bytes, 0)
@@ -70,6 +73,7 @@ export function encodeSegmentHeader(
   writeU32(bytes, 20, number)
   writeU32(bytes, 24, salt)
   writeU64(bytes, 28, lastSequence)
+  writeU64(bytes, 36, size)
   writeU32(bytes, 8, crc32(bytes.subarray(12, 64)))
   return bytes
 }
@@ -85,6 +89,7 @@ export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | null {
     number: readU32(bytes, 20),
     salt: readU32(bytes, 24),
     lastSequence: readU64(bytes, 28),
+    size: readU64(bytes, 36),
   }
 }
 

@@ -355,3 +355,10 @@ test('unfinished files are removed at a start, and other files are left alone', 
   assert.equal(fixture.disk.peek(`${path(99)}.tmp`), null)
   assert.notEqual(fixture.disk.peek(`${LOG_DIRECTORY}/notes.txt`), null)
 })
+
+test('R5: a segment that was cut off is corrupt, even if it ends with a whole batch', () => {
+  const { fixture, ends } = threeBatches()
+  fixture.kill()
+  must(fixture.disk.folders.find(path(1)), 'segment').truncate(must(ends[1], 'end'))
+  assert.match(refusal(fixture).message, /the segment was cut off/)
+})

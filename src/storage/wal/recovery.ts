@@ -271,5 +271,7 @@ function readHeader(path: string, number: number, bytes: Buffer): SegmentHeader 
   if (header.number !== number) {
     throw new LogError('CORRUPT', path, 0, `the header belongs to segment ${header.number}`)
   }
+  if (bytes.length < header.size)
+    throw new LogError('CORRUPT', path, bytes.length, `the segment was cut off: it had ${header.size} bytes`)
   return header
 }

@@ -199,7 +199,7 @@ export class SegmentPool {
     const unfinished = this.#unfinished(number)
     const path = `${folder}/${segmentName(number)}`
     const salt = random.u32()
-    const header = encodeSegmentHeader(engineLevel(), number, salt, lastSequence())
+    const header = encodeSegmentHeader(engineLevel(), number, salt, lastSequence(), bytes)
     steps(
       [
         (next) => this.#writeHeader(unfinished, header, next),
