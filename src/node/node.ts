@@ -341,7 +341,8 @@ export class Node implements Executor {
     const proceed = (): void => {
       if (isOver) return
       isOver = true
-      done()
+      // The last reply comes from within the applier, which must return before it is stopped.
+      this.#options.seams.clock.defer(done)
     }
     this.#services.close(proceed)
     if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, proceed)
