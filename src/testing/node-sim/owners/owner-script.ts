@@ -31,8 +31,10 @@ const POLLS = 10
 const ACTIONS = 15
 /** A revoked login, and a concurrent schema change. */
 const READ_ERRORS = ['28000', '42501', '40001']
-/** Also the two constraints, and a deadlock. */
-const WRITE_ERRORS = [...READ_ERRORS, '23505', '23514', '40P01']
+/** Also the two constraints, a deadlock, and an owner who was dropped during the statement. */
+const WRITE_ERRORS = [...READ_ERRORS, '23505', '23514', '40P01', '22023']
+/** Also too many exports. */
+const EXPORT_ERRORS = [...READ_ERRORS, '54000']
 const AS_ROOT = { isHttp: true, request: { principal: ROOT, dialect: 'classic' } } as const
 const INSERT = 'INSERT INTO notes (id, token, n, mark)'
 const OR_UPDATE =
@@ -129,7 +131,7 @@ class OwnerActions implements Record<OwnerAction, () => ClientScript> {
     const commits = this.#deps.attempts.begin()
     const name = pick(this.#random, this.#deps.names)
     const text = `EXECUTE AS USER '${name}' (${this.#upsert(this.#token(commits, null))})`
-    yield { text, commits, ...AS_ROOT, mayFail: [...WRITE_ERRORS, '42704', '22023'] }
+    yield { text, commits, ...AS_ROOT, mayFail: [...WRITE_ERRORS, '42704'] }
   }
 
   /** The condition uses the index, if there is one. */
@@ -152,7 +154,7 @@ class OwnerActions implements Record<OwnerAction, () => ClientScript> {
   }
 
   *export(): ClientScript {
-    yield { text: 'EXPORT USER DATA', isHttp: true, request: { dialect: 'classic' }, mayFail: READ_ERRORS }
+    yield { text: 'EXPORT USER DATA', isHttp: true, request: { dialect: 'classic' }, mayFail: EXPORT_ERRORS }
   }
 
   *#select(text: string, consistency: Consistency): ClientScript<ClientAnswer['rows']> {

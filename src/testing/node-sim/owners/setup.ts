@@ -11,7 +11,8 @@ const COLUMNS = 'token INT, made BIGINT DEFAULT SNOWFLAKE_ID(), n INT'
 const SCHEMA = [
   `CREATE USER TABLE IF NOT EXISTS notes (${COLUMNS}, mark INT, id INT PRIMARY KEY)`,
   `CREATE TABLE IF NOT EXISTS marks (${COLUMNS}, PRIMARY KEY (token)) WITH (ACCESS_LEVEL = 'public')`,
-  'CREATE TOPIC IF NOT EXISTS feed',
+  // A wrong clock can be weeks ahead, and messages must not expire.
+  'CREATE TOPIC IF NOT EXISTS feed WITH (retention_seconds = NULL)',
   ...['INSERT', 'UPDATE'].map(
     (change) => `ALTER TOPIC feed ADD SOURCE notes ON ${change} WITH (payload = 'full')`,
   ),
