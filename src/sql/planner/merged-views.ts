@@ -10,13 +10,13 @@ import {
   leavesOf,
   type Source,
 } from '../binder/bound-query.ts'
-import { indexOf, relationOf } from '../binder/column-numbers.ts'
-import { type Expression, nodesOf } from '../expression/expression.ts'
+import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import { hasSubquery } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { type ColumnUse, columnUses, hasReplaceableOuter, withColumnsReplaced } from './column-uses.ts'
-import { relationsOfSource } from './conjuncts.ts'
+import { isWithin, relationsOfSource } from './conjuncts.ts'
 import type { Planning } from './planning.ts'
 import { onlyFilters } from './table-query.ts'
 
@@ -45,6 +45,10 @@ export function withMergedViews(block: BoundQuery, planning: Planning): BoundQue
   if (!planning.allows('merged views')) return block
   const uses = columnUses(block)
   const items = new Map<number, Expression>()
+  const conditions = conditionsOf(block)
+  const tested = new Set(conditions.flatMap((one) => [...columnsOf(one)]))
+  // A subquery may become a join, and so may the block itself if it is one.
+  const joins = leaves.length > 1 || block.outer.length > 0 || conditions.some(hasSubquery)
   let sources = leaves.length
   // The conditions of a view come first, because they may guard its calculations.
   const merge = (source: Source, isNullable: boolean): FilteredSource => {
@@ -53,7 +57,11 @@ export function withMergedViews(block: BoundQuery, planning: Planning): BoundQue
       if (source.type === 'full') return unchanged
       const isInner = source.type === 'inner'
       const [left, right] = [merge(source.left, isNullable), merge(source.right, isNullable || !isInner)]
-      const on = [...(isInner ? left.where : []), ...right.where, ...source.on]
+      // A left join may yet become an inner join, whose conditions on the left side precede those of WHERE.
+      const relations = relationsOfSource(source.left)
+      const guards = isInner || source.on.some((one) => isWithin(one, relations)) ? left.where : []
+      if (!isInner) for (const one of guards) chargeCopies(planning.statement.context.inputs, nodesOf(one))
+      const on = [...guards, ...right.where, ...source.on]
       return { from: { ...source, left: left.from, right: right.from, on }, where: isInner ? [] : left.where }
     }
     const written = views.get(source)
@@ -65,6 +73,8 @@ export function withMergedViews(block: BoundQuery, planning: Planning): BoundQue
     if (added.length > 1 && sources + added.length - 1 > MAX_MERGED_SOURCES) return unchanged
     if (!added.some(({ kind }) => kind === 'table') || !areReplaceable(used, view, block, isNullable))
       return unchanged
+    const testedItems = view.items.filter((_item, i) => tested.has(columnNumber(source.relation, i)))
+    if (joins && !mayJoinEarly(view, testedItems)) return unchanged
     sources += added.length - 1
     for (const { column } of used) items.set(column.column, view.items[indexOf(column.column)] as Expression)
     return view
@@ -86,6 +96,22 @@ function simpleView(
   if (query.distinct !== null || query.order.length > 0) return null
   const outer = new Set(block.outer.map(({ column }) => column))
   return query.outer.every(({ column }) => outer.has(column)) ? query : null
+}
+
+function conditionsOf({ from, where }: FilteredSource): readonly Expression[] {
+  const ofJoins = (source: Source): readonly Expression[] =>
+    source.kind === 'join' ? [...ofJoins(source.left), ...ofJoins(source.right), ...source.on] : []
+  return [...ofJoins(from), ...where]
+}
+
+/**
+ * Whether other tables may be joined before the rows of a view are complete. `tested` are its items that conditions
+ * use. A condition with a subquery is never a join key, and runs after all joins. A calculation might fail for a row
+ * that the view's own joins discard.
+ */
+function mayJoinEarly(view: BoundQuery, tested: readonly Expression[]): boolean {
+  if ([...conditionsOf(view), ...tested].some(hasSubquery)) return false
+  return view.from.kind !== 'join' || tested.every(({ kind }) => kind !== 'call')
 }
 
 /** An insert, and an aggregate such as ARRAY_AGG, show the order in which their only source returns its rows. */
