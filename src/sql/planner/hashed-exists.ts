@@ -7,22 +7,23 @@ import { type BoundQuery, blockOver, leavesOf } from '../binder/bound-query.ts'
 import { columnUses } from './column-uses.ts'
 import { joinConditions, relationsOfSource } from './conjuncts.ts'
 import { BUILD_COST, RUN_COST } from './costs.ts'
-import type { SubqueryPlan } from './plan.ts'
+import { hasWith, type SubqueryPlan } from './plan.ts'
 import { columnsOfRelation, type Planning } from './planning.ts'
 import { onlyFilters } from './table-query.ts'
 
 const MIN_RUNS = 100
-/** The hash table must fit in memory even if the estimate is far too low. */
+/** A larger hash table would probably be given up for its size. */
 const MAX_ROWS = 50_000
 const MAX_COST = 400_000
 
-/** Returns null if the subquery has another form, or if running it `runs` times is cheaper. */
+/** Returns null if the subquery has another form, or if running its ordinary plan `runs` times is cheaper. */
 export function hashedExists(
   query: BoundQuery,
+  fallback: SubqueryPlan,
   runs: number,
   planning: Planning,
-): Pick<SubqueryPlan, 'root' | 'columns' | 'operandTypes' | 'keys'> | null {
-  if (runs < MIN_RUNS || query.isVolatile || !onlyFilters(query)) return null
+): SubqueryPlan | null {
+  if (runs < MIN_RUNS || query.isVolatile || !onlyFilters(query) || hasWith(fallback.root)) return null
   const own = relationsOfSource(query.from)
   const { keys, rest } = joinConditions(query.where, own)
   const positions = keys.map(([key]) =>
@@ -41,5 +42,13 @@ export function hashedExists(
   if (root.rows > MAX_ROWS || root.cost + BUILD_COST * root.rows > Math.min(MAX_COST, (runs * RUN_COST) / 2))
     return null
   const operandTypes = keys.map(([{ type }]) => type)
-  return { root, columns: columnsOfRelation(all, relation), operandTypes, keys: positions }
+  return {
+    ...fallback,
+    root,
+    columns: columnsOfRelation(all, relation),
+    operandTypes,
+    slots: [],
+    isCacheable: true,
+    hashed: { keys: positions, fallback },
+  }
 }

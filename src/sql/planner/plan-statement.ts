@@ -100,9 +100,10 @@ function planSubqueries(
     const operandTypes = expression.args.slice(0, subquery.operands).map(({ type }) => type)
     planning.isInBranch = isInBranch
     planning.guards = planning.subqueryGuards.get(index) ?? []
-    const plan = { operandTypes, ...planSubquery(subquery, ownRuns, planning) }
+    const plan = planSubquery(subquery, operandTypes, ownRuns, planning)
     plans.set(index, plan)
     planSubqueries(plan.root, plan.slots.length === 0 ? 1 : ownRuns, plans, planning)
+    if (plan.hashed !== undefined) planSubqueries(plan.hashed.fallback.root, ownRuns, plans, planning)
     planning.isInBranch = isNodeInBranch
   }
   for (const expression of expressionsOf(node)) visit(expression, isNodeInBranch)
@@ -132,23 +133,24 @@ const INEXACT: readonly TypeKind[] = [
 
 function planSubquery(
   { query: bound, ...subquery }: Subquery,
+  operandTypes: SubqueryPlan['operandTypes'],
   runs: number,
   planning: Planning,
-): Omit<SubqueryPlan, 'operandTypes'> {
+): SubqueryPlan {
   const slots = bound.outer.map(() => planning.newSlot())
   const outer = new Map(bound.outer.map(({ column }, i) => [column, slots[i] as number]))
   const relation = planning.statement.newRelation()
   const isExists = subquery.kind === 'exists'
   const query = isExists ? forExists(withoutLimit(bound, planning)) : bound
-  const hashed = isExists ? hashedExists(query, runs, planning) : null
-  if (hashed !== null) return { ...subquery, ...hashed, slots: [], isCacheable: true }
   const root = planQuery(query, relation, [], { planning, outer, runs })
   const isRepeatable =
     planning.allows('cached subqueries') &&
     !bound.isVolatile &&
     !bound.outer.some(({ type }) => INEXACT.includes(type.kind))
   const columns = isExists ? [] : columnsOfRelation(bound, relation)
-  return { ...subquery, root, columns, slots, isCacheable: slots.length === 0 || isRepeatable }
+  const isCacheable = slots.length === 0 || isRepeatable
+  const plan = { ...subquery, operandTypes, root, columns, slots, isCacheable }
+  return (isExists ? hashedExists(query, plan, runs, planning) : null) ?? plan
 }
 
 /** EXISTS needs one row, and does not evaluate the select list unless it decides which rows there are. */

@@ -70,8 +70,13 @@ export interface SubqueryPlan extends Omit<Subquery, 'query'> {
   readonly operandTypes: readonly SqlType[]
   /** The slots of the outer columns, in the order of the call's arguments. */
   readonly slots: readonly number[]
-  /** For a hashed EXISTS, which has no slots: the position of the argument that each of `columns` must equal. */
-  readonly keys?: readonly number[]
+  /** Set for a hashed EXISTS, which has no slots. */
+  readonly hashed?: {
+    /** The position of the argument that each of `columns` must equal. */
+    readonly keys: readonly number[]
+    /** The correlated plan, which runs instead if the keys cannot be collected. */
+    readonly fallback: SubqueryPlan
+  }
   /** Equal arguments give equal results. */
   readonly isCacheable: boolean
 }
@@ -308,6 +313,15 @@ export function inputsOf(node: PlanNode): readonly PlanNode[] {
   if ('inputs' in node) return node.inputs
   if ('left' in node) return [node.left, node.right]
   return 'input' in node ? [node.input] : []
+}
+
+export function someNode(node: PlanNode, holds: (node: PlanNode) => boolean): boolean {
+  return holds(node) || inputsOf(node).some((input) => someNode(input, holds))
+}
+
+/** Such a query cannot be planned twice: the subqueries that read a WITH query are planned later, and know one plan. */
+export function hasWith(node: PlanNode): boolean {
+  return someNode(node, ({ kind }) => kind === 'with')
 }
 
 /** The expressions that a node evaluates, apart from plain columns. */

@@ -31,6 +31,8 @@ import { compileExactly } from './sets.ts'
 const OPERATOR = 'A subquery'
 /** The memory for the cached results of all correlated subqueries of one execution. */
 const CACHE_BYTES = 8 * 1024 * 1024
+/** The memory for the keys of all hashed EXISTS of one execution. */
+const HASHED_BYTES = 16 * 1024 * 1024
 /** Results are not cached for longer outer values, because their key would be a copy. */
 const MAX_OUTER_BYTES = 4_096
 
@@ -43,15 +45,9 @@ function cacheKeyOf(plan: SubqueryPlan, outer: readonly Value[]): HashKey | unde
 export function compileSubquery(plan: SubqueryPlan, compile: CompileNode): RunSubquery {
   const root = compileExactly(plan.root, plan.columns, compile)
   if (plan.kind === 'any') return anySubquery(plan, root)
-  const { keys } = plan
-  if (keys !== undefined) {
-    const find = anySubquery({ ...plan, comparison: FUNCTION.equal, operands: keys.length }, root)
-    return (execution, args) =>
-      find(
-        execution,
-        keys.map((at) => args[at] as Value),
-      )
-  }
+  const { hashed } = plan
+  if (hashed !== undefined)
+    return hashedExists(plan, root, hashed.keys, compileSubquery(hashed.fallback, compile))
   return function* (execution, args) {
     const outer = args.slice(plan.operands)
     const key = cacheKeyOf(plan, outer)
@@ -120,6 +116,46 @@ function* onlyRow(rows: OperatorRun, ignoresOthers: boolean): Pauses<readonly Va
   return row
 }
 
+/** `positions` are those of the arguments that the columns of `root` must equal. */
+function hashedExists(
+  plan: SubqueryPlan,
+  root: CompiledNode,
+  positions: readonly number[],
+  fallback: RunSubquery,
+): RunSubquery {
+  const keyOf = keyFunction([...plan.columns.map(({ type }) => type), ...plan.operandTypes])
+
+  /** Returns null if the keys are too large, or if the subquery fails, perhaps for a row that nothing asks for. */
+  function* collect(execution: Execution): Pauses<HashTable | null> {
+    const table = new HashTable(0, execution.memory, OPERATOR)
+    const all = stateOf(execution, hashedExists, () => ({ bytes: 0 }))
+    const fits = (): boolean => all.bytes + table.bytes <= HASHED_BYTES
+    const rows = new OperatorRun(execution, root, Number.POSITIVE_INFINITY)
+    try {
+      yield* eachRow(new OperatorRun(execution, NOTHING, 0), rows, null, (row) => {
+        const key = keyOf(positions.map((_position, i) => row.at(i)))
+        if (key !== null && table.find(key) === NO_ROW) table.add(key, [], [], 0)
+        return fits()
+      })
+      if (fits()) {
+        all.bytes += table.bytes
+        return table
+      }
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+    }
+    table.release()
+    return null
+  }
+
+  return function* (execution, args) {
+    if (!execution.state.has(plan)) execution.state.set(plan, yield* collect(execution))
+    const table = execution.state.get(plan) as HashTable | null
+    if (table === null) return yield* fallback(execution, args)
+    return table.find(keyOf(positions.map((at) => args[at] as Value))) !== NO_ROW
+  }
+}
+
 /** The rows of an ANY subquery for one set of outer values. */
 interface AnyRows {
   readonly outer: HashKey | undefined
@@ -168,7 +204,6 @@ function anySubquery(plan: SubqueryPlan, all: CompiledNode): RunSubquery {
     const { table, withNulls } = rows
     const key = isEquality ? keyOf(args.slice(0, plan.operands)) : null
     if (table.find(key) !== NO_ROW) return true
-    if (plan.kind === 'exists') return false
     // With a key that is absent, only rows with a NULL can make the result NULL rather than false.
     const count = key === null ? table.count : withNulls.length
     let result: Value = false
