@@ -30,14 +30,18 @@ export function isMovable(expression: Expression): boolean {
   return !isVolatile(expression) && !hasSubquery(expression)
 }
 
-/** Whether a source or its join conditions call a volatile function, or lock or write rows. */
-export function hasVolatileParts(source: Source, on: readonly Expression[], planning: Planning): boolean {
-  const { subqueries } = planning.statement
+/** Unlike isVolatile(), this looks into subqueries. */
+export function hasVolatileCall(expression: Expression, { statement }: Planning): boolean {
   const hasVolatileQuery = (part: Expression): boolean =>
     part.kind === 'call' &&
-    (subqueries[part.subquery ?? -1]?.query.isVolatile === true || part.args.some(hasVolatileQuery))
+    (statement.subqueries[part.subquery ?? -1]?.query.isVolatile === true || part.args.some(hasVolatileQuery))
+  return isVolatile(expression) || hasVolatileQuery(expression)
+}
+
+/** Whether a source or its join conditions call a volatile function, or lock or write rows. */
+export function hasVolatileParts(source: Source, on: readonly Expression[], planning: Planning): boolean {
   const expressions = source.kind === 'values' ? on.concat(source.rows.flat()) : on
-  if (expressions.some((one) => isVolatile(one) || hasVolatileQuery(one))) return true
+  if (expressions.some((one) => hasVolatileCall(one, planning))) return true
   if (source.kind !== 'join') return queriesOf(source).some((query) => query.isVolatile)
   return hasVolatileParts(source.left, source.on, planning) || hasVolatileParts(source.right, [], planning)
 }

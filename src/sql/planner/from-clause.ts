@@ -302,6 +302,7 @@ function withRangeJoins(
   if (parts.some((part) => part.node === node)) return node
   if (node.kind === 'filter') return { ...node, input: below(node.input) }
   if (node.kind === 'lateral') return { ...node, left: below(node.left) }
+  if (node.kind === 'restart') return { ...node, inputs: [below(node.inputs[0]), below(node.inputs[1])] }
   if (node.kind !== 'join') return node
   const { type, keys, condition, rows, cost } = node
   const [left, right] = [below(node.left), type === 'inner' ? below(node.right) : node.right]

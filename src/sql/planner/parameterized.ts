@@ -9,8 +9,9 @@ import type { Expression } from '../expression/expression.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
 import { hasVolatileParts, joinConditions, relationsOfSource } from './conjuncts.ts'
 import { RUN_COST } from './costs.ts'
-import { inputsOf, type LateralNode, type PlanNode } from './plan.ts'
+import { hasWith, type LateralNode, type PlanNode, someNode } from './plan.ts'
 import type { Planning } from './planning.ts'
+import { withFallback } from './restarts.ts'
 
 /** Nested sources would otherwise be planned an exponential number of times. */
 const MAX_PARAMETERIZED_PLANS = 24
@@ -40,8 +41,7 @@ export function parameterizer(
     const isPossible =
       joinConditions(on, relationsOfSource(source)).keys.length > 0 &&
       !hasVolatileParts(source, on, planning) &&
-      // The subqueries that read a WITH query are planned later, and know only one plan of it.
-      !someNode(whole, ({ kind }) => kind === 'with') &&
+      !hasWith(whole) &&
       planning.parameterizedPlans++ < MAX_PARAMETERIZED_PLANS &&
       planning.allows('parameterized joins')
     const planned = isPossible ? planRun(on) : null
@@ -58,12 +58,16 @@ export function parameterizer(
     const { right } = plan
     const run = needsOneRow && isStreamed(right) ? right.cost / Math.max(1, right.rows) : right.cost
     if (MIN_RUN_GAIN * run > whole.cost || costWith(run) >= most) return join
-    return { kind: 'lateral', type, left, ...plan, rows: join.rows, cost: costWith(run) }
+    const lateral: LateralNode = {
+      kind: 'lateral',
+      type,
+      left,
+      ...plan,
+      rows: join.rows,
+      cost: costWith(run),
+    }
+    return withFallback(lateral, join, planning)
   }
-}
-
-function someNode(node: PlanNode, holds: (node: PlanNode) => boolean): boolean {
-  return holds(node) || inputsOf(node).some((input) => someNode(input, holds))
 }
 
 function isKeyedScan(node: PlanNode): boolean {
@@ -72,6 +76,7 @@ function isKeyedScan(node: PlanNode): boolean {
 
 /** Whether the node returns the first rows of a key before it has read the others. */
 function isStreamed(node: PlanNode): boolean {
+  if (node.kind === 'restart') return isStreamed(node.inputs[0])
   if (node.kind === 'filter') return isStreamed(node.input)
   if (node.kind === 'lateral' || (node.kind === 'join' && node.lookups !== null)) return isStreamed(node.left)
   return isKeyedScan(node)

@@ -1,9 +1,11 @@
-/** Planning of restarts (O4), which bound the cost of a plan that expects to find its rows early. */
+/** Planning of restarts (O4), which bound the cost of a plan that expects to read few rows. */
 
+import { isPointLookup } from '../executor/key-ranges.ts'
 import { nodesOf } from '../expression/expression.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
+import { hasVolatileCall } from './conjuncts.ts'
 import type { OrderGoal } from './order-goal.ts'
-import { expressionsOf, inputsOf, type NodeOf, type PlanNode } from './plan.ts'
+import { expressionsOf, inputsOf, type LateralNode, type NodeOf, type PlanNode, someNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 
 /** The inputs of a restart are compiled separately, so nested restarts would otherwise grow exponentially. */
@@ -17,6 +19,8 @@ const TRIAL_SHARE = 1 / 4
 const MAX_TRIAL_COST = 5_000
 /** A smaller loss is not worth a second plan. */
 const MIN_LOSS = 500
+/** Units of the cost meter for examining one node of a plan. */
+const NODE_COST = 2_000
 
 /**
  * Chooses between a plan that reads all rows and one that expects to read only `share` of them. If the winner might
@@ -34,6 +38,25 @@ export function cheaperPlan(
   const attempts = isLimited && !isVolatile ? attemptsOf(whole, early, share) : null
   if (attempts === null || !isSmallPlan(whole, 2) || !planning.allows('restarts')) return best
   return { kind: 'restart', ...attempts, rows: whole.rows, cost: best.cost }
+}
+
+/**
+ * A parameterized join reads the rows of a key again for each left row that has it, and there may be far more of those
+ * than expected. Unless its runs are short, the ordinary join is kept for a restart.
+ */
+export function withFallback(lateral: LateralNode, join: PlanNode, planning: Planning): PlanNode {
+  const { type, left, right, rows, cost } = lateral
+  const runsOnce = left.kind === 'scan' && left.access.rows <= 1 && isPointLookup(left.table, left.access)
+  const stopsAtOnce = (type === 'semi' || type === 'anti') && !mayReadFar(right)
+  if (right.cost < MIN_LOSS || runsOnce || stopsAtOnce) return lateral
+  planning.charge(NODE_COST * sizeOf(join))
+  const hasEffects = (node: PlanNode): boolean =>
+    node.kind === 'lock' ||
+    node.kind === 'write' ||
+    expressionsOf(node).some((one) => hasVolatileCall(one, planning))
+  if (!isSmallPlan(join, 2) || someNode(left, hasEffects) || !planning.allows('restarts')) return lateral
+  const budget = Math.max(join.cost, TOLERANCE * cost)
+  return { kind: 'restart', inputs: [lateral, join], budgets: [budget, 2 * TOLERANCE * budget], rows, cost }
 }
 
 /** Returns null if the estimates can be trusted. */

@@ -44,6 +44,20 @@ const CASES: Readonly<Record<string, readonly (readonly [text: string, most: num
     ],
     ['SELECT id FROM scored ORDER BY id LIMIT 1 FOR UPDATE', 8, '1'],
   ],
+  'O7: the subqueries of a view run before it is joined': [
+    [
+      `SELECT name FROM (SELECT (SELECT max(id) FROM comments WHERE post = p.id) AS last FROM posts p WHERE id = 7) s
+         JOIN users ON id = last`,
+      8,
+      'u15',
+    ],
+    [
+      `SELECT count(*) FROM (SELECT * FROM posts WHERE id < 3 AND id NOT IN (SELECT id FROM posts WHERE id < 3)) s
+         JOIN posts USING (kind)`,
+      8,
+      '0',
+    ],
+  ],
   'P9: a join, grouping or union is read only for the keys that it is joined with': [
     [`SELECT name FROM posts p LEFT JOIN (${AUTHORS}) USING (slug) WHERE p.id = 7 ORDER BY 1`, 8, 'u14 u15'],
     [
@@ -125,6 +139,11 @@ for (const posts of [200, 2_000]) {
         WHERE id = 2 OR EXISTS (SELECT 1 FROM posts p WHERE p.id = c.post AND p.slug LIKE 'p199%' AND p.id < 200)`
       assert.deepEqual(await session.assertReads(text, 2 * posts + 30), [['3']])
     })
+    test('P9: EXISTS does not fail for a row that nothing asks for', async () => {
+      const text = `SELECT count(*) FROM comments c
+        WHERE post % 3 = 0 OR EXISTS (SELECT 1 FROM posts p WHERE p.id = c.post AND 6 / score > 0)`
+      assert.deepEqual(await session.run(text), [[`${2 * posts}`]])
+    })
     for (const [subject, cases] of Object.entries(CASES)) {
       test(subject, async () => {
         for (const [text, most, rows] of cases)
@@ -133,6 +152,33 @@ for (const posts of [200, 2_000]) {
     }
   })
 }
+
+describe('estimates that are far too low', () => {
+  const ROWS = 3_000
+  const session = new CountingSession()
+  before(() =>
+    session.run(
+      'CREATE TABLE events (id int PRIMARY KEY, tenant int, size int)',
+      'CREATE INDEX ON events (tenant)',
+      `INSERT INTO events SELECT g, g % 50, 1 FROM generate_series(1, ${ROWS}) g`,
+      'ANALYZE',
+    ),
+  )
+
+  test('O4: a join that runs for each row restarts as an ordinary join', async () => {
+    const text = `SELECT sum(total) FROM events
+      LEFT JOIN (SELECT tenant, sum(size) AS total FROM events GROUP BY tenant) t USING (tenant)
+      WHERE size + 1 = 2 AND id * 0 = 0 AND tenant * 0 = 0`
+    assert.match(`${await session.run(`EXPLAIN ${text}`)}`, /Lateral/)
+    assert.deepEqual(await session.assertReads(text, 4 * ROWS), [[`${60 * ROWS}`]])
+  })
+
+  test('P9: EXISTS runs for each row if its keys do not fit in memory', async () => {
+    const text = `SELECT count(*) FROM (SELECT id, '' AS body FROM events OFFSET 0) e WHERE id > 1 OR EXISTS (
+      SELECT 1 FROM (SELECT repeat('x', 30000) || id AS body FROM events OFFSET 0) long WHERE long.body = e.body)`
+    assert.deepEqual(await session.run(text), [[`${ROWS - 1}`]])
+  })
+})
 
 describe('merged views', () => {
   const session = new CountingSession()
@@ -145,6 +191,14 @@ describe('merged views', () => {
       await rowsOf('SELECT p.id FROM users u JOIN scored p ON p.share > 3 AND u.id = p.share'),
       '1',
     )
+    for (const from of [
+      "scored p LEFT JOIN users u ON 6 / score > 3 WHERE u.name = 'u6' AND p.id IN (1, 3)",
+      `(SELECT * FROM posts WHERE score > (SELECT min(score) FROM posts)) p
+         JOIN users u ON u.id = 6 / score AND u.name = 'u6'`,
+      `(SELECT a.id, 6 / score AS share FROM posts a JOIN flags f ON f.kind > a.kind) p
+         JOIN users u ON u.id = share AND u.name = 'u6'`,
+    ])
+      assert.equal(await rowsOf(`SELECT DISTINCT p.id FROM ${from}`), '1')
   })
 
   test('O7: a computed column is NULL for a row that an outer join fills in', async () => {

@@ -59,6 +59,8 @@ export interface ScanBudget {
   left: number
   /** A scan has paused because nothing is left, and expects to be closed. */
   isExhausted: boolean
+  /** The budget of an enclosing restart, which pays for the same scans. */
+  readonly outer: ScanBudget | null
 }
 
 export type RunSubquery = (execution: Execution, args: readonly Value[]) => Pauses<Value>
@@ -166,8 +168,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   }
 
   spend(cost: number): void {
-    const budget = this.scanned?.budget
-    if (budget) budget.left -= cost
+    for (let budget = this.scanned?.budget; budget; budget = budget.outer) budget.left -= cost
   }
 
   /** Counts stored data that a scan keeps reachable. The largest amount stays counted until the scan ends. */

@@ -45,13 +45,15 @@ export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile:
 
 /** Either yields all rows and returns true, or yields none. */
 function* attempt(operator: OperatorRun, { input, positions }: Alternative, cost: number): Steps<boolean> {
-  const budget: ScanBudget = { left: cost, isExhausted: false }
+  const outer = operator.scanned?.budget ?? null
+  const budget: ScanBudget = { left: cost, isExhausted: false, outer }
   const held: Batch[] = []
   let bytes = 0
   let rows = 0
   try {
     for (const batch of operator.open(input, operator.wanted, { budget })) {
-      if (budget.isExhausted) {
+      if (batch === 'again' && outer !== null && outer.left <= 0) outer.isExhausted = true
+      else if (budget.isExhausted) {
         operator.take(-bytes, OPERATOR)
         return false
       }
