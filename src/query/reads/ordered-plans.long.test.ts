@@ -169,6 +169,12 @@ test('O4: a join that finds far more rows than expected restarts with the ordere
   await assertPage(large, `${VISITS} WHERE name IN ('s1', 's2')`, '1 DESC', LARGE / 4)
 })
 
+test('O4: an ordered join that runs out of memory restarts with the other plan', async () => {
+  const pages = "SELECT id % 1000 AS post, repeat('x', 100000) AS body FROM sites OFFSET 0"
+  const query = `SELECT id, length(body) FROM posts JOIN (${pages}) s ON post = id ORDER BY id LIMIT 2`
+  assert.equal((await large.run(query)).join(' '), '1,100000 2,100000')
+})
+
 test('O8: a table with a single matching row fixes the first column of an ordered index', async () => {
   for (const site of ['s1', 's7', 'none'])
     await assertPage(large, `${VISITS} WHERE name = '${site}'`, '1 DESC', 40)

@@ -19,6 +19,8 @@ const TRIAL_SHARE = 1 / 4
 const MAX_TRIAL_COST = 5_000
 /** A smaller loss is not worth a second plan. */
 const MIN_LOSS = 500
+/** A hash table of this many rows is assumed to fit in memory. */
+const MAX_SAFE_BUILD_ROWS = 500
 /** Units of the cost meter for examining one node of a plan. */
 const NODE_COST = 2_000
 
@@ -67,14 +69,23 @@ function attemptsOf(
 ): Pick<NodeOf<'restart'>, 'inputs' | 'budgets'> | null {
   const cost = Math.max(MIN_LOSS, whole.cost)
   // The plans can differ much only if the ordered one has far more rows in reach than the other expects to read.
-  if (early.cost / share <= 2 * cost) return null
-  if (early.cost <= whole.cost)
-    return mayReadFar(early) ? { inputs: [early, whole], budgets: [cost, 2 * TOLERANCE * cost] } : null
-  if (!hasJoin(whole) && !hasIncrementalSort(early)) return null
+  const mayDiffer = early.cost / share > 2 * cost
+  if (early.cost <= whole.cost) {
+    const isRisky = (mayDiffer && mayReadFar(early)) || someNode(early, holdsManyRows)
+    return isRisky ? { inputs: [early, whole], budgets: [cost, 2 * TOLERANCE * cost] } : null
+  }
+  if (!mayDiffer || (!hasJoin(whole) && !hasIncrementalSort(early))) return null
   const trial = Math.min(MAX_TRIAL_COST, TRIAL_SHARE * cost)
   return trial > MIN_LOSS
     ? { inputs: [early, whole], budgets: [trial, TOLERANCE * cost] }
     : { inputs: [whole, early], budgets: [TOLERANCE * cost, 2 * cost] }
+}
+
+/** A hash join that keeps its order must hold all of one side, whose width is unknown. */
+function holdsManyRows(node: PlanNode): boolean {
+  return (
+    node.kind === 'join' && !node.mayChunk && !node.isReused && node[node.builds].rows > MAX_SAFE_BUILD_ROWS
+  )
 }
 
 /** Its estimate is for an average number of ties, but in ORDER BY pinned DESC, … the first value is a rare one. */

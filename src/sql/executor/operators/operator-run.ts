@@ -5,7 +5,7 @@
  * Invariants:
  * - A pause is passed on at once, before any other work. A wake-up could otherwise come before the query waits for it.
  * - Rows that precede an error are yielded before it is thrown, so a LIMIT that ends early does not see the error.
- * - The memory that an operator took is released when it ends or is closed.
+ * - The memory that an operator took is released when it ends, fails or is closed.
  * - A long value is counted for as long as it is reachable while another operator runs. A plan has thousands of
  *   operators, so even one forgotten value in each would exhaust the heap.
  */
@@ -197,7 +197,13 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
       return AGAIN
     }
     this.#holdBatch(null)
-    const result = this.#steps.next()
+    let result: IteratorResult<Batch | PauseReason, void>
+    try {
+      result = this.#steps.next()
+    } catch (error) {
+      this.#release()
+      throw error
+    }
     this.#isPaused = typeof result.value === 'string'
     if (result.done === true) this.#release()
     else if (typeof result.value !== 'string') {

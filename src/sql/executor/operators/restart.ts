@@ -1,8 +1,9 @@
 /**
  * The restart operator (O4). It runs one of two equivalent plans, and holds its rows back. If that plan spends its
- * budget, the other one runs instead, on the same snapshot.
+ * budget or runs out of memory, the other one runs instead, on the same snapshot.
  */
 
+import { SqlFailure } from '../../errors/failure.ts'
 import type { NodeOf } from '../../planner/plan.ts'
 import { type Batch, pickColumns } from './batch.ts'
 import { sizeOfBatch } from './common-tables.ts'
@@ -35,16 +36,22 @@ export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile:
     // A subquery must not spend a large budget in vain for each outer row.
     const isDoubted = state.has(node) && budgets[0] > GROWTH * cost
     for (let factor = isDoubted ? (GROWTH * Math.max(1, cost)) / budgets[0] : 1; ; factor *= GROWTH) {
-      if (yield* attempt(operator, first, factor * budgets[0])) return
+      if (yield* attempt(operator, first, second, factor * budgets[0])) return
       state.set(node, true)
-      if (yield* attempt(operator, second, factor * budgets[1])) return
+      if (yield* attempt(operator, second, first, factor * budgets[1])) return
     }
   }
   return { node, columns, run }
 }
 
-/** Either yields all rows and returns true, or yields none. */
-function* attempt(operator: OperatorRun, { input, positions }: Alternative, cost: number): Steps<boolean> {
+/** Either yields all rows and returns true, or yields none. If `plan` runs out of memory, `other` runs to its end. */
+function* attempt(
+  operator: OperatorRun,
+  plan: Alternative,
+  other: Alternative,
+  cost: number,
+): Steps<boolean> {
+  const { input, positions } = plan
   const outer = operator.scanned?.budget ?? null
   const budget: ScanBudget = { left: cost, isExhausted: false, outer }
   const held: Batch[] = []
@@ -74,6 +81,12 @@ function* attempt(operator: OperatorRun, { input, positions }: Alternative, cost
       }
     }
   } catch (error) {
+    const isTooLarge = error instanceof SqlFailure && error.code === 'QUERY_TOO_LARGE'
+    if (isTooLarge && budget.left < Number.POSITIVE_INFINITY) {
+      held.length = 0
+      operator.take(-bytes, OPERATOR)
+      return yield* attempt(operator, other, plan, Number.POSITIVE_INFINITY)
+    }
     yield* held
     throw error
   }
