@@ -149,6 +149,7 @@ export class ConnectionRun implements StatementRun {
     this.#state.removeRun(this)
     this.#dropResults()
     this.#heldInputs?.release()
+    this.#control.isDropped = true
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
   }
 

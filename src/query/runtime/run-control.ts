@@ -28,6 +28,8 @@ export class RunControl {
   hasRecentSchema = false
   /** A scan has shown that a lower limit of a column changes values, so its table must be rewritten after all (P22). */
   mustRewrite = false
+  /** The client has closed the cursor, portal or connection, and wants no more results. */
+  isDropped = false
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** The receiver of the rows that the current statement streams, if it does. */
@@ -119,10 +121,6 @@ export class RunControl {
     if (this.#timeout === null || this.output?.isSuspended !== true) return
     this.#timeout.timer?.cancel()
     this.#timeout.timer = null
-  }
-
-  get isWaitingForClient(): boolean {
-    return this.#clientWaitBeganMs !== null
   }
 
   endClientWait(): void {

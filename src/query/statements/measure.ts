@@ -42,7 +42,7 @@ export function measure(
     const database = canonicalDatabase(environment.database)
     const { length } = statements
     // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
-    const interrupted = outcome.kind === 'error' && !control.isWaitingForClient ? 1 : 0
+    const interrupted = outcome.kind === 'error' && !control.isDropped ? 1 : 0
     control.endClientWait()
     const elapsedMs = clock.monotonicMs() - beganMs - (control.waits.clientMs - clientMs)
     const ms = elapsedMs / length
