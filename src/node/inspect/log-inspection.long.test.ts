@@ -75,6 +75,14 @@ test('R5: whatever is damaged, it finds first what a start refuses, or nothing w
   assert.ok(outcomes.refused > 20 && outcomes.accepted > 5, JSON.stringify(outcomes))
 })
 
+test('R5: it reports a segment that was cut off, which a start refuses', () => {
+  const { fixture, used } = manySegments()
+  const { path, end } = must(used.at(-1), 'segment')
+  must(fixture.disk.folders.find(path), 'file').truncate(end - 1)
+  assert.equal(inspected(fixture).findings.list[0]?.offset, end - 1)
+  assert.notEqual(fixture.tryOpen(), null)
+})
+
 test('damage in several segments is told of in each, once', () => {
   const { fixture, used } = manySegments()
   const [first, second, third] = used.map(({ path }) => path)

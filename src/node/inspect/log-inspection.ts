@@ -6,14 +6,13 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { LogError } from '../../storage/wal/errors.ts'
 import {
   COMMIT_SIZE,
-  decodeSegmentHeader,
   type FoundCommit,
-  LOG_FORMAT_VERSION,
   SEGMENT_HEADER_SIZE,
   type SegmentHeader,
   segmentNumber,
 } from '../../storage/wal/format.ts'
 import { LogGroupState } from '../../storage/wal/group-state.ts'
+import { readHeader } from '../../storage/wal/recovery.ts'
 import { LogReplay } from '../../storage/wal/replay.ts'
 import { findLaterCommit, isUntouched, nextBatch } from '../../storage/wal/scan.ts'
 import type { FoundGroup } from '../../storage/wal/types.ts'
@@ -109,17 +108,7 @@ class LogWalk {
   }
 
   segment(path: string, number: number, bytes: Buffer): void {
-    const header = decodeSegmentHeader(bytes)
-    if (header === null) throw new LogError('CORRUPT', path, 0, 'the segment header is damaged')
-    if (header.formatVersion > LOG_FORMAT_VERSION)
-      throw new LogError(
-        'UNSUPPORTED',
-        path,
-        0,
-        `format version ${header.formatVersion} requires a newer version of Kvorum`,
-      )
-    if (header.number !== number)
-      throw new LogError('CORRUPT', path, 0, `the header belongs to segment ${header.number}`)
+    const header = readHeader(path, number, bytes)
     if (header.lastSequence > this.#known.sequence) this.#known = { sequence: header.lastSequence, path }
     this.#replay.enter(path, number, header.engineLevel)
     const end = this.#batches(path, bytes, header)

@@ -259,7 +259,8 @@ export class LogRecovery {
   }
 }
 
-function readHeader(path: string, number: number, bytes: Buffer): SegmentHeader {
+/** `bytes` is the whole segment. */
+export function readHeader(path: string, number: number, bytes: Buffer): SegmentHeader {
   const header = decodeSegmentHeader(bytes)
   if (header === null) throw new LogError('CORRUPT', path, 0, 'the segment header is damaged')
   if (header.formatVersion > LOG_FORMAT_VERSION) {
