@@ -175,6 +175,11 @@ test('O4: an ordered join that runs out of memory restarts with the other plan',
   assert.equal((await large.run(query)).join(' '), '1,100000 2,100000')
 })
 
+test('O8: in the classic dialect, a limit does not reverse the rows of an aggregate', async () => {
+  const query = "SELECT string_agg(CAST(id AS TEXT), ',') FROM posts GROUP BY at ORDER BY at DESC LIMIT 1"
+  assert.deepEqual(await small.node.rows(query), [[`${SMALL - 1},${SMALL}`]])
+})
+
 test('O8: a table with a single matching row fixes the first column of an ordered index', async () => {
   for (const site of ['s1', 's7', 'none'])
     await assertPage(large, `${VISITS} WHERE name = '${site}'`, '1 DESC', 40)

@@ -115,7 +115,9 @@ function orderedLateral(node: LateralNode, goal: OrderGoal, planning: Planning):
 function orderedGroups(node: AggregateNode, goal: OrderGoal, planning: Planning): OrderedPlan | null {
   // Without a limit, little is gained by changing the order in which STRING_AGG sees its rows.
   const isSensitive = node.aggregates.some(({ aggregate }) => aggregate.dependsOnOrder)
-  if (node.sets !== null || (isSensitive && !goal.isLimited)) return null
+  // Applications in the classic dialect may rely on that order even with a limit.
+  const mayReorder = goal.isLimited && planning.statement.context.inputs.environment.dialect === 'postgres'
+  if (node.sets !== null || (isSensitive && !mayReorder)) return null
   const plain = node.keys.filter(({ expression }) => expression.kind === 'column')
   const grouped = new Set(plain.map(({ column }) => column))
   const streamed = (keys: readonly SortKey[]): OrderedPlan | null => {
