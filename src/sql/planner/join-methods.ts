@@ -53,7 +53,12 @@ export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
   const isFree = !keepsOrder && planning.allows('swapped joins')
   if (isFree && type === 'inner') all.push(lookupJoin(swapped(request), rows, planning))
   if (isFree && type === 'semi') all.push(lookupsFromSubquery(request, rows, planning))
-  all.push(hashJoin(request, 'right', rows, scope))
+  const hashed = hashJoin(request, 'right', rows, scope)
+  const isRepeatable = request.right.kind === 'scan' && request.right.isRepeatable
+  all.push({
+    ...hashed,
+    maySwap: isFree && isRepeatable && type !== 'full' && !hashed.mayChunk && !hashed.isReused,
+  })
   if (isFree) all.push(hashJoin(request, 'left', rows, scope))
   return all.filter((node) => node !== null).reduce((best, node) => (node.cost < best.cost ? node : best))
 }

@@ -12,11 +12,14 @@ import {
 } from '../binder/bound-query.ts'
 import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
+import { comparisonOf } from '../expression-binder/conditions.ts'
 import { hasSubquery } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { isSameType } from '../types/compatibility.ts'
+import { LONG_KINDS } from '../types/sql-type.ts'
 import { type ColumnUse, columnUses, hasReplaceableOuter, withColumnsReplaced } from './column-uses.ts'
 import { isWithin, relationsOfSource } from './conjuncts.ts'
+import { isPlainPage } from './late-joins.ts'
 import type { Planning } from './planning.ts'
 import { onlyFilters } from './table-query.ts'
 
@@ -49,6 +52,8 @@ export function withMergedViews(block: BoundQuery, planning: Planning): BoundQue
   const tested = new Set(conditions.flatMap((one) => [...columnsOf(one)]))
   // A subquery may become a join, and so may the block itself if it is one.
   const joins = leaves.length > 1 || block.outer.length > 0 || conditions.some(hasSubquery)
+  // A join can repeat a row of a view many times, but a page computes its select list for few rows.
+  const repeatsItems = leaves.length > 1 && !isPlainPage(block)
   let sources = leaves.length
   // The conditions of a view come first, because they may guard its calculations.
   const merge = (source: Source, isNullable: boolean): FilteredSource => {
@@ -75,6 +80,8 @@ export function withMergedViews(block: BoundQuery, planning: Planning): BoundQue
       return unchanged
     const testedItems = view.items.filter((_item, i) => tested.has(columnNumber(source.relation, i)))
     if (joins && !mayJoinEarly(view, testedItems)) return unchanged
+    if (repeatsItems && used.some(({ column }) => isCostly(view.items[indexOf(column.column)] as Expression)))
+      return unchanged
     sources += added.length - 1
     for (const { column } of used) items.set(column.column, view.items[indexOf(column.column)] as Expression)
     return view
@@ -112,6 +119,13 @@ function conditionsOf({ from, where }: FilteredSource): readonly Expression[] {
 function mayJoinEarly(view: BoundQuery, tested: readonly Expression[]): boolean {
   if ([...conditionsOf(view), ...tested].some(hasSubquery)) return false
   return view.from.kind !== 'join' || tested.every(({ kind }) => kind !== 'call')
+}
+
+/** Whether it does more with values of variable length than to compare them. */
+function isCostly(item: Expression): boolean {
+  if (item.kind !== 'call' || item.subquery !== undefined) return false
+  const hasLong = item.args.some(({ type }) => LONG_KINDS.has(type.kind))
+  return (hasLong && comparisonOf(item) === null) || item.args.some(isCostly)
 }
 
 /** An insert, and an aggregate such as ARRAY_AGG, show the order in which their only source returns its rows. */

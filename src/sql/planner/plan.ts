@@ -163,6 +163,8 @@ export interface JoinNode extends Estimate {
   readonly isReused: boolean
   /** A hash table that gets too large may be joined in chunks, each of which reads the other side again. */
   readonly mayChunk: boolean
+  /** If the right side does not fit in memory, the join may start again and hold the left side, in chunks. */
+  readonly maySwap?: boolean
   /** If set, `right` is a scan, and the join handles the rows of `left` in chunks, reading `right` once for each. */
   readonly lookups: JoinLookups | null
 }

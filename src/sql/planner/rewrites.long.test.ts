@@ -173,6 +173,21 @@ describe('estimates that are far too low', () => {
     assert.deepEqual(await session.assertReads(text, 4 * ROWS), [[`${60 * ROWS}`]])
   })
 
+  test('O4: a hash join whose right table does not fit in memory holds its left side instead', async () => {
+    await session.run(
+      'CREATE TABLE pages (id int PRIMARY KEY, event int, body text)',
+      ...Array.from(
+        { length: 20 },
+        (_none, i) =>
+          `INSERT INTO pages SELECT g, g, repeat('x', 100000) FROM generate_series(${40 * i + 1}, ${40 * i + 40}) g`,
+      ),
+    )
+    const text =
+      'SELECT count(*), sum(e.size), sum(length(body)) FROM events e LEFT JOIN pages ON event = e.id'
+    assert.match(`${await session.run(`EXPLAIN ${text}`)}`, /holding the second input/)
+    assert.deepEqual(await session.run(text), [[`${ROWS}`, `${ROWS}`, '80000000']])
+  })
+
   test('P9: EXISTS runs for each row if its keys do not fit in memory', async () => {
     const text = `SELECT count(*) FROM (SELECT id, '' AS body FROM events OFFSET 0) e WHERE id > 1 OR EXISTS (
       SELECT 1 FROM (SELECT repeat('x', 30000) || id AS body FROM events OFFSET 0) long WHERE long.body = e.body)`
@@ -204,6 +219,12 @@ describe('merged views', () => {
   test('O7: a computed column is NULL for a row that an outer join fills in', async () => {
     const text = 'SELECT one FROM posts LEFT JOIN (SELECT id, 1 AS one FROM scored) s USING (id) ORDER BY id'
     assert.equal(await rowsOf(text), '1 1 ')
+  })
+
+  test('O7: a costly column is computed before a join repeats its row', async () => {
+    const text = `SELECT count(*) FROM (SELECT id, md5(slug) AS hash FROM posts) p
+      JOIN comments ON post = p.id AND hash > slug`
+    assert.doesNotMatch(await rowsOf(`EXPLAIN ${text}`), /md5\(\S+\) >/i)
   })
 
   test('O7: a volatile column is computed once, and an ordered subquery keeps its order', async () => {

@@ -6,6 +6,7 @@
 
 import { GrowingMap } from '../../../lib/growing-map.ts'
 import { StepSort } from '../../../lib/step-sort.ts'
+import { SqlFailure } from '../../errors/failure.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import {
   expressionsOf,
@@ -74,12 +75,15 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
   const inputs = [compile(node.left, all), compile(node.right, all)] as const
   const join = joinOf(node, inputs, needed, all)
   const { columns } = join
-  if (node.lookups === null) return { node, columns, run: (operator) => hashJoin(operator, join) }
+  if (node.lookups === null && node.maySwap !== true)
+    return { node, columns, run: (operator) => hashJoin(operator, join) }
   if (node.builds === 'left') return { node, columns, run: (operator) => lookupJoin(operator, join) }
-  const single = joinOf({ ...node, builds: 'left' }, inputs, needed, all)
-  const positions = columns.map(new Layout(single.columns).positionOf)
+  const swapped = joinOf({ ...node, builds: 'left', mayChunk: true }, inputs, needed, all)
+  const positions = columns.map(new Layout(swapped.columns).positionOf)
   const run = (operator: OperatorRun): Steps =>
-    orderedLookupJoin(operator, join, (batch) => picked(joinEachRow(operator, single, batch), positions))
+    node.lookups === null
+      ? swappingJoin(operator, join, () => picked(hashJoin(operator, swapped), positions))
+      : orderedLookupJoin(operator, join, (batch) => picked(joinEachRow(operator, swapped, batch), positions))
   return { node, columns, run }
 }
 
@@ -167,6 +171,28 @@ function* hashJoin(operator: OperatorRun, join: Join): Steps {
   }
   if (table.count === 0 && !keepsUnmatched(node, 'probe')) return
   yield* probeTable(operator, join, table, operator.open(probe.input, operator.wanted, { filters }))
+}
+
+/** The planner does not know how wide rows are. If the build side does not fit in memory, `swapped` runs instead. */
+function* swappingJoin(operator: OperatorRun, join: Join, swapped: () => Steps): Steps {
+  const table = yield* wholeTable(operator, join)
+  if (table === null) return yield* swapped()
+  if (table.count === 0 && !keepsUnmatched(join.node, 'probe')) return
+  const filters = filtersOf(join, table)
+  yield* probeTable(operator, join, table, operator.open(join.probe.input, operator.wanted, { filters }))
+}
+
+/** Returns null if the build side does not fit in memory. */
+function* wholeTable(operator: OperatorRun, join: Join): Pauses<HashTable | null> {
+  const table = newTable(join, operator)
+  try {
+    yield* addRows(operator, join, table, operator.open(join.build.input))
+    return table
+  } catch (error) {
+    if (!(error instanceof SqlFailure) || error.code !== 'QUERY_TOO_LARGE') throw error
+    table.release()
+    return null
+  }
 }
 
 /** Chunks start as small as a LIMIT needs, and double. */
