@@ -66,9 +66,9 @@ test('Q11: other requests run between the expensive rows of a short range', asyn
 
 test('Q11: the long values of MIN and MAX count for the query', async () => {
   const node = await withRows(40, 1)
-  await assert.rejects(node.rows('SELECT COUNT(*), MAX(REPEAT(big, 1000000)) FROM t GROUP BY k LIMIT 1'), {
-    code: 'QUERY_TOO_LARGE',
-  })
+  // Grouping by the key itself would stop after the first group.
+  const text = 'SELECT COUNT(*), MAX(REPEAT(big, 1000000)) FROM t GROUP BY k + 1 LIMIT 1'
+  await assert.rejects(node.rows(text), { code: 'QUERY_TOO_LARGE' })
 })
 
 test('Q11: a short text cannot make a huge plan', async () => {
