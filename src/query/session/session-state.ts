@@ -256,6 +256,8 @@ export class SessionState implements GatewaySession {
     else canonical = spec === undefined ? value : readSetting(spec, value, this.#valueOf(key, spec))
     if (spec !== undefined && isTransactionMode(key))
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
+    // A substring would keep its whole message in memory. The maps share one copy, because it is counted once.
+    canonical = structuredClone(canonical)
     const values = withValue(this.#values, key, canonical)
     this.connection.holdSettings(lengthOf(values))
     if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
@@ -371,8 +373,7 @@ function withValue(values: SettingValues, key: string, value: string | undefined
   if (values.get(key) === value) return values
   const changed = new Map(values)
   if (value === undefined) changed.delete(key)
-  // A substring would keep its whole message in memory.
-  else changed.set(...structuredClone<[string, string]>([key, value]))
+  else changed.set(structuredClone(key), value)
   checkLength(lengthOf(changed))
   return changed
 }
