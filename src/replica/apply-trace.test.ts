@@ -50,6 +50,19 @@ test('R21: a stop or a kill before the entry keeps the record, and applying the 
   assert.deepEqual(failures(), [])
 })
 
+test('R21: a kill at an earlier command of the entry does not blame that command, but an exception does', () => {
+  const { failures, replayTo } = fixture()
+  replayTo(7).fail()
+  for (const command of [0, 1]) {
+    replayTo(6).enter(7, command)
+    assert.equal(failures()[0]?.command, 2)
+  }
+  const trace = replayTo(6)
+  trace.enter(7, 1)
+  trace.fail()
+  assert.equal(failures()[0]?.command, 1)
+})
+
 test('R21: kills at different entries, or after the replay, add up to nothing', () => {
   const { failures, replayTo } = fixture()
   for (const index of [2, 5, 9]) replayTo(index)

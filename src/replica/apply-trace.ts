@@ -131,8 +131,8 @@ export class ApplyTrace {
   fail(): LogPosition | null {
     if (this.#index === 0) return null
     const position = { index: this.#index, command: this.#command }
-    this.#record()
-    this.#failures = this.#withCurrent()
+    this.#record(true)
+    this.#failures = this.#withCurrent(true)
     this.#index = 0
     return position
   }
@@ -150,17 +150,19 @@ export class ApplyTrace {
   }
 
   /** Counts the attempt as failed in advance. */
-  #record(): void {
+  #record(isCertain = false): void {
     this.#forgetUpTo(this.#index - 1)
-    this.#write(this.#withCurrent())
+    this.#write(this.#withCurrent(isCertain))
     this.#isWritten = true
   }
 
-  #withCurrent(): ApplyFailure[] {
+  /** A kill can interrupt any command, so one that an earlier attempt got past is blamed only for an exception. */
+  #withCurrent(isCertain = false): ApplyFailure[] {
     const index = this.#index
-    const count = (this.#failures.find((failure) => failure.index === index)?.count ?? 0) + 1
+    const earlier = this.#failures.find((failure) => failure.index === index)
+    const command = Math.max(this.#command, isCertain ? 0 : (earlier?.command ?? 0))
     return [
-      { index, command: this.#command, count },
+      { index, command, count: (earlier?.count ?? 0) + 1 },
       ...this.#failures.filter((failure) => failure.index > index),
     ]
   }
