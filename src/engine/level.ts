@@ -116,6 +116,8 @@ export const SEQUENCE_LOCKS_LEVEL = 17
 export const BUSY_PERIOD_LEVEL = 17
 /** A command ends as soon as it is certain to exceed the cost limit, and a large MSET counts less memory. */
 export const COST_FORECAST_LEVEL = 17
+/** RESTORE computes `entries-read` for the consumer groups of Redis 5 and 6. */
+export const OLD_STREAM_COUNTERS_LEVEL = 17
 /** A schema job that a row has failed keeps the number and values of the error. */
 export const JOB_CAUSE_LEVEL = 17
 /** The message of a successful compaction job says that it has completed. */

@@ -3,13 +3,14 @@
  * wrapped as a dump of its own and passed to the engine's decoder.
  */
 import { decodeDump, valkeyFieldTime } from '../../../engine/values/any/rdb/dump-format.ts'
+import { withEntriesRead } from '../../../engine/values/any/rdb/group-format.ts'
 import { readListpack } from '../../../engine/values/any/rdb/listpack.ts'
 import { writeLength } from '../../../engine/values/any/rdb/rdb-string.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { limitFieldTime, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
-import { entriesOf, fieldEntry, scoredEntry } from '../keys/dump-values.ts'
+import { entriesOf, fieldEntry, idOf, scoredEntry } from '../keys/dump-values.ts'
 import {
   type KeyHead,
   PartSplitter,
@@ -100,14 +101,16 @@ export class RdbValue {
     const parts = new PartSplitter(this.#head, form.type)
     const hasTimes = this.#code === RdbType.hashExpiring || this.#code === RdbType.hashListpackExpiring
     const firstTime = hasTimes ? await this.#primitives.source.take(TIME_BYTES) : Buffer.alloc(0)
+    let first: CollectionEntry | undefined
     for (let left = form.isPacked ? 1 : await this.#primitives.length(); left > 0; left--) {
       const entries = form.isPacked
         ? this.#unpacked(this.#code, firstTime, lengthPrefixed(await this.#primitives.string()))
         : await this.#entries(firstTime, tally)
       if (this.#isRefused) continue
+      first ??= entries[0]
       for (const part of parts.add(entries)) yield part
     }
-    const facts = form.type === 'stream' ? yield* this.#streamEnd(parts, tally) : null
+    const facts = form.type === 'stream' ? yield* this.#streamEnd(parts, first, tally) : null
     const problem = this.#problem()
     yield* problem === null ? parts.end(facts) : [problem]
   }
@@ -190,7 +193,11 @@ export class RdbValue {
   }
 
   /** Reads what follows the entries, and yields the parts that the consumer groups fill. */
-  async *#streamEnd(parts: PartSplitter, tally: TransferStats): AsyncGenerator<TransferKey, StreamMetadata> {
+  async *#streamEnd(
+    parts: PartSplitter,
+    first: CollectionEntry | undefined,
+    tally: TransferStats,
+  ): AsyncGenerator<TransferKey, StreamMetadata> {
     const primitives = this.#primitives
     const isOld = this.#code === RdbType.streamBefore7
     const count = await primitives.length()
@@ -199,9 +206,10 @@ export class RdbValue {
     const highestDeletedId = isOld ? '0-0' : await primitives.streamId()
     const added = isOld ? count : await primitives.length()
     if (!Number.isSafeInteger(added)) this.#refusal ||= 'its count of added entries is 2^53 or more'
+    const stream = { count, firstId: first && idOf(first[0]), lastId: idOf(lastId) }
     for (let left = await primitives.length(); left > 0; left--) {
       const group = await readGroup(primitives, this.#code)
-      if (!this.#isRefused) yield* parts.addGroup(group)
+      if (!this.#isRefused) yield* parts.addGroup(isOld ? withEntriesRead(group, stream) : group)
     }
     if (this.#code >= RdbType.streamFrom86 && (await this.#skipProducers()) > 0) {
       tally.warn(WITHOUT_PRODUCERS, `key ${quoteValue(this.#head.key)}`)

@@ -1,13 +1,15 @@
 /** Tests of consumer groups on their way between Kvorum and real servers: dumps, files, scans and --follow. */
 import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
 import { describe, test } from 'node:test'
 import type { Connection } from '../../../client/connection.ts'
 import { type Reply, replyText } from '../../../client/reply.ts'
+import { crc64 } from '../../../lib/crc64.ts'
 import { shareNode } from '../../../testing/processes/shared-node.ts'
 import { findRedisServer, skipWithout } from '../../../testing/redis-server.ts'
 import { withRedis } from '../../../testing/redis-sources.ts'
 import { bulkBytes, fieldsIn, itemsOf } from '../../restore-missing/collection-copiers.ts'
-import { errorsOf, follow, keysIn, Workbench } from '../testing/workbench.ts'
+import { errorsOf, follow, groupsOf, keysIn, Workbench } from '../testing/workbench.ts'
 
 const SERVERS = {
   'Redis 7.0': findRedisServer('7.0'),
@@ -58,6 +60,18 @@ async function timesIn(server: Connection, key: string): Promise<number[]> {
   ].map((time) => Number(replyText(time as Reply)))
 }
 
+const OLD_STREAM = 15
+
+/** Replaces the counters and the footer of a small stream's dump by a group at each of the ids 0 to 5. */
+function oldStream(dump: Buffer): Buffer {
+  const groups = [0, 1, 2, 3, 4, 5].map((id) => Buffer.of(1, 0x61 + id, id, 0, 0, 0))
+  return Buffer.concat([dump.subarray(1, -16), Buffer.of(groups.length), ...groups])
+}
+
+function sealed(...parts: Buffer[]): Buffer {
+  return Buffer.concat([...parts, crc64(Buffer.concat(parts))])
+}
+
 function withServer(
   path: string | null,
   use: (redis: Connection, url: string, file: string) => Promise<void>,
@@ -100,6 +114,23 @@ for (const [server, path] of Object.entries(SERVERS)) {
         assert.match((await bench.export(name)).warnings.join(), /only Redis 7.2 or later/)
         if (!is70)
           await withServer(path, async (other) => assert.deepEqual(await keysIn(other), wanted), name)
+      }))
+
+    test('computes the same counters for the groups of Redis 5 and 6', () =>
+      withServer(path, async (redis) => {
+        await run(node, 'XADD full 1 a 1; XADD full 2 a 2; XADD full 3 a 3; XADD full 4 a 4; XDEL full 1')
+        await run(node, 'XADD empty MAXLEN 0 4 a 4')
+        for (const key of ['full', 'empty']) {
+          const body = oldStream(bulkBytes(await node.command('DUMP', key)))
+          const dump = sealed(Buffer.of(OLD_STREAM), body, Buffer.of(9, 0))
+          for (const one of [node, redis]) await one.command('RESTORE', 's', 0, dump, 'REPLACE')
+          const wanted = await groupsOf(redis, Buffer.from('s'))
+          assert.deepEqual(await groupsOf(node, Buffer.from('s')), wanted)
+          const head = [Buffer.from('REDIS0009'), Buffer.of(OLD_STREAM, 1), Buffer.from('t')]
+          await writeFile(bench.path('old.rdb'), sealed(...head, body, Buffer.of(0xff)))
+          assert.deepEqual(errorsOf(await bench.import(bench.path('old.rdb'))), [])
+          assert.deepEqual(await groupsOf(node, Buffer.from('t')), wanted)
+        }
       }))
 
     test('is followed', () =>

@@ -150,6 +150,21 @@ export function entriesReadOf(stored: number): number | null {
   return stored > 2 ** 63 ? null : Math.min(stored, Number.MAX_SAFE_INTEGER)
 }
 
+/** A stream of Redis 5 or 6, which has no counters. `firstId` is undefined if it is empty. */
+export interface UncountedStream {
+  readonly count: number
+  readonly firstId: Buffer | undefined
+  readonly lastId: Buffer
+}
+
+/** As in Redis 7, a group of such a stream gets a counter if it is at one of the stream's ends. */
+export function withEntriesRead<Group extends GroupPosition>(group: Group, stream: UncountedStream): Group {
+  const { count, firstId, lastId } = stream
+  if (firstId === undefined || group.lastId.equals(lastId)) return { ...group, entriesRead: count }
+  const order = group.lastId.compare(firstId)
+  return order > 0 ? group : { ...group, entriesRead: order === 0 ? 1 : 0 }
+}
+
 /**
  * Joins the pending entries of one group with their consumers, which the format lists afterwards. An entry takes 40
  * bytes, so that an import can hold millions. Throws DumpError unless each entry has exactly one consumer.

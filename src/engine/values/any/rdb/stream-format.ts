@@ -11,11 +11,11 @@
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
-import { CONSUMER_GROUPS_LEVEL } from '../../../level.ts'
+import { CONSUMER_GROUPS_LEVEL, OLD_STREAM_COUNTERS_LEVEL } from '../../../level.ts'
 import { packFields, type StreamEntry, unpackFields } from '../../stream/entries.ts'
 import type { FullStream } from '../../stream/full-stream.ts'
 import { FIRST_ID, ID_SIZE } from '../../stream/ids.ts'
-import { type GroupsWriter, readGroups, StreamTypeWith } from './group-format.ts'
+import { type GroupsWriter, readGroups, StreamTypeWith, withEntriesRead } from './group-format.ts'
 import { readListpack } from './listpack.ts'
 import { ListpackWriter } from './listpack-writer.ts'
 import { checkCount, DumpError, type RdbReader } from './rdb-reader.ts'
@@ -81,7 +81,9 @@ export function readStream(reader: RdbReader, type: number, level: number): Full
     ({ id }, i) => id.compare(entries[i + 1]?.id ?? lastId) < (i + 1 < count ? 0 : 1),
   )
   if (count !== entries.length || !isOrdered || !Number.isSafeInteger(added)) throw new DumpError()
-  const groups = readGroups(reader, type, groupCount)
+  let groups = readGroups(reader, type, groupCount)
+  if (isOld && level >= OLD_STREAM_COUNTERS_LEVEL)
+    groups = groups.map((group) => withEntriesRead(group, { count, firstId: entries[0]?.id, lastId }))
   if (type >= StreamTypeWith.producers) {
     const [, , producers] = Array.from({ length: 3 }, () => readLongLength(reader))
     if (producers !== 0) throw new DumpError(PRODUCERS)
