@@ -3,8 +3,7 @@
 import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { conjunctsOf, isOr } from '../expression-binder/conditions.ts'
-import type { TableDefinition } from '../schema/definition.ts'
-import { plainIndexes } from '../schema/index-keys.ts'
+import { uniqueKeysOf } from '../schema/index-keys.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import { inputsOf, type JoinKey, type JoinNode, type PlanNode, type ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
@@ -127,10 +126,4 @@ export function distinctKeys(keys: readonly JoinKey[], planning: Planning): numb
       ? mostRows(b)
       : Math.max(Math.min(mostRows(a), mostRows(b)), atLeast(a), atLeast(b))
   return keys.reduce((most, key) => Math.max(most, sampled(key) || distinctOf(key)), 1)
-}
-
-function uniqueKeysOf(table: TableDefinition | null): readonly (readonly number[])[] {
-  if (table === null) return []
-  const indexes = plainIndexes(table).filter(({ isUnique }) => isUnique)
-  return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
 }

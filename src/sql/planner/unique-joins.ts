@@ -5,7 +5,7 @@ import { columnNumber, indexOf } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
 import { assume } from '../expression-binder/inputs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { plainIndexes } from '../schema/index-keys.ts'
+import { uniqueKeysOf } from '../schema/index-keys.ts'
 import { equalSides, relationsIn, relationsOfSource } from './conjuncts.ts'
 import type { Planning } from './planning.ts'
 
@@ -27,11 +27,7 @@ export function hasAtMostOneMatch(
       const { table, relation, isDeleted } = source
       // Nothing enforces the keys of a system table.
       if (isDeleted || table.kind === 'system') return false
-      const keys = [
-        table.primaryKey,
-        ...plainIndexes(table).flatMap((one) => (one.isUnique ? [one.columns] : [])),
-      ]
-      return keys.some(
+      return uniqueKeysOf(table).some(
         (key) => key.length > 0 && key.every((id) => fixed.includes(columnNumber(relation, id))),
       )
     }

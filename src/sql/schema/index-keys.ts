@@ -19,6 +19,13 @@ export function plainIndexes({ indexes }: TableDefinition): readonly IndexDefini
   return indexes.filter((index) => index.state === 'ready' && isPlainIndex(index))
 }
 
+/** The column ids of the primary key and of each plain unique index. */
+export function uniqueKeysOf(table: TableDefinition | null): readonly (readonly number[])[] {
+  if (table === null) return []
+  const indexes = plainIndexes(table).filter(({ isUnique }) => isUnique)
+  return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
+}
+
 /** The key expressions and the predicate. */
 export function indexExpressions({ keys = [], predicate }: IndexDefinition): readonly StoredExpression[] {
   return [...keys.map(({ expression }) => expression), predicate].filter((each) => each !== undefined)
