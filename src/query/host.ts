@@ -183,10 +183,6 @@ export function isSerializable({ transaction }: InTransaction): boolean {
   return transaction?.snapshot?.isSerializable === true
 }
 
-/**
- * P17: a serializable commit fails for a change in any range that it has read. Statistics would trade the index range
- * of a common value for a faster scan of the table, so such a transaction plans without them.
- */
 export function estimatesFor({ hosts: { estimates } }: QueryHost, call: InTransaction): EstimateSource {
-  return isSerializable(call) ? { rowsOf: estimates.rowsOf } : estimates
+  return isSerializable(call) ? { ...estimates, isSerializable: true } : estimates
 }

@@ -2,7 +2,6 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
-import { type Rewrite, WIDENING_REWRITES } from '../../sql/binder/rewrites.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
@@ -17,7 +16,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { estimatesFor, isSerializable, type QueryHost } from '../host.ts'
+import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { bytesOfConstants, bytesOfParameters } from '../runtime/kept-values.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
@@ -31,9 +30,6 @@ import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
 
 const FETCHED_ROW_BYTES = 192
-
-const isAny = (): boolean => true
-const isNotWidening = (rewrite: Rewrite): boolean => !WIDENING_REWRITES.has(rewrite)
 
 export type SelectPlans = PlanCache<CompiledPlan>
 
@@ -49,8 +45,7 @@ export function selectPlans(host: QueryHost): SelectPlans {
       const held = inputs.meter.heldBytes
       let { tables } = call
       const rowsOf = (id: number): number => rowsIn(tables, id)
-      const allows = isSerializable(call) ? isNotWidening : isAny
-      const context = { definitions, namespace, inputs, allows, ...estimatesFor(host, call), rowsOf }
+      const context = { definitions, namespace, inputs, ...estimatesFor(host, call), rowsOf }
       const plan = planStatement(queryOf(parsed.statement), context)
       // The cached plan keeps rowsOf, which must not keep the transaction in memory.
       tables = undefined

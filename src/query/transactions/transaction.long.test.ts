@@ -144,6 +144,8 @@ test('P17: serializable transactions of two large tenants do not conflict', asyn
     'SELECT sum(n) FROM t WHERE tenant = 1 AND made > 0',
     'SELECT min(made), max(made) FROM t WHERE tenant = 1',
     'SELECT n FROM t WHERE tenant = 1 ORDER BY id LIMIT 1',
+    'SELECT n FROM t WHERE tenant = 1 ORDER BY made DESC LIMIT 5',
+    'SELECT n FROM t WHERE tenant = 1 ORDER BY made DESC, n LIMIT 5',
     'UPDATE t SET n = 1 WHERE tenant = 1 AND n = 5',
   ]) {
     // This caches the plan for read committed.

@@ -25,14 +25,10 @@ before(() =>
 )
 
 const PAIRS = Array.from({ length: 20 }, (_none, at) => `(${at + 1}, ${2 * at})`)
-/** A serializable transaction plans without statistics (P17), and reads most of the table for these. */
-const NEED_STATISTICS = [
+const CONDITIONS = [
   "state = 'common' AND owner = 7",
   '(x, y) < (0, 4)',
   '(owner < 1 AND b > 0) OR (owner < 3 AND b > 6)',
-]
-const CONDITIONS = [
-  ...NEED_STATISTICS,
   "state = 'rare' AND x < 30",
   "state = 'common' AND a >= 50",
   'helper IS NULL',
@@ -74,8 +70,7 @@ for (const where of CONDITIONS) {
     for (const [route, run] of Object.entries(ROUTES)) {
       const select = route === 'serializable' ? run : (text: string) => session.run(text)
       const { total } = await session.reads(() => select(`SELECT * FROM t WHERE ${where}`))
-      if (route !== 'serializable' || !NEED_STATISTICS.includes(where))
-        assert.ok(total < ROWS / 10, `SELECT reads ${total} records`)
+      assert.ok(total < ROWS / 10, `SELECT reads ${total} records`)
       const read = await session.reads(() => run(`UPDATE t SET n = n + 1 WHERE ${where}`))
       assert.ok(
         read.total <= total + READS_PER_TARGET * expected.length,
@@ -139,4 +134,20 @@ test('claims of jobs and cascades read no more at ten times the rows', async () 
       }
     }
   }
+})
+
+test('P17: a serializable transaction reads a page of a large join in order', async () => {
+  await session.run(
+    'CREATE TABLE posts (id int PRIMARY KEY, author int, state text, made int)',
+    'CREATE TABLE authors (id int PRIMARY KEY)',
+    'CREATE INDEX ON posts (state)',
+    'CREATE INDEX ON posts (made)',
+    'INSERT INTO authors SELECT generate_series(0, 99)',
+    "INSERT INTO posts SELECT g, g % 100, 'public', g FROM generate_series(1, 6000) g",
+    'ANALYZE posts, authors',
+    'BEGIN ISOLATION LEVEL SERIALIZABLE',
+  )
+  const page = `SELECT p.id FROM posts p JOIN authors a ON a.id = p.author WHERE state = 'public' ORDER BY made DESC LIMIT 3`
+  assert.equal(String(await session.assertReads(page, 200)), '6000,5999,5998')
+  await session.run('COMMIT')
 })

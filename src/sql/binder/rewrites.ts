@@ -67,13 +67,3 @@ export const COSTLY_REWRITES: ReadonlySet<Rewrite> = new Set([
   'join constants',
   'hashed EXISTS',
 ] as const)
-
-/** These can read wider ranges than the conditions select, so they would make serializable transactions fail (P17). */
-export const WIDENING_REWRITES: ReadonlySet<Rewrite> = new Set([
-  'ordered joins',
-  'incremental sorts',
-  'streamed groups',
-  'restarts',
-  'several probes',
-  'hashed EXISTS',
-] as const)

@@ -16,7 +16,7 @@ import {
   type ValueKnowledge,
   valueCountOf,
 } from './constraints.ts'
-import { ENTRY_COST, LOOKUP_COST, SEEK_COST, SORT_COST } from './costs.ts'
+import { costWithConflicts, ENTRY_COST, LOOKUP_COST, SEEK_COST, SORT_COST } from './costs.ts'
 import { coversRows, isInPredicate, type ValueTest, withKeyColumns } from './index-matching.ts'
 import { directionOf } from './index-order.ts'
 import {
@@ -70,6 +70,7 @@ export interface AccessRequest extends ValueKnowledge {
   /** An empty `order` is only a preference. */
   readonly isKeyOrderOptional?: boolean
   readonly estimator?: Estimator
+  readonly isSerializable?: boolean | undefined
   /** If absent, partial and expression indexes are not used. */
   readonly holds?: ValueTest
   /** For each column, how often the statement refers to it, with `where`. If absent, it needs whole rows. */
@@ -157,6 +158,10 @@ interface PathCandidate {
   readonly used: ReadonlySet<number>
 }
 
+function narrower(a: PathCandidate, b: PathCandidate): PathCandidate {
+  return (a.path.rows - b.path.rows || b.used.size - a.used.size) <= 0 ? a : b
+}
+
 class PathSearch {
   readonly #table: TableDefinition
   readonly #request: AccessRequest
@@ -209,7 +214,7 @@ class PathSearch {
 
   #cheapest(all: readonly PathCandidate[]): PathCandidate {
     if (all.length === 1) return all[0] as PathCandidate
-    const { requiresOrder = false, joinKeys = [], take } = this.#request
+    const { requiresOrder = false, joinKeys = [], take, isSerializable = false } = this.#request
     const preferred = all.filter(({ path }) =>
       requiresOrder ? path.isOrdered : path.points.some(([point]) => joinKeys.includes(point as Expression)),
     )
@@ -218,9 +223,11 @@ class PathSearch {
       !this.#estimator.hasStatistics &&
       all.some(({ path }) => path.points.some(([first]) => first && usesOuterValue(first)))
     const among = preferred.length > 0 ? preferred : all
-    const costs = among.map((one) =>
-      this.#costOf(one, isJoined && !isNarrowed(one.path) ? Number.POSITIVE_INFINITY : take),
-    )
+    const narrowing = isSerializable ? [...among.reduce(narrower).used] : []
+    const costs = among.map((one) => {
+      const cost = this.#costOf(one, isJoined && !isNarrowed(one.path) ? Number.POSITIVE_INFINITY : take)
+      return narrowing.every((at) => one.used.has(at)) ? cost : costWithConflicts(cost)
+    })
     return among[costs.indexOf(Math.min(...costs))] as PathCandidate
   }
 

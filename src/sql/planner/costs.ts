@@ -35,3 +35,14 @@ export function sortCost(rows: number, take: number): number {
   const merges = Math.log2(Math.max(1, kept / SMALL_SORT_ROWS))
   return SORT_COST * (rows + kept * merges) + OVERFLOW_COST * Math.max(0, kept - MAX_SORT_ROWS)
 }
+
+/** About ten milliseconds, which a serializable transaction spends rather than risk a retry. */
+const CONFLICT_COST = 30_000
+
+/**
+ * P17: a serializable commit fails for a change in any range that it has read. This is the cost there of a plan that
+ * reads beyond the ranges of another. The factor keeps a table scan from ever beating an index.
+ */
+export function costWithConflicts(cost: number): number {
+  return LOOKUP_COST * cost + CONFLICT_COST
+}

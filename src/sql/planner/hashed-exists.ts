@@ -39,8 +39,8 @@ export function hashedExists(
   if (isCorrelated || !planning.allows('hashed EXISTS')) return null
   const relation = planning.statement.newRelation()
   const root = planning.planQuery(all, relation, [], { planning, outer: new Map(), runs: 1 })
-  if (root.rows > MAX_ROWS || root.cost + BUILD_COST * root.rows > Math.min(MAX_COST, (runs * RUN_COST) / 2))
-    return null
+  const cost = planning.costOfWide(root.cost + BUILD_COST * root.rows)
+  if (root.rows > MAX_ROWS || cost > Math.min(MAX_COST, (runs * RUN_COST) / 2)) return null
   const operandTypes = keys.map(([{ type }]) => type)
   return {
     ...fallback,

@@ -28,7 +28,7 @@ export function planScan(
   { order, take, requiresOrder = false }: Pick<AccessRequest, 'order' | 'take' | 'requiresOrder'>,
   planning: Planning,
 ): ScanNode {
-  const { rowsOf, inputs, definitions } = planning.statement.context
+  const { rowsOf, inputs, definitions, isSerializable } = planning.statement.context
   const byId = (expression: Expression): Expression =>
     relation === 0 ? expression : renumbered(expression, indexOf)
   const isSystem = table.kind === 'system'
@@ -52,6 +52,7 @@ export function planScan(
     requiresOrder,
     isKeyOrderOptional: inputs.environment.dialect === 'postgres',
     estimator,
+    isSerializable,
     references: planning.referencesTo(relation),
     unionWork: planning.unionWork,
     allows: isSystem || isDeleted ? undefined : (rewrite) => planning.allows(rewrite),

@@ -20,7 +20,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import { type AccessPath, MAX_UNION_WORK } from './access-path.ts'
 import { CatalogEstimator } from './catalog-estimator.ts'
 import { columnUses } from './column-uses.ts'
-import { ROW_COST } from './costs.ts'
+import { costWithConflicts, ROW_COST } from './costs.ts'
 import { EstimateBasis } from './estimate-basis.ts'
 import { testOfInputs } from './index-matching.ts'
 import type { Reorder } from './order-goal.ts'
@@ -104,6 +104,11 @@ export class Planning {
   /** Ask this last, once the rewrite applies: tests plan a query again for each rewrite that it asks about. */
   allows(rewrite: Rewrite): boolean {
     return this.statement.context.allows?.(rewrite) ?? true
+  }
+
+  /** The cost of a plan that reads beyond the ranges that the conditions select. */
+  costOfWide(cost: number): number {
+    return this.statement.context.isSerializable === true ? costWithConflicts(cost) : cost
   }
 
   /** Charges work whose amount does not follow from the size of the statement. One unit is about a nanosecond. */

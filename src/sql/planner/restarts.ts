@@ -3,6 +3,7 @@
 import { isPointLookup } from '../executor/key-ranges.ts'
 import { nodesOf } from '../expression/expression.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
+import { isNarrowed } from './access-path.ts'
 import { hasVolatileCall } from './conjuncts.ts'
 import type { OrderGoal } from './order-goal.ts'
 import { expressionsOf, inputsOf, type LateralNode, type NodeOf, type PlanNode, someNode } from './plan.ts'
@@ -36,6 +37,9 @@ export function cheaperPlan(
   planning: Planning,
 ): PlanNode {
   if (early === null || !planning.allows('ordered plans')) return whole
+  const wideCost = planning.costOfWide(early.cost)
+  // Even a trial would add its ranges to those that the transaction has read.
+  if (wideCost > Math.max(early.cost, whole.cost) && isWider(early, whole)) return whole
   const best = early.cost <= whole.cost ? early : whole
   const attempts = isLimited && !isVolatile ? attemptsOf(whole, early, share) : null
   if (attempts === null || !isSmallPlan(whole, 2) || !planning.allows('restarts')) return best
@@ -61,6 +65,20 @@ export function withFallback(lateral: LateralNode, join: PlanNode, planning: Pla
   return { kind: 'restart', inputs: [lateral, join], budgets: [budget, 2 * TOLERANCE * budget], rows, cost }
 }
 
+/** Whether `early` walks a table in order, of which `whole` reads only some ranges of another index. */
+function isWider(early: PlanNode, whole: PlanNode): boolean {
+  const walks = new Map(scansOf(early).map(({ relation, access }) => [relation, access]))
+  return scansOf(whole).some(({ relation, access }) => {
+    const walk = walks.get(relation)
+    if (walk === undefined || walk.points.length + walk.union.length > 0 || !isNarrowed(access)) return false
+    return walk.index !== access.index || !isNarrowed(walk)
+  })
+}
+
+function scansOf(node: PlanNode): readonly NodeOf<'scan'>[] {
+  return node.kind === 'scan' ? [node] : inputsOf(node).flatMap(scansOf)
+}
+
 /** Returns null if the estimates can be trusted. */
 function attemptsOf(
   whole: PlanNode,
@@ -74,7 +92,7 @@ function attemptsOf(
     const isRisky = (mayDiffer && mayReadFar(early)) || someNode(early, holdsManyRows)
     return isRisky ? { inputs: [early, whole], budgets: [cost, 2 * TOLERANCE * cost] } : null
   }
-  if (!mayDiffer || (!hasJoin(whole) && !hasIncrementalSort(early))) return null
+  if (!mayDiffer || (!hasJoin(whole) && !someNode(early, isIncrementalSort))) return null
   const trial = Math.min(MAX_TRIAL_COST, TRIAL_SHARE * cost)
   return trial > MIN_LOSS
     ? { inputs: [early, whole], budgets: [trial, TOLERANCE * cost] }
@@ -89,8 +107,8 @@ function holdsManyRows(node: PlanNode): boolean {
 }
 
 /** Its estimate is for an average number of ties, but in ORDER BY pinned DESC, … the first value is a rare one. */
-function hasIncrementalSort(node: PlanNode): boolean {
-  return (node.kind === 'sort' && node.presorted.length > 0) || inputsOf(node).some(hasIncrementalSort)
+function isIncrementalSort(node: PlanNode): boolean {
+  return node.kind === 'sort' && node.presorted.length > 0
 }
 
 /** The estimate of a join is for an average key, and says little about the largest tenant. */

@@ -34,6 +34,7 @@ export function searchPath(
     order: [],
     take: Number.POSITIVE_INFINITY,
     estimator: estimatorOfValues(table, estimates, values),
+    isSerializable: estimates.isSerializable,
     allows,
     hasBeginning: (pattern) => holds(pattern, (value) => likePrefix(value) !== ''),
     holds,

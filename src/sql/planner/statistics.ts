@@ -43,6 +43,8 @@ export interface EstimateSource {
   readonly statisticsOf?: (table: number, isNeeded: boolean) => TableStatistics | null
   /** The approximate time, in microseconds since 1970. */
   readonly nowMicros?: () => number
+  /** The statement's reads are validated at commit (P17), so wide ranges have a cost beyond their time. */
+  readonly isSerializable?: boolean
 }
 
 /** Identifies the key at position `at` of an index among the columns of TableStatistics. */
