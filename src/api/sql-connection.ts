@@ -8,6 +8,7 @@ import type { CopyFormat } from '../sql/copy/copy-format.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { TypedValue } from '../sql/expression-binder/inputs.ts'
 import type { ErrorReport } from '../sql/printer/error-report.ts'
+import type { TextSettings } from '../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { Principal, Session } from './execute.ts'
@@ -144,8 +145,8 @@ export interface SqlConnection {
   readonly portals: PortalTable
   /** How long the client may take to send a message after ReadyForQuery; 0 if there is no limit. */
   readonly idleTimeoutMs: number
-  /** For reading and printing values. Any statement may change it. */
-  readonly timeZone: string
+  /** For reading and printing values. Any statement may change them. */
+  readonly textSettings: TextSettings
   readonly applicationName: string
   /** The settings to send as ParameterStatus: all of them at first, then those that have changed. */
   takeChangedSettings(): readonly (readonly [name: string, value: string])[]

@@ -6,6 +6,7 @@ import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
 import type { StatementContext } from '../sql/expression/expression.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
+import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
 import type { Integer } from '../sql/types/value.ts'
 import type { StatementCall } from './call.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
@@ -23,7 +24,7 @@ export class GatewayContext implements StatementContext {
   #host: QueryHost
   #ids: NodeIds | null
   #catalogs: CatalogLookup | undefined
-  /** Whether statement_timestamp() has been evaluated here. */
+  /** Whether statement_timestamp() or 'now' has been evaluated here. */
   hasShownTime = false
 
   /** `caller` is a statement, or only a user's name. `ids` must have been prepared; null forbids generating ids. */
@@ -65,6 +66,15 @@ export class GatewayContext implements StatementContext {
     const { group } = this.#host
     const logTimeMs = group.logTimeMs() + (this.gateway?.control.sleepMs ?? 0)
     return Math.max(this.nowMs, group.state.wallTime.toWall(Math.floor(logTimeMs))) * 1000
+  }
+
+  get clock(): SessionClock | undefined {
+    return this.gateway && this
+  }
+
+  readClock(): ReturnType<SessionClock['readClock']> {
+    this.hasShownTime = true
+    return { micros: this.nowMicros, timeZone: this.gateway?.environment.timeZone ?? 'UTC' }
   }
 
   get version(): string {

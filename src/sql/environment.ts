@@ -10,6 +10,8 @@ export const POSTGRES_LEVEL = 12
 /** P3: the database of all namespaces that were not created in another one. */
 export const DEFAULT_DATABASE = 'kvorum'
 
+export type IntervalStyle = 'postgres' | 'postgres_verbose' | 'sql_standard' | 'iso_8601'
+
 /** It is immutable. A plan is valid only for an equal environment. */
 export interface SqlEnvironment {
   readonly dialect: Dialect
@@ -19,6 +21,7 @@ export interface SqlEnvironment {
   readonly searchPath: readonly string[]
   /** The session's TimeZone setting. */
   readonly timeZone: string
+  readonly intervalStyle: IntervalStyle
   /** Within a view: the zone of its creator, in which its literals are read. */
   readonly literalZone?: string
   /** Within a view: what it uses. Newer objects on the search path do not hide these. */
@@ -31,6 +34,7 @@ export const CLASSIC: SqlEnvironment = {
   database: DEFAULT_DATABASE,
   searchPath: [],
   timeZone: 'UTC',
+  intervalStyle: 'postgres',
 }
 
 export const POSTGRES: SqlEnvironment = { ...CLASSIC, dialect: 'postgres', searchPath: ['public'] }
@@ -42,6 +46,7 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.clusterVersion === b.clusterVersion &&
       a.database === b.database &&
       a.timeZone === b.timeZone &&
+      a.intervalStyle === b.intervalStyle &&
       a.searchPath.length === b.searchPath.length &&
       a.searchPath.every((schema, at) => schema === b.searchPath[at]))
   )

@@ -6,6 +6,7 @@ import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
 import { splitArrayText } from '../../sql/types/postgres/array-text.ts'
 import { readPostgresBinary, splitBinaryArray } from '../../sql/types/postgres/binary-form.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
+import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
@@ -40,16 +41,16 @@ export class BindReader {
   valueBytes = 0
   readonly #input: MessageReader
   readonly #statement: PreparedStatement
-  readonly #timeZone: string
+  readonly #settings: TextSettings
   readonly #codes: FormatCodes
   readonly #values: TypedValue[] = []
   #array: OpenArray | null = null
 
   /** `name` is that of the statement. */
-  constructor(input: MessageReader, statement: PreparedStatement, name: string, timeZone: string) {
+  constructor(input: MessageReader, statement: PreparedStatement, name: string, settings: TextSettings) {
     this.#input = input
     this.#statement = statement
-    this.#timeZone = timeZone
+    this.#settings = settings
     this.#codes = readFormatCodes(input)
     const count = input.uint16()
     if (this.#codes.length > 1 && this.#codes.length !== count)
@@ -124,7 +125,7 @@ export class BindReader {
     if (type.kind !== 'text' && type.kind !== 'bytes')
       checkLength(encoded.length, limits.postgresParsedLength)
     return typeof encoded === 'string'
-      ? readPostgresText(encoded, type, this.#timeZone)
+      ? readPostgresText(encoded, type, this.#settings.timeZone, this.#settings)
       : readPostgresBinary(encoded, type)
   }
 }

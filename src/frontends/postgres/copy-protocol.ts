@@ -6,6 +6,7 @@ import { limits } from '../../protocol/limits.ts'
 import { BINARY_SIGNATURE, type CopyFormat, fieldPrinter, forcedColumns } from '../../sql/copy/copy-format.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
@@ -99,8 +100,8 @@ export class CopyProtocol implements CopyChannel {
     this.#announce(ServerMessage.copyOut, format, columns.length)
     if (writer instanceof LineWriter && format.header) writer.writeHeader(this.#out)
     return {
-      writeRow: (out, row, timeZone) => {
-        const size = writer.writeRow(out, row, timeZone)
+      writeRow: (out, row, settings) => {
+        const size = writer.writeRow(out, row, settings)
         this.#bytes += size - MESSAGE_HEADER_BYTES
         this.#sentRows++
         return size
@@ -146,7 +147,7 @@ export class CopyProtocol implements CopyChannel {
   #binaryWriter(columns: readonly DescribedColumn[]): RowEncoder {
     const format = new RowFormat(columns, ALL_BINARY)
     this.#header = BINARY_HEADER
-    return { writeRow: (out, row, timeZone) => format.writeRow(out, row, timeZone, this.#beginBinary) }
+    return { writeRow: (out, row, settings) => format.writeRow(out, row, settings, this.#beginBinary) }
   }
 
   readonly #beginBinary = (): number => {
@@ -179,7 +180,7 @@ class LineWriter implements RowEncoder {
     out.end(message)
   }
 
-  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number {
+  writeRow(out: MessageWriter, row: readonly Value[], settings: TextSettings): number {
     const { delimiter, nullText } = this.#format
     const start = out.length
     try {
@@ -189,7 +190,13 @@ class LineWriter implements RowEncoder {
         const { type } = this.#columns[at] as DescribedColumn
         if (at > 0) out.byte(delimiter.charCodeAt(0))
         if (value === null) out.text(nullText)
-        else out.text(this.#print(postgresText(value, type, timeZone), this.#isQuoted[at] === true))
+        else
+          out.text(
+            this.#print(
+              postgresText(value, type, settings.timeZone, settings.intervalStyle),
+              this.#isQuoted[at] === true,
+            ),
+          )
         if (out.length - start > limits.queryBytes)
           throw new SqlFailure('DATA_ROW_TOO_LARGE', [`${limits.queryBytes}`])
       }

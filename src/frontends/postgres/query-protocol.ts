@@ -165,7 +165,7 @@ export class QueryProtocol implements ResultHost {
   }
 
   writeRow(format: RowEncoder | null, row: readonly Value[]): number {
-    const bytes = must(format, 'row format').writeRow(this.out, row, this.#sql.timeZone)
+    const bytes = must(format, 'row format').writeRow(this.out, row, this.#sql.textSettings)
     this.#host.wrote()
     return bytes
   }
@@ -283,7 +283,12 @@ export class QueryProtocol implements ResultHost {
     this.#lastBound = statement
     this.isBusy = true
     const isLarge = input.size > INLINE_BIND_BYTES
-    const reader = new BindReader(isLarge ? input.copyOfRest() : input, statement, name, this.#sql.timeZone)
+    const reader = new BindReader(
+      isLarge ? input.copyOfRest() : input,
+      statement,
+      name,
+      this.#sql.textSettings,
+    )
     if (isLarge) return this.#host.runInSteps(() => this.#bindStep(reader, portalName))
     while (this.#readParameter(reader));
     this.#openPortal(reader, portalName)

@@ -5,6 +5,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { postgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { builtinOf, modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { MessageWriter, ServerMessage } from './message-writer.ts'
@@ -16,7 +17,7 @@ export const ALL_TEXT: FormatCodes = []
 const BINARY = 1
 const ENUM_SIZE = 4
 
-type WriteValue = (out: MessageWriter, value: Value, type: SqlType, timeZone: string) => void
+type WriteValue = (out: MessageWriter, value: Value, type: SqlType, settings: TextSettings) => void
 
 export function isBinary(codes: FormatCodes, index: number): boolean {
   return codes.length > 0 && codes[codes.length === 1 ? 0 : index] === BINARY
@@ -24,7 +25,7 @@ export function isBinary(codes: FormatCodes, index: number): boolean {
 
 export interface RowEncoder {
   /** Returns the size of the message. If it throws, nothing was written. */
-  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number
+  writeRow(out: MessageWriter, row: readonly Value[], settings: TextSettings): number
 }
 
 export class RowFormat implements RowEncoder {
@@ -80,7 +81,7 @@ export class RowFormat implements RowEncoder {
   }
 
   /** `begin` starts another message in place of a DataRow. */
-  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string, begin?: () => number): number {
+  writeRow(out: MessageWriter, row: readonly Value[], settings: TextSettings, begin?: () => number): number {
     const start = out.length
     try {
       const at = begin?.() ?? out.begin(ServerMessage.dataRow)
@@ -89,7 +90,7 @@ export class RowFormat implements RowEncoder {
         const value = row[index] ?? null
         const { type } = this.columns[index] as DescribedColumn
         if (value === null) out.int32(-1)
-        else (this.#writers[index] as WriteValue)(out, value, type, timeZone)
+        else (this.#writers[index] as WriteValue)(out, value, type, settings)
         // Many columns can show one large value, so a row can be far larger than its query's memory.
         if (out.length - start > limits.queryBytes)
           throw new SqlFailure('DATA_ROW_TOO_LARGE', [String(limits.queryBytes)])
@@ -113,8 +114,8 @@ function writerOf({ kind }: SqlType, binary: boolean): WriteValue {
 }
 
 const writeInteger: WriteValue = (out, value) => out.sizedText(String(value))
-const writeText: WriteValue = (out, value, type, timeZone) =>
-  out.sizedText(postgresText(value, type, timeZone))
+const writeText: WriteValue = (out, value, type, settings) =>
+  out.sizedText(postgresText(value, type, settings.timeZone, settings.intervalStyle))
 
 const writeBinaryInt: WriteValue = (out, value) => {
   out.int32(4)

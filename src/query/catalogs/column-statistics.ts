@@ -2,6 +2,7 @@
 
 import { type ColumnStatistics, GROWING_DISTINCT, statisticsKey } from '../../sql/planner/statistics.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, columnsOf } from './objects.ts'
@@ -17,14 +18,18 @@ export function* columnStatisticsRows(objects: CatalogObjects): Generator<System
       const found = statistics.columns.get(index === undefined ? column.id : statisticsKey(index, at))
       if (found === undefined) continue
       const names = { schemaname: objects.schemaName(namespace), tablename: name, attname: column.name }
-      yield { ...names, ...valuesOf(found, statistics.rows, environment.timeZone) }
+      yield { ...names, ...valuesOf(found, statistics.rows, environment) }
     }
   }
 }
 
-function valuesOf(column: ColumnStatistics, rows: number, timeZone: string): SystemRow {
+function valuesOf(
+  column: ColumnStatistics,
+  rows: number,
+  { timeZone, intervalStyle }: TextSettings,
+): SystemRow {
   const { type, nullFraction, distinct, frequencies, histogram } = column
-  const textOf = (value: Value): string => postgresText(value, type, timeZone)
+  const textOf = (value: Value): string => postgresText(value, type, timeZone, intervalStyle)
   const common = column.common
     .map((value, at) => ({ value, frequency: frequencies[at] as number }))
     .sort((a, b) => b.frequency - a.frequency)

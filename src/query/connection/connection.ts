@@ -17,6 +17,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
 import { SETTINGS } from '../session/setting-table.ts'
+import { textSettingsOf } from '../session/text-settings.ts'
 import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
 import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
@@ -30,6 +31,7 @@ const NO_SETTINGS: ReturnType<SqlConnection['takeChangedSettings']> = []
 
 export class ConnectionSession implements SqlConnection {
   readonly portals: PortalTable
+  readonly textSettings: SqlConnection['textSettings']
   readonly #state: ConnectionState
   /** The values of REPORTED that the client knows, and the version of the settings that they were taken from. */
   #reported: readonly string[] = []
@@ -38,15 +40,12 @@ export class ConnectionSession implements SqlConnection {
   /** Throws SqlFailure if a setting is invalid. */
   constructor(deps: ConnectionDeps, client: SqlConnectionOptions) {
     this.#state = new ConnectionState(deps, client)
+    this.textSettings = textSettingsOf(this.#state)
     this.portals = this.#state.block.portals
   }
 
   get status(): SqlConnection['status'] {
     return this.#state.block.status
-  }
-
-  get timeZone(): string {
-    return this.#state.session.timeZone
   }
 
   get applicationName(): string {

@@ -12,6 +12,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { type Routine, type RoutineError, type RoutineRun, VALUE_BYTES } from '../routines/routine-run.ts'
 import type { PausedQuery } from '../runtime/paused-queries.ts'
+import { textSettingsOf } from '../session/text-settings.ts'
 
 /** A batch ends with the row that reaches one of these sizes, because it is decoded and written without a pause. */
 const [BATCH_ROWS, BATCH_VALUES, BATCH_BYTES] = [2_500, 40_000, 512 * 1024]
@@ -61,7 +62,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     const { columns, oid } = target
     this.#run = run
     this.#target = target
-    this.#decoder = new CopyDecoder(format, columns, run.session.timeZone)
+    this.#decoder = new CopyDecoder(format, columns, textSettingsOf(run))
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
     this.#idleTimer = new LazyTimer(run.host.clock)
     this.#channel = channel

@@ -93,3 +93,19 @@ CREATE INDEX ON mixed (t) WHERE z > t;
 --> error 42P17
 ALTER TABLE mixed ADD CHECK (z > t);
 --> refused
+
+-- The words for the current time follow the transaction and the session's zone. Definitions fix them.
+SET TIME ZONE 'Pacific/Kiritimati';
+SELECT 'now' = now(), 'now' = localtimestamp, 'now' = localtime, date('today') = current_date, 'tomorrow 10:00'::timestamp - current_date, 'yesterday'::text::date - current_date;
+CREATE TABLE stamped (id int PRIMARY KEY, a timestamptz DEFAULT 'now', b timestamptz DEFAULT now());
+CREATE VIEW created AS SELECT 'now'::timestamp AS at;
+INSERT INTO stamped VALUES (1, 'now') RETURNING a = b, a = 'now';
+SELECT pg_sleep(0.005);
+INSERT INTO stamped VALUES (2, 'now') RETURNING a = b, a = 'now';
+INSERT INTO stamped VALUES (3) RETURNING a < b;
+SELECT count(*) FROM stamped WHERE a <= 'now';
+SELECT at < localtimestamp, pg_get_viewdef('created') LIKE '%now%' FROM created;
+SELECT column_default LIKE '%now%' FROM information_schema.columns WHERE table_name = 'stamped' AND column_name = 'a';
+SELECT 'now 10:00'::timestamp;
+ALTER TABLE stamped ALTER a SET DEFAULT 'now'::text::timestamptz;
+--> refused

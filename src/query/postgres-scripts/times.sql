@@ -36,7 +36,7 @@ SELECT '2026-01-01 10:00+16'::timestamptz;
 --> error 22009
 SELECT '2026-01-01 10:00 Mars/Olympus'::timestamptz;
 --> error 22023
-SELECT 'today'::date;
+SELECT '294276-01-01'::timestamp;
 --> refused
 SELECT '1 year 2 mons -3 days 04:05:06.5'::interval AS a, '@ 1.5 weeks ago'::interval AS b, '1-2 3 4:05'::interval AS c, '1.55 years'::interval AS d, '90'::interval AS e, '1h30m'::interval AS f;
 --> a interval | b interval | c interval | d interval | e interval | f interval

@@ -289,10 +289,10 @@ export class Interpreter {
   }
 
   *#raise({ level, condition, parts, args, options }: PlRaise): Routine {
-    const { timeZone } = this.#run.session
+    const { timeZone, intervalStyle } = this.#run.session
     let length = 0
     const printed = ({ type, value }: TypedValue): string => {
-      const text = value === null ? '<NULL>' : postgresText(value, type, timeZone)
+      const text = value === null ? '<NULL>' : postgresText(value, type, timeZone, intervalStyle)
       length += text.length
       if (length <= limits.sqlBytes) return text
       throw new SqlFailure('QUERY_TOO_LARGE', ['The message of RAISE', `${limits.sqlBytes}`])

@@ -8,8 +8,10 @@ import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
 import { canCast } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import { type RowType, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
+import { textSettingsOf } from '../session/text-settings.ts'
 import { type RoutineRun, VALUE_BYTES } from './routine-run.ts'
 
 interface VariableSlot {
@@ -21,11 +23,13 @@ interface VariableSlot {
 }
 
 export class Variables {
+  readonly #clock: SessionClock | undefined
   readonly #run: RoutineRun
   readonly #slots = new Map<PlVariable, VariableSlot>()
 
   constructor(run: RoutineRun) {
     this.#run = run
+    this.#clock = textSettingsOf(run).clock
   }
 
   /** Every method throws SqlFailure. */
@@ -86,9 +90,10 @@ export class Variables {
           : null
       })
     }
-    const settings = { timeZone: this.#run.session.timeZone, isExplicit: false }
+    const { timeZone, intervalStyle } = this.#run.session
+    const settings = { timeZone, intervalStyle, clock: this.#clock, isExplicit: false }
     if (canCast(type, to, 'assignment')) return postgresCast(value, type, to, settings)
-    return postgresCast(postgresText(value, type, settings.timeZone), TEXT, to, settings)
+    return postgresCast(postgresText(value, type, timeZone, intervalStyle), TEXT, to, settings)
   }
 
   #slot(variable: PlVariable): VariableSlot {

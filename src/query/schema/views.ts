@@ -21,6 +21,7 @@ import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
 
@@ -36,7 +37,7 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
   const known = statement.isReplace ? definitions.member(namespace, name, dialect) : null
   if (known !== null && known.kind !== 'view')
     throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
-  const query = defineView(statement, call, known)
+  const query = defineView(statement, call, known, new GatewayContext(host, call))
   if (known === null) checkNewName(call, namespace, { text: name, at })
   const after: ViewDefinition = {
     kind: 'view',

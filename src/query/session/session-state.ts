@@ -7,7 +7,12 @@ import { type Actor, actorOf } from '../../api/actor.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
-import { type Dialect, requestEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
+import {
+  type Dialect,
+  type IntervalStyle,
+  requestEnvironment,
+  type SqlEnvironment,
+} from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway-state.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
@@ -63,6 +68,7 @@ interface CommonSettings {
   readonly values: SettingValues
   readonly defaults: SettingValues
   readonly timeZone: string
+  readonly intervalStyle: IntervalStyle
   readonly statementTimeoutMs: number
   readonly idleSessionTimeoutMs: number
   readonly isReadOnly: boolean
@@ -133,6 +139,10 @@ export class SessionState implements GatewaySession {
   /** Changes whenever a setting does. */
   get version(): object {
     return this.#values
+  }
+
+  get intervalStyle(): IntervalStyle {
+    return this.#common.intervalStyle
   }
 
   get timeZone(): string {
@@ -211,7 +221,7 @@ export class SessionState implements GatewaySession {
         values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
       const user = actorOf(this.principal)?.user ?? ''
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
-      environment = { ...environment, searchPath, timeZone: this.timeZone }
+      environment = { ...environment, searchPath, timeZone: this.timeZone, intervalStyle: this.intervalStyle }
     }
     this.#cached = { namespace, values, environment }
     return environment
@@ -352,6 +362,7 @@ function commonSettings(values: SettingValues, defaults: SettingValues): CommonS
     values,
     defaults,
     timeZone: values.get('timezone') ?? 'UTC',
+    intervalStyle: (values.get('intervalstyle') ?? 'postgres') as IntervalStyle,
     idleSessionTimeoutMs: Number(values.get('idle_session_timeout') ?? 0),
     statementTimeoutMs: Number(values.get('statement_timeout') ?? 0),
     isReadOnly: transactionMode(values, defaults, 'transaction_read_only') === 'on',

@@ -134,7 +134,7 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['integer_datetimes', reported(fixed('on', 'bool')), 'Times are stored as integers.'],
   [
     'IntervalStyle',
-    reported(only(oneOf('postgres', 'postgres_verbose', 'sql_standard', 'iso_8601'))),
+    reported(oneOf('postgres', 'postgres_verbose', 'sql_standard', 'iso_8601')),
     'The format of intervals.',
   ],
   ['is_superuser', reported(fixed('off', 'bool')), 'Whether the user has the role dba or system.'],

@@ -110,11 +110,12 @@ export class WritePlanRequest {
       wantsRows: this.#steps.some(({ output }) => output !== null),
       results,
       // Q7: a statement that searched for its rows keeps the time of that search, or of the start of its transaction.
-      // statement_timestamp(), and outside UTC some defaults, are computed here. The rest must show the same time.
+      // statement_timestamp(), and defaults that depend on a setting, are computed here. All must show the same time.
       nowMs:
         call.session.transactionMs !== null ||
         context.hasShownTime ||
         call.environment.timeZone !== 'UTC' ||
+        call.environment.intervalStyle !== 'postgres' ||
         this.#steps.some(({ inputs }) => isFinder(inputs))
           ? context.nowMs
           : 0,

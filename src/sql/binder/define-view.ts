@@ -2,15 +2,17 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
+import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { inputsOf } from '../expression-binder/inputs.ts'
+import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
 import { localName } from '../names/name-match.ts'
 import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+import type { SessionClock } from '../types/postgres/text-settings.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
 import type { BindingObserver } from './statement.ts'
@@ -32,20 +34,22 @@ export function defineView(
   statement: CreateViewSyntax,
   context: ViewContext,
   replaced: ViewDefinition | null,
+  clock?: SessionClock,
 ): ViewQuery {
   const { text, textAt } = statement
-  const { dialect, searchPath, timeZone } = context.environment
+  const { dialect, searchPath, timeZone, intervalStyle } = context.environment
   if (text.length > limits.sqlViewLength)
     throw new SqlFailure(
       'SCHEMA_LIMIT',
       ['characters in a view', `${limits.sqlViewLength}`, 'sqlViewLength'],
       textAt,
     )
-  const { columns, sources, dependsOn } = bindText(statement, context)
+  const typed = new Map<number, TypedLiteral>()
+  const { columns, sources, dependsOn } = bindText(statement, context, typed)
   const named = withNames(columns, statement, context.environment)
   checkNesting(context.definitions, sources, replaced, statement.view.at)
   return {
-    text,
+    text: dialect === 'classic' ? text : withFixedLiterals(text, typed, { timeZone, intervalStyle, clock }),
     queryDialect: dialect,
     searchPath,
     ...(timeZone !== (replaced?.timeZone ?? 'UTC') && { timeZone }),
@@ -59,6 +63,7 @@ export function defineView(
 function bindText(
   { text, textAt }: CreateViewSyntax,
   { definitions, environment, namespace }: ViewContext,
+  typed: Map<number, TypedLiteral>,
 ): Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
   const sources = new Map<number, ViewSource>()
   const tables = new Map<number, number>()
@@ -90,7 +95,13 @@ function bindText(
   }
   try {
     const { query, literals } = parseViewQuery(text, environment.dialect)
-    const inputs = inputsOf(literals, [], undefined, environment, definitions)
+    const inputs: StatementInputs = {
+      ...inputsOf(literals, [], undefined, environment, definitions),
+      onLiteral: ({ index, at = -1 }, type) => {
+        const literal = literals[index]
+        if (literal?.kind === 'text') typed.set(at, { literal: literal.text, type })
+      },
+    }
     const bound = bindStatement(query, {
       definitions,
       namespace,

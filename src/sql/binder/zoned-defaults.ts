@@ -1,8 +1,12 @@
-/** Defaults that depend on the time zone. A definition holds them for UTC, so other sessions assign them explicitly. */
+/**
+ * Defaults that depend on the time zone or the interval style. A definition holds them for UTC and the default style,
+ * so other sessions assign them explicitly.
+ */
 
 import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression-binder/hoist.ts'
+import { isFrozen, rewriteExpression } from '../expression-binder/hoist.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { inIntervalStyle } from '../expression-binder/interval-style.ts'
 import { withSessionTimes } from '../expression-binder/json-operands.ts'
 import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
 import { functionOf } from '../functions/function-table.ts'
@@ -14,10 +18,10 @@ export function zonedDefault(
   { default: stored }: ColumnDefinition,
   inputs: StatementInputs,
 ): Expression | null {
-  const { timeZone } = inputs.environment
-  if (timeZone === 'UTC' || stored === null) return null
-  const printing = withPrintedTimes(stored.expression, inputs)
-  if (!usesSessionZone(printing)) return null
+  const { timeZone, intervalStyle } = inputs.environment
+  if ((timeZone === 'UTC' && intervalStyle === 'postgres') || stored === null) return null
+  const printing = inIntervalStyle(withPrintedTimes(stored.expression, inputs), intervalStyle)
+  if (isFrozen(printing) && (timeZone === 'UTC' || !usesSessionZone(printing))) return null
   const complete = rewriteExpression(printing, (part) =>
     part.kind === 'value'
       ? { kind: 'constant', type: part.type, value: stored.values[part.index] ?? null }

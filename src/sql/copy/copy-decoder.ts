@@ -4,6 +4,7 @@ import { copyInto } from '../../lib/bytes.ts'
 import type { SqlFailure } from '../errors/failure.ts'
 import { readText } from '../rows/short-texts.ts'
 import { textOfUtf8 } from '../types/postgres/bytes-input.ts'
+import type { TextSettings } from '../types/postgres/text-settings.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { BINARY_SIGNATURE, badFormat, type CopyFormat, fieldText, forcedColumns } from './copy-format.ts'
@@ -65,13 +66,13 @@ export class CopyDecoder {
   #text: string | null = null
 
   /** Throws SqlFailure. */
-  constructor(format: CopyFormat, columns: readonly CopyColumn[], timeZone: string) {
+  constructor(format: CopyFormat, columns: readonly CopyColumn[], settings: TextSettings) {
     const isNeverNull = forcedColumns(format.forceNotNull, columns, 'FORCE_NOT_NULL')
     const isNullIfQuoted = forcedColumns(format.forceNull, columns, 'FORCE_NULL')
     this.#format = format
     this.#columns = columns.map(({ name, type }, at) => ({
       name,
-      reader: new FieldReader(type, timeZone),
+      reader: new FieldReader(type, settings),
       isNeverNull: isNeverNull[at] === true,
       isNullIfQuoted: isNullIfQuoted[at] === true,
     }))

@@ -8,6 +8,7 @@ import { asPostgresType } from '../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { type CastSettings, postgresCast } from '../types/postgres/cast-value.ts'
 import { readPostgresText } from '../types/postgres/text-form.ts'
+import type { TextSettings } from '../types/postgres/text-settings.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
@@ -24,11 +25,11 @@ export class FieldReader {
   readonly #settings: CastSettings
   readonly #safeDigits: number
 
-  constructor(type: SqlType, timeZone: string) {
+  constructor(type: SqlType, settings: TextSettings) {
     this.#type = type
     this.#base = withoutModifiers(asPostgresType(type))
     this.#needsCast = !isSameType(this.#base, type)
-    this.#settings = { timeZone, isExplicit: false }
+    this.#settings = { ...settings, isExplicit: false }
     this.#safeDigits = SAFE_DIGITS[type.kind] ?? 0
   }
 
@@ -48,7 +49,7 @@ export class FieldReader {
   /** Throws SqlFailure. */
   ofText(text: string): Value {
     this.#checkLength(text.length)
-    return this.#fitted(readPostgresText(text, this.#base, this.#settings.timeZone))
+    return this.#fitted(readPostgresText(text, this.#base, this.#settings.timeZone, this.#settings))
   }
 
   /** Throws SqlFailure. */

@@ -27,7 +27,11 @@ import {
 } from '../schema/definition.ts'
 import { vectorExtension } from '../schema/extensions.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
+import { withStandardSigns } from '../types/postgres/interval-input.ts'
 import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
+import type { SessionClock, TextSettings } from '../types/postgres/text-settings.ts'
+import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
+import { isTemporal } from '../types/postgres/time-values.ts'
 import type { SqlType } from '../types/sql-type.ts'
 
 /** `bound` is what the binder has made of the text. A default has no table. */
@@ -36,32 +40,56 @@ export function sourceOf(
   bound: Expression,
   table: TableDefinition | null,
   inputs: StatementInputs,
+  clock?: SessionClock,
 ): Pick<StoredExpression, 'source' | 'references'> {
-  const { dialect, clusterVersion, timeZone } = inputs.environment
+  const { dialect, clusterVersion, timeZone, intervalStyle } = inputs.environment
   if (dialect !== 'postgres' || text === '') return {}
   if (clusterVersion < TRANSACTIONS_LEVEL) return { source: text }
   const references = namesIn(syntax, table, inputs)
-  const instants = new Map<number, string>()
+  const literals = new Map<number, TypedLiteral>()
   const first = syntax.at - parseExpressionText(text).expression.at
   for (const [at, { literal, type }] of literalsIn(bound, inputs)) {
     const element = elementOf(type)
-    if (element.kind !== 'enum' && element.kind !== 'datetime') continue
-    const value = readPostgresText(literal, type, timeZone)
-    if (element.kind === 'enum') {
-      const used = new Set([value].flat())
-      references.push({
-        at,
-        type: withElement(type, {
-          ...element,
-          labels: element.labels.filter((each) => used.has(each.value)),
-        }),
-      })
-    } else instants.set(at - first, printText(postgresText(value, type, 'UTC')))
+    literals.set(at - first, { literal, type, isInstant: element.kind === 'datetime' })
+    if (element.kind !== 'enum') continue
+    const used = new Set([readPostgresText(literal, type, timeZone)].flat())
+    const labels = element.labels.filter((each) => used.has(each.value))
+    references.push({ at, type: withElement(type, { ...element, labels }) })
   }
   return {
-    source: replaced(text, (at) => instants.get(at)),
+    source: withFixedLiterals(text, literals, { timeZone, intervalStyle, clock }),
     references: references.map((each) => ({ ...each, at: each.at - first })),
   }
+}
+
+export interface TypedLiteral {
+  readonly literal: string
+  readonly type: SqlType
+  /** It must be written with its offset, because the definition does not record the zone. */
+  readonly isInstant?: boolean
+}
+
+/** Rewrites the literals that depend on the clock or the session, such as 'now'. Tokens keep their numbers. */
+export function withFixedLiterals(
+  text: string,
+  literals: ReadonlyMap<number, TypedLiteral>,
+  settings: TextSettings,
+): string {
+  const isStandard = settings.intervalStyle === 'sql_standard'
+  return replaced(text, (at, tokens) => {
+    const found = literals.get(at)
+    if (found === undefined) {
+      // INTERVAL '…' DAY TO HOUR is no cast.
+      const isInterval =
+        isStandard && tokens.kinds[at] === TEXT && at > 0 && /^interval$/i.test(tokens.slice(at - 1))
+      return isInterval ? printText(withStandardSigns(unquote(tokens.slice(at), at, 'postgres'))) : undefined
+    }
+    const { literal, type, isInstant } = found
+    const varies =
+      elementOf(type).kind === 'interval' ? isStandard : isTemporal(type) && CLOCK_WORDS.test(literal)
+    if (!varies && !isInstant) return undefined
+    return printText(postgresText(readPostgresText(literal, type, settings.timeZone, settings), type, 'UTC'))
+  })
 }
 
 function namesIn(
@@ -101,7 +129,7 @@ function namesIn(
 function literalsIn(
   expression: Expression,
   inputs: StatementInputs,
-  found = new Map<number, { readonly literal: string; readonly type: SqlType }>(),
+  found = new Map<number, TypedLiteral>(),
 ): typeof found {
   if (expression.kind !== 'call') return found
   const [operand] = expression.args

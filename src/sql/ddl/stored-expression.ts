@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
-import type { Expression, StatementContext } from '../expression/expression.ts'
+import type { EvalFrame, Expression, StatementContext } from '../expression/expression.ts'
 import { bind, bindCondition } from '../expression-binder/bind.ts'
 import { sequenceConstant } from '../expression-binder/bind-sequence-call.ts'
 import { castTo, coerce, resolveUnknown } from '../expression-binder/coerce.ts'
@@ -14,6 +14,7 @@ import {
   usesStatementContext,
 } from '../expression-binder/hoist.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { inIntervalStyle } from '../expression-binder/interval-style.ts'
 import {
   type Binder,
   emptyScope,
@@ -23,6 +24,7 @@ import {
 } from '../expression-binder/scope.ts'
 import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
@@ -30,7 +32,9 @@ import type { WrittenExpression } from '../parser/syntax.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from '../schema/definition.ts'
 import { enumOf, typeDependency } from '../schema/needed-objects.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
-import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
+import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
+import { isTemporal } from '../types/postgres/time-values.ts'
+import { hasKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { sourceOf } from './source-text.ts'
 
@@ -156,7 +160,11 @@ export function valueForExistingRows(
   { expression, values }: StoredExpression,
   { inputs, context }: DdlContext,
 ): Value {
-  return evaluateOnce(inSessionZone(expression, inputs.environment.timeZone), { values, context })
+  const { timeZone, intervalStyle } = inputs.environment
+  return evaluateOnce(inSessionZone(inIntervalStyle(expression, intervalStyle), timeZone), {
+    values,
+    context,
+  })
 }
 
 function keep(
@@ -167,19 +175,42 @@ function keep(
   what: string,
 ): StoredExpression {
   const taken: Expression[] = []
-  // A session in another zone converts a default when it plans its write.
-  const kept = inSessionZone(hoist(withTransactionTime(expression), taken), 'UTC')
+  // A session with other settings converts a default when it plans its write.
+  const kept = inSessionZone(
+    hoist(inIntervalStyle(withTransactionTime(expression), 'postgres'), taken),
+    'UTC',
+  )
   if (!isFrozen(kept)) {
     const hint = 'its result may differ between nodes; supply the value in the statement instead'
     throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], written.expression.at)
   }
+  for (const constant of taken) refuseLateClock(constant, { values: inputs.values, context })
   const stored = { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }
   const dependsOn = [...objectsIn(expression, new Set())].map((oid) => ({ oid, column: 0 }))
   return {
     ...stored,
-    ...sourceOf(written, expression, table, inputs),
+    ...sourceOf(written, expression, table, inputs, context.clock),
     ...(dependsOn.length > 0 && { dependsOn }),
   }
+}
+
+/** Unlike the literal 'now', 'now'::text::timestamp means the time of each use, so it must not be folded. */
+function refuseLateClock(constant: Expression, frame: EvalFrame): void {
+  if (constant.kind !== 'call') return
+  for (const arg of constant.args) refuseLateClock(arg, frame)
+  const [operand] = constant.args
+  if (
+    operand === undefined ||
+    !hasKind(operand.type, 'text') ||
+    !/cast|^date$/.test(functionOf(constant.function).name)
+  )
+    return
+  if (isTemporal(constant.type) && CLOCK_WORDS.test(String(evaluateOnce(operand, frame))))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ["converting the text 'now' or 'today' in a definition", 'use now() or CURRENT_DATE'],
+      constant.at,
+    )
 }
 
 /** Replicas know only the time of the transaction. */

@@ -29,7 +29,7 @@ const USUAL_ROWS = 100
 export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): SetCall {
   const [first] = args
   const { inputs } = binder.scope
-  const { dialect, timeZone } = inputs.environment
+  const { dialect, timeZone, intervalStyle } = inputs.environment
   const array =
     dialect === 'classic' &&
     name === 'unnest' &&
@@ -54,7 +54,16 @@ export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): 
     type: fields[i]?.type ?? (i === all.length - 1 ? result : TEXT),
     length: 0,
   }))
-  return { name, callee, args: cast, columns, rows: estimatedRows(name, bound, inputs), timeZone, at }
+  return {
+    name,
+    callee,
+    args: cast,
+    columns,
+    rows: estimatedRows(name, bound, inputs),
+    timeZone,
+    intervalStyle,
+    at,
+  }
 }
 
 /** A series of integers is assumed to start near 0. The plan is valid only for the order of magnitude of its end. */

@@ -39,6 +39,7 @@ import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } 
 import { bindAsJson, bindOperands } from './classic-json.ts'
 import { castTo, coerce, condition } from './coerce.ts'
 import { leastInteger } from './inputs.ts'
+import { literalStyle } from './interval-style.ts'
 import { namedType } from './named-type.ts'
 import { chargeCopies, chargeNodes } from './plan-size.ts'
 import { isSourceName, qualifierOf } from './qualifier.ts'
@@ -376,8 +377,10 @@ class ExpressionBinder implements Binder {
   }
 
   #interval({ text, unit, at }: Of<'interval'>): Expression {
-    const isPostgres = this.scope.inputs.environment.dialect === 'postgres'
-    const value = isPostgres ? readPostgresInterval(text, unit) : readInterval(text, unit)
+    const intervalStyle = literalStyle(this.scope.inputs.environment)
+    const value = this.#isPostgres
+      ? readPostgresInterval(text, unit, { intervalStyle })
+      : readInterval(text, unit)
     if (value === null) throw new SqlFailure('INVALID_TEXT', ['INTERVAL', text], at)
     return { kind: 'constant', type: { kind: 'interval' }, value }
   }

@@ -12,7 +12,7 @@ import {
   parameterAt,
   type SqlFunction,
 } from '../functions/function.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import {
   aggregatesNamed,
   callableNames,
@@ -39,6 +39,7 @@ import {
   resolveUnknown,
 } from './coerce.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
+import { styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
 import { isExactly, resolve } from './overloads.ts'
 import { comparedOperands } from './postgres-comparison.ts'
@@ -153,11 +154,23 @@ export function callOf(
   const { callee, signature } = found
   const cast = castArguments(signature, args, callee.name, at, inputs)
   const type = resultOf(signature, cast, inputs)
-  const call = { kind: 'call', type, function: callee.number, args: cast, at } as const
+  const call = { kind: 'call', type, function: numberFor(callee, cast[1], inputs), args: cast, at } as const
   return (
     asElapsedTime(call, inputs) ??
     withZone(call, inputs.environment.timeZone, (argument) => constantOf(cast[argument], inputs))
   )
+}
+
+function numberFor(callee: SqlFunction, pattern: Expression | undefined, inputs: StatementInputs): number {
+  const { bindsAs, number } = callee
+  if (bindsAs === undefined) return number
+  if (pattern?.kind === 'call' && CASTS.has(pattern.function) && !('modifiers' in pattern.type))
+    return numberFor(callee, pattern.args[0], inputs)
+  const { clusterVersion } = inputs.environment
+  const choose = (value: Value): number => bindsAs(typeof value === 'string' ? value : null, clusterVersion)
+  return pattern?.kind === 'value' && pattern.isOuter !== true
+    ? (assume(inputs, pattern.index, choose) as number)
+    : choose(null)
 }
 
 export function resultOf(
@@ -206,7 +219,7 @@ export function castArguments(
         )
       : null
   let next = 0
-  return args.map((arg, i) => {
+  const cast = args.map((arg, i) => {
     if (isSame[i]) return same[next++] as Expression
     const parameter = parameterAt(signature, i)
     const target = targets?.[i]
@@ -222,6 +235,7 @@ export function castArguments(
     if (target.kind === 'unknown') throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
     return coerce(arg, target, parameter === 'shown' ? 'explicit' : 'implicit', at, inputs)
   })
+  return targets === null ? cast : styledArguments(name, cast, inputs.environment.intervalStyle)
 }
 
 function castArgument(

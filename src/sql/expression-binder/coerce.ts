@@ -1,6 +1,6 @@
 /** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
-import type { Dialect, SqlEnvironment } from '../environment.ts'
+import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
@@ -21,14 +21,17 @@ import { sessionZone } from '../types/postgres/time-zone.ts'
 import { typeText } from '../types/print.ts'
 import { BOOLEAN, type SqlType, TEXT, type TypeKind, UNKNOWN } from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
+import { literalStyle, styledCast } from './interval-style.ts'
 import { OpenType } from './open-type.ts'
 
 /** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
 export const STRUCTURED: SqlType = { kind: 'unknown' }
 
 /** What coercion needs of a statement's inputs. */
-interface CoercionInputs {
+export interface CoercionInputs {
   readonly environment: SqlEnvironment
+  /** Is told the type that each string literal or parameter gets. */
+  readonly onLiteral?: (literal: Extract<Expression, { readonly kind: 'value' }>, type: SqlType) => void
 }
 
 export type DecimalType = Extract<SqlType, { readonly kind: 'decimal' }>
@@ -116,13 +119,13 @@ function coerceInPostgres(
     const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))
     throw new SqlFailure(how === 'assignment' ? 'CANNOT_ASSIGN' : 'CANNOT_CAST', names, at)
   }
-  const cast = castTo(
-    expression,
-    type,
-    at,
-    how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast,
+  if (from.kind === 'unknown' && expression.kind === 'value') inputs?.onLiteral?.(expression, type)
+  const environment = inputs?.environment ?? CLASSIC
+  const cast = styledCast(
+    castTo(expression, type, at, how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast),
+    from.kind === 'unknown' ? literalStyle(environment) : environment.intervalStyle,
   )
-  const { timeZone: session = 'UTC', literalZone = session } = inputs?.environment ?? {}
+  const { timeZone: session, literalZone = session } = environment
   const timeZone = from.kind === 'unknown' ? literalZone : session
   // Even in UTC, a call keeps its cast, which a default must repeat in the zone of each session.
   if (usesTimeZone(from, type) && (timeZone !== 'UTC' || expression.kind === 'call'))

@@ -133,7 +133,7 @@ function guarded(expression: Expression, guards: readonly Expression[]): Express
 }
 
 /** Casts of literals are always hoisted: 'abc'::INT fails even if no row reaches it. */
-function isLiteral(expression: Expression): boolean {
+export function isLiteral(expression: Expression): boolean {
   if (expression.kind !== 'call') return true
   const [arg] = expression.args
   return CASTS.has(expression.function) && (arg?.kind === 'value' || arg?.kind === 'constant')

@@ -16,11 +16,10 @@ import { readNumeric } from '../types/numeric.ts'
 import { checkNoNul } from '../types/postgres/bytes-input.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
-import { type DecimalType, STRUCTURED } from './coerce.ts'
+import { type CoercionInputs, type DecimalType, STRUCTURED } from './coerce.ts'
 import { QueryMeter } from './query-meter.ts'
 
-export interface StatementInputs {
-  readonly environment: SqlEnvironment
+export interface StatementInputs extends CoercionInputs {
   /** Resolves the names of types and sequences in expressions. Null where there is no schema. */
   readonly definitions: Definitions | null
   readonly types: readonly SqlType[]

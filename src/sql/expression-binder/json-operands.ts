@@ -5,7 +5,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
-import { withTextTimes } from '../functions/postgres/json-builders.ts'
+import { withTextParts } from '../functions/postgres/printed-parts.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { isComparable } from '../types/postgres/cast-rules.ts'
@@ -46,7 +46,7 @@ const PRINTING = /^(?:\w*to_jsonb?|jsonb?_build_\w+|jsonb?_(?:object_)?agg|array
 /** The functions that turn their arguments into JSON or text write UTC, so other zones are applied before. */
 export function withSessionTimes(name: string, arg: Expression, inputs: StatementInputs): Expression {
   const { timeZone } = inputs.environment
-  const type = timeZone === 'UTC' || !PRINTING.test(name) ? arg.type : withTextTimes(arg.type)
+  const type = timeZone === 'UTC' || !PRINTING.test(name) ? arg.type : withTextParts(arg.type, 'datetime')
   if (isSameType(type, arg.type)) return arg
   if (name === 'array_to_string') return coerce(arg, { kind: 'array', element: TEXT }, 'explicit', -1, inputs)
   const zone: Expression = { kind: 'constant', type: TEXT, value: timeZone }

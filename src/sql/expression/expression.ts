@@ -6,6 +6,7 @@
 import type { Slice } from '../../lib/slice.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SortDirection } from '../executor/pipeline/row-order.ts'
+import type { SessionClock } from '../types/postgres/text-settings.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
@@ -54,6 +55,8 @@ export interface StatementContext {
   readonly clockMicros?: number
   /** The time of the client's message, likewise. */
   readonly statementMicros?: number
+  /** For 'now' and 'today' as input. Present only on the gateway node. */
+  readonly clock?: SessionClock | undefined
   /** The acting user, for CURRENT_USER. */
   readonly user: string
   /** The version of the binary, for VERSION(). It is read only on the node that plans the statement. */

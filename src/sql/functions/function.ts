@@ -68,9 +68,18 @@ export interface SqlFunction {
   readonly compile: CompileCall
   /** Its cost in steps, if it is slower than most functions (costs.ts). */
   readonly steps?: FunctionSteps | undefined
+  /** Chooses the function that evaluates a call of this one. */
+  readonly bindsAs?: FunctionChoice
   /** For a distance between two vectors. */
   readonly estimate?: DistanceEstimate | undefined
 }
+
+/**
+ * Returns a function number. `pattern` is the second argument if it is a string literal or parameter. A frozen function
+ * cannot be corrected or extended, so it keeps the calls that it answers correctly, which stored indexes then still
+ * match, and a newer one takes the others.
+ */
+export type FunctionChoice = (pattern: string | null, clusterVersion: number) => number
 
 export interface FunctionSteps {
   readonly call?: number

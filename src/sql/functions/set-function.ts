@@ -3,6 +3,7 @@
  * the length of an argument, so the caller can pause or stop between any two rows.
  */
 
+import type { IntervalStyle } from '../environment.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -47,6 +48,7 @@ export interface SetCall {
   readonly rows: number
   /** The session's time zone, in `postgres`. */
   readonly timeZone?: string
+  readonly intervalStyle?: IntervalStyle
   readonly at: number
 }
 

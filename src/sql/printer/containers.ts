@@ -37,5 +37,6 @@ export const containerTexts: readonly (readonly [number, Form])[] = [
   [CONTAINER.jsonByValue, operand],
   [CONTAINER.withKeys, operand],
   [CONTAINER.jsonInZone, operand],
+  [CONTAINER.styledIntervals, operand],
   [CONTAINER.arrayOfJson, operand],
 ]

@@ -6,9 +6,17 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { PipelinePlan } from '../executor/pipeline/pipeline.ts'
 import { writeExpression } from '../expression/codec.ts'
 import { columnsOf, type EvalFrame, type Expression, type SortKey } from '../expression/expression.ts'
-import { evaluateHoisted, isFrozen, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import {
+  evaluateHoisted,
+  isFrozen,
+  isLiteral,
+  isVolatile,
+  rewriteExpression,
+} from '../expression-binder/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { aggregateFunctions } from '../functions/aggregates.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { isTemporal } from '../types/postgres/time-values.ts'
 import { writeType } from '../types/type-codec.ts'
 import { writeOptional, writeValues } from '../write-format/codec.ts'
 import { POSTGRES_PREFIX } from '../write-format/result-query.ts'
@@ -133,6 +141,9 @@ class QueryEncoder {
 
 /** Replicas cannot evaluate it, but it has one value for the whole statement. */
 function isComputedAhead(part: Expression): boolean {
+  // The gateway reads more forms of literals than replicas do, such as 'now'.
+  if (part.kind === 'call' && part.function !== FUNCTION.cast && isLiteral(part) && isTemporal(part.type))
+    return true
   return !isFrozen(part) && !isVolatile(part) && columnsOf(part).size === 0
 }
 

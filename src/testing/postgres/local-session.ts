@@ -49,7 +49,8 @@ export class RecordedOutput implements RunOutput {
   row(row: readonly Value[]): number {
     const cells = must(this.columns, 'columns').map(({ type }, at) => {
       const value = row[at] ?? null
-      return value === null ? null : postgresText(value, type, this.#connection.timeZone)
+      const { timeZone, intervalStyle } = this.#connection.textSettings
+      return value === null ? null : postgresText(value, type, timeZone, intervalStyle)
     })
     this.rows.push(cells)
     return 64

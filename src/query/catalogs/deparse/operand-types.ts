@@ -6,6 +6,7 @@
 import { comparisonNumbers } from '../../../sql/expression-binder/bind-comparison.ts'
 import { callOperator } from '../../../sql/expression-binder/call.ts'
 import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
+import { unstyled } from '../../../sql/expression-binder/interval-style.ts'
 import { operandType } from '../../../sql/expression-binder/postgres-comparison.ts'
 import { isIntegerType, parameterAt } from '../../../sql/functions/function.ts'
 import {
@@ -47,7 +48,7 @@ export function operatorTypes(
   const call = callOperator(symbol, operands, -1, inputs)
   if (types.every(isIntegerType) && /^[%&|#]$/.test(symbol)) return types.map(() => call.type)
   return types.map((type, at) => {
-    const taken = (call.kind === 'call' && call.args[at]?.type) || type
+    const taken = (call.kind === 'call' && call.args.map(unstyled)[at]?.type) || type
     const isAnyType =
       symbol === '||' && taken.kind === 'text' && type.kind !== 'text' && type.kind !== 'unknown'
     return isAnyType || (type.kind === 'real' && /^[-+*/]$/.test(symbol)) ? type : taken

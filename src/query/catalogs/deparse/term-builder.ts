@@ -5,7 +5,7 @@ import { isSameType } from '../../../sql/types/compatibility.ts'
 import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText, readPostgresText } from '../../../sql/types/postgres/text-form.ts'
-import { BOOLEAN, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import { BOOLEAN, hasKind, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { isConversion, operatorTypes } from './operand-types.ts'
 import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'
@@ -43,9 +43,18 @@ export class TermBuilder {
     }
   }
 
-  /** `text` is the text form of the value. It stands alone if it would be read back as the same type. */
-  constant(text: string | null, given: SqlType): PrintedTerm {
+  /** `written` is the default text form of the value. It stands alone if it would be read back as the same type. */
+  constant(written: string | null, given: SqlType): PrintedTerm {
     const type = baseOf(given)
+    const text =
+      written !== null && hasKind(type, 'interval')
+        ? postgresText(
+            readPostgresText(written, type, 'UTC'),
+            type,
+            'UTC',
+            this.#inputs.environment.intervalStyle,
+          )
+        : written
     const isPlain =
       (type.kind === 'int' && /^\d/.test(text ?? '')) ||
       (type.kind === 'numeric' && /^\d+\./.test(text ?? ''))

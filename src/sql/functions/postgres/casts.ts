@@ -1,34 +1,49 @@
-/** The cast functions of the `postgres` dialect. A second argument is the time zone, which is otherwise UTC. */
+/** The cast functions of the `postgres` dialect. The time zone and the interval style may follow the operand. */
 
 import { must } from '../../../lib/assert.ts'
+import type { IntervalStyle } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { oidOfType } from '../../types/postgres/builtin-types.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
-import { frozenZoneNamed, zoneNamed } from '../../types/postgres/time-zone.ts'
 import { type CompileCall, define, type SqlFunction } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 
 function cast(isExplicit: boolean): CompileCall {
-  return (call, [first, zone]) => {
+  return (call, [first, zone, style]) => {
     const operand = must(first, 'operand')
     const from = must(call.args[0], 'operand').type
     return (row, frame) => {
       const timeZone = (zone?.(row, frame) ?? 'UTC') as string
-      const findZone = frame.context.isReplicated === true ? frozenZoneNamed : zoneNamed
-      return postgresCast(operand(row, frame), from, call.type, { timeZone, isExplicit, findZone })
+      const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
+      const { isReplicated, clock } = frame.context
+      return postgresCast(operand(row, frame), from, call.type, {
+        timeZone,
+        intervalStyle,
+        isExplicit,
+        isReplicated,
+        clock,
+      })
     }
   }
 }
 
 /** Returns NULL if the cast fails. Errors in the operand still propagate. */
-const tryCast: CompileCall = (call, [first, zone]) => {
+const tryCast: CompileCall = (call, [first, zone, style]) => {
   const operand = must(first, 'operand')
   const from = must(call.args[0], 'operand').type
   return (row, frame) => {
     const value = operand(row, frame)
     const timeZone = (zone?.(row, frame) ?? 'UTC') as string
+    const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
+    const { isReplicated, clock } = frame.context
     try {
-      return postgresCast(value, from, call.type, { timeZone, isExplicit: true })
+      return postgresCast(value, from, call.type, {
+        timeZone,
+        intervalStyle,
+        isExplicit: true,
+        isReplicated,
+        clock,
+      })
     } catch (error) {
       if (error instanceof SqlFailure) return null
       throw error
@@ -47,7 +62,7 @@ const traits = { isSpecialForm: true, steps: { call: 5_000, character: 60 } }
 export const postgresCastFunctions: readonly SqlFunction[] = [
   define(FUNCTION.explicitCast, 'cast', CAST, cast(true), traits),
   define(FUNCTION.assignmentCast, 'cast', CAST, cast(false), traits),
-  // The rules of a named time zone differ between Node versions.
+  // The rules of a named time zone differ between Node versions, and replicas know only one interval style.
   define(FUNCTION.zonedCast, 'cast', CAST, cast(true), { ...traits, isFrozen: false }),
   define(FUNCTION.zonedAssignmentCast, 'cast', CAST, cast(false), { ...traits, isFrozen: false }),
   define(FUNCTION.postgresTryCast, 'try_cast', CAST, tryCast, { ...traits, isFrozen: false }),

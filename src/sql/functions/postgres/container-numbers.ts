@@ -19,4 +19,5 @@ export const CONTAINER = {
   jsonbSubscript: 1214,
   withKeys: 1215,
   arrayOfJson: 1216,
+  styledIntervals: 3300,
 } as const

@@ -3,8 +3,7 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import { Jsonb } from '../../types/jsonb.ts'
 import { arrayText } from '../../types/postgres/array-text.ts'
-import { temporalJsonText } from '../../types/postgres/time-output.ts'
-import type { ArrayType, SqlType } from '../../types/sql-type.ts'
+import type { ArrayType } from '../../types/sql-type.ts'
 import { isList, type Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { checkLength } from '../characters.ts'
@@ -30,6 +29,7 @@ import {
   jsonValue,
   typeAt,
 } from './json-values.ts'
+import { printedPartFunctions } from './printed-parts.ts'
 
 type Member = readonly [key: string, json: string]
 
@@ -117,13 +117,7 @@ export const jsonBuilderFunctions: readonly SqlFunction[] = [
   ...builders('jsonb', 1385),
   define(1390, 'row_to_json', 'record [boolean] -> json', convert('json'), WRITING.json),
   define(1391, 'array_to_json', 'anyarray [boolean] -> json', convert('json'), WRITING.json),
-  define(
-    CONTAINER.jsonInZone,
-    'json_times',
-    [],
-    nonStrict(([value = null, zone], call) => textTimes(value, typeAt(call, 0), zone as string)),
-    { ...specialForm, isFrozen: false, steps: { call: 5_000, character: 150 } },
-  ),
+  ...printedPartFunctions,
   define(
     CONTAINER.jsonByValue,
     'json_by_value',
@@ -145,22 +139,6 @@ export const jsonBuilderFunctions: readonly SqlFunction[] = [
 ]
 
 const TEXTS: ArrayType = { kind: 'array', element: { kind: 'text' } }
-
-/** The type in which each timestamp with time zone is text. */
-export function withTextTimes(type: SqlType): SqlType {
-  if (type.kind === 'array') return { ...type, element: withTextTimes(type.element) }
-  if (type.kind !== 'record') return type.kind === 'datetime' ? TEXTS.element : type
-  return { ...type, fields: type.fields.map((field) => ({ ...field, type: withTextTimes(field.type) })) }
-}
-
-/** Converts a value to withTextTimes(type). */
-function textTimes(value: Value, type: SqlType, zone: string): Value {
-  if (value === null) return null
-  if (type.kind === 'array') return (value as ValueList).map((item) => textTimes(item, type.element, zone))
-  if (type.kind === 'record')
-    return type.fields.map((field, at) => textTimes((value as ValueList)[at] ?? null, field.type, zone))
-  return type.kind === 'datetime' ? temporalJsonText(value, type.kind, zone) : value
-}
 
 class JsonbElements extends JoinedText {
   override result(): Value {

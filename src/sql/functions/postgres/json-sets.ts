@@ -46,11 +46,12 @@ function recordOf(text: string, part: JsonSpan, call: SetCall): readonly Value[]
   for (const member of membersIn(text, part, 'object', call)) members.set(unquote(member.key), member)
   return call.columns.map(({ name, type }) => {
     const member = members.get(name)
-    return member === undefined ? null : columnValue(text, member, type, call.timeZone ?? 'UTC')
+    return member === undefined ? null : columnValue(text, member, type, call)
   })
 }
 
-function columnValue(text: string, part: JsonSpan, type: SqlType, timeZone: string): Value {
+function columnValue(text: string, part: JsonSpan, type: SqlType, call: SetCall): Value {
+  const { timeZone = 'UTC', intervalStyle } = call
   const kind = jsonKind(text, part)
   if (kind === 'null') return null
   if (type.kind === 'json' || type.kind === 'jsonb') {
@@ -58,12 +59,16 @@ function columnValue(text: string, part: JsonSpan, type: SqlType, timeZone: stri
     return type.kind === 'json' ? json : jsonbOf(json)
   }
   if (type.kind !== 'array' || kind === 'string')
-    return postgresCast(sqlTextOf(text, part), { kind: 'unknown' }, type, { timeZone, isExplicit: false })
+    return postgresCast(sqlTextOf(text, part), { kind: 'unknown' }, type, {
+      timeZone,
+      intervalStyle,
+      isExplicit: false,
+    })
   if (kind !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', kind])
   const elements = new Elements(type)
   for (const element of membersOf(text, part)) {
     if (jsonKind(text, element) === 'array') throw multidimensional()
-    elements.add(columnValue(text, element, type.element, timeZone))
+    elements.add(columnValue(text, element, type.element, call))
   }
   return elements.result() ?? []
 }

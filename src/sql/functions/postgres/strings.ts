@@ -9,6 +9,7 @@ import type { Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { characterCount, checkLength } from '../characters.ts'
 import { JoinedText, plainText } from '../collectors.ts'
+import { comparisonFunctions } from '../comparison.ts'
 import { contextFunctions } from '../context-functions.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, signature, strict } from '../function.ts'
 import { quoteLiteral } from '../quotes.ts'
@@ -168,7 +169,21 @@ const randomUuid = must(
 
 const PRINTING = { printsArguments: true, steps: { call: 5000, character: 10 } } as const
 
+/** The operators of text_pattern_ops compare bytes, as the ordinary ones do here. */
+const patternOperators = ['<', '<=', '>', '>='].map((symbol, at): SqlFunction => {
+  const { number, compile } = must(
+    comparisonFunctions.find(({ name }) => name === symbol),
+    'comparison',
+  )
+  const signatures = 'text text -> boolean, bpchar bpchar -> boolean'
+  return {
+    ...define(3301 + at, `~${symbol}~`, signatures, compile, { isFrozen: false }),
+    bindsAs: () => number,
+  }
+})
+
 const functions: readonly SqlFunction[] = [
+  ...patternOperators,
   ...defineZoned([1700, 1710], 'concat', 'any* -> text', concatAll, PRINTING),
   ...defineZoned([1701, 1711], 'concat_ws', 'text any* -> text', concatWith, PRINTING),
   ...defineZoned([1702, 1712], 'format', 'text [any*] -> text', printing(format), {

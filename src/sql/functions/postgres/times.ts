@@ -16,14 +16,7 @@ import {
   timeOutOfRange,
   timestampAt,
 } from '../../types/postgres/time-values.ts'
-import {
-  frozenZoneNamed,
-  offsetZoneName,
-  sessionZone,
-  type TimeZone,
-  UTC,
-  zoneNamed,
-} from '../../types/postgres/time-zone.ts'
+import { offsetZoneName, sessionZone, type TimeZone, UTC, zoneNamed } from '../../types/postgres/time-zone.ts'
 import type { PlainKind } from '../../types/sql-type.ts'
 import { DAY, HOUR, isFiniteDate, isFiniteTimestamp, MINUTE, SECOND, splitMicros } from '../../types/times.ts'
 import type { Integer, Interval } from '../../types/value.ts'
@@ -183,7 +176,12 @@ const DATE = { kind: 'date' } as const
 const dateIn = strict((instant: Integer, zone: string) =>
   castTemporal(instant, 'datetime', DATE, sessionZone(zone)),
 )
-const dateOfText = strict((text: string) => readTemporal(text, DATE, 'UTC', frozenZoneNamed))
+const dateOfText: CompileCall =
+  (_call, [operand]) =>
+  (row, frame) => {
+    const text = operand?.(row, frame) as string | null
+    return text === null ? null : readTemporal(text, DATE, 'UTC', frame.context)
+  }
 const sameDate = strict((date: number) => date)
 const always = strict(() => true)
 

@@ -13,17 +13,14 @@ import { mapElements } from './array-text.ts'
 import { asPostgresType, postgresTypeText } from './builtin-types.ts'
 import { afterCharacters, readFloat, readString, toReal, withoutPadding } from './scalar-text.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
+import type { TextSettings } from './text-settings.ts'
 import { castTemporal, TEMPORAL_KINDS } from './time-values.ts'
-import { sessionZone, type ZoneFinder } from './time-zone.ts'
+import { sessionZone } from './time-zone.ts'
 import { checkDeclaredLength, checkVector, vectorOfArray } from './vector.ts'
 
-export interface CastSettings {
-  /** It matters only if usesTimeZone() says so. */
-  readonly timeZone: string
+export interface CastSettings extends TextSettings {
   /** An explicit cast truncates a string that is too long, and others refuse it. */
   readonly isExplicit: boolean
-  /** Resolves a time zone that a text names. */
-  readonly findZone?: ZoneFinder
 }
 
 export function postgresCast(value: Value, from: SqlType, to: SqlType, settings: CastSettings): Value {
@@ -35,15 +32,21 @@ export function postgresCast(value: Value, from: SqlType, to: SqlType, settings:
     return mapElements(value as readonly Value[], (item) =>
       postgresCast(item, from.element, to.element, settings),
     )
-  return withModifiers(convert(value, from, to, settings.timeZone, settings.findZone), to, settings)
+  return withModifiers(convert(value, from, to, settings), to, settings)
 }
 
-function convert(value: Value, from: SqlType, to: SqlType, timeZone: string, findZone?: ZoneFinder): Value {
-  if (to.kind === 'text') return readString(toText(value, from, to, timeZone), to.variant)
+function convert(
+  value: Value,
+  from: SqlType,
+  to: SqlType,
+  settings: TextSettings = { timeZone: 'UTC' },
+): Value {
+  const { timeZone } = settings
+  if (to.kind === 'text') return readString(toText(value, from, to, settings), to.variant)
   if (from.kind === 'text' && from.variant === 'char') return (value as string).charCodeAt(0) || 0
   if (to.kind === 'embedding' || to.kind === 'file') return toClassic(value, from, to)
   if (from.kind === 'text' || from.kind === 'unknown')
-    return readPostgresText(value as string, asPostgresType(to), timeZone, findZone)
+    return readPostgresText(value as string, asPostgresType(to), timeZone, settings)
   if (from.kind === 'jsonb' && to.kind !== 'jsonb') return ofJsonb(String(value), to)
   if (TEMPORAL_KINDS.has(to.kind)) return castTemporal(value, from.kind, to, sessionZone(timeZone))
   switch (to.kind) {
@@ -81,13 +84,13 @@ function isExact({ kind }: SqlType): boolean {
   return kind === 'numeric' || kind === 'decimal'
 }
 
-function toText(value: Value, from: SqlType, to: PlainType, timeZone: string): string {
+function toText(value: Value, from: SqlType, to: PlainType, settings: TextSettings): string {
   if (from.kind === 'text' || from.kind === 'unknown') return value as string
   if (to.variant === 'char') return characterOf(value as number)
   // These two have cast functions that differ from their output functions.
   if (from.kind === 'boolean' && to.variant !== 'name') return String(value)
   if (from.kind === 'inet' && to.variant !== 'name') return inetText(value as Buffer, true)
-  return postgresText(value, from, timeZone)
+  return postgresText(value, from, settings.timeZone, settings.intervalStyle)
 }
 
 function characterOf(code: number): string {
@@ -106,7 +109,7 @@ function toVector(value: Value, from: SqlType): Value {
   if (from.kind !== 'array') return from.kind === 'vector' ? value : checkVector(value as Float32Array)
   const { element } = from
   return vectorOfArray(value as readonly Value[], (item) =>
-    Number(isExact(element) ? convert(item, element, { kind: 'real' }, 'UTC') : item),
+    Number(isExact(element) ? convert(item, element, { kind: 'real' }) : item),
   )
 }
 
@@ -115,7 +118,7 @@ function ofJsonb(text: string, to: SqlType): Value {
   const kind = JSON_KINDS[text[0] ?? ''] ?? 'numeric'
   if (kind !== (to.kind === 'boolean' ? 'boolean' : 'numeric'))
     throw new SqlFailure('INVALID_ARGUMENT', [`cannot cast jsonb ${kind} to type ${postgresTypeText(to)}`])
-  return kind === 'boolean' ? text === 'true' : convert(readNumeric(text), { kind: 'numeric' }, to, 'UTC')
+  return kind === 'boolean' ? text === 'true' : convert(readNumeric(text), { kind: 'numeric' }, to)
 }
 
 const JSON_KINDS: Readonly<Record<string, string>> = {

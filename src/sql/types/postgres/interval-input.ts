@@ -4,6 +4,7 @@ import { SqlFailure } from '../../errors/failure.ts'
 import { roundHalfEven } from '../double.ts'
 import { DAY, HOUR, MINUTE, SECOND, TIMESTAMP_INFINITY, TIMESTAMP_MINUS_INFINITY } from '../times.ts'
 import { type Interval, LONGEST_SHORT_TEXT, shortened } from '../value.ts'
+import type { InputSettings } from './text-settings.ts'
 import { checkedInterval } from './time-values.ts'
 
 /** PostgreSQL compares only this many characters of a unit's name. */
@@ -56,20 +57,28 @@ export const UNIT_MONTHS: ReadonlyMap<string, number> = new Map([
 
 /** The groups are a sign, and then a time, years and months, or a number; or else a word. */
 const FIELD = /([+-]?)\s*(?:(\d+:[\d:.]*)|(\d+-\d+)|(\d+\.?\d*|\.\d+))|([a-z]+)|[\t-\r -*,/:-@[-`{-~]+/y
-const ISO_NUMBER = '(-?(?:\\d+\\.?\\d*|\\.\\d+))'
+const SIGNED_FIELDS = /(?:[+-]\s*)?(?:\d+-\d+|[\d.][\d:.]*)/g
+const ISO_NUMBER = '(-?(?:\\d+(?:\\.\\d*)?|\\.\\d+))'
 const ISO_DESIGNATED = new RegExp(`${ISO_NUMBER}([YMWDHS])|T`, 'y')
 const ISO_ALTERNATIVE = /^P(\d{4})-?(\d\d)-?(\d\d)(?:T(\d\d):?(\d\d):?(\d\d(?:\.\d+)?))?$/
+const separatedBy = (mark: string): RegExp =>
+  new RegExp(`^${ISO_NUMBER}(?:${mark}${ISO_NUMBER}(?:${mark}${ISO_NUMBER})?)?$`)
+const ISO_DATE_FORMS = [/^(\d{4})(\d\d)(\d\d(?:\.\d*)?)$/, separatedBy('-'), 'YMD'] as const
+const ISO_TIME_FORMS = [/^(\d\d)(\d\d)(\d\d(?:\.\d*)?)$/, separatedBy(':'), 'HMS'] as const
 const ISO_UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
 const ISO_DATE_UNITS: Readonly<Record<string, string>> = { Y: 'year', M: 'month', W: 'week', D: 'day' }
 const ISO_TIME_UNITS: Readonly<Record<string, string>> = { H: 'hour', M: 'minute', S: 'second' }
 
 /** `fields` is '' or a qualifier such as `day to minute`. Its last unit applies to a bare number, and truncates. */
-export function readPostgresInterval(text: string, fields = ''): Interval {
+export function readPostgresInterval(text: string, fields = '', settings?: InputSettings): Interval {
   const last = fields.split(' ').at(-1) || 'second'
   const sum = new IntervalSum(text)
   if (text.length > LONGEST_SHORT_TEXT || !/^[\t-~]+$/.test(text)) sum.fail()
-  if (text.startsWith('P')) readIso(text, sum)
-  else readFields(text.toLowerCase(), sum, last, fields === 'minute to second')
+  if (text.startsWith('P')) readIso(settings?.isReplicated ? text : withDesignators(text), sum)
+  else {
+    const signed = settings?.intervalStyle === 'sql_standard' ? withStandardSigns(text) : text
+    readFields(signed.toLowerCase(), sum, last, fields === 'minute to second')
+  }
   return last === 'second' ? sum.result() : truncatedInterval(sum.result(), last)
 }
 
@@ -83,6 +92,26 @@ export function truncatedInterval({ months, days, micros }: Interval, unit: stri
     days,
     size === undefined ? 0 : BigInt(micros) - (BigInt(micros) % BigInt(size)),
   )
+}
+
+/** In the style sql_standard, a leading minus applies to all fields, unless another has a sign. This writes it out. */
+export function withStandardSigns(text: string): string {
+  const fields = text.match(SIGNED_FIELDS) ?? []
+  if (!fields[0]?.startsWith('-') || fields.slice(1).some((field) => /^[+-]/.test(field))) return text
+  return text.replace(SIGNED_FIELDS, (field) => (field.startsWith('-') ? field : ` -${field}`))
+}
+
+/** Rewrites a date or time in the alternative format, which may lack its last fields: P0001-06 becomes P0001Y06M. */
+function withDesignators(text: string): string {
+  const halves = text
+    .slice(1)
+    .split('T')
+    .map((half, at) => {
+      const [basic, extended, letters] = at === 0 ? ISO_DATE_FORMS : ISO_TIME_FORMS
+      const numbers = (basic.exec(half) ?? extended.exec(half))?.slice(1)
+      return numbers?.map((number, field) => (number ?? '0') + letters[field]).join('') ?? half
+    })
+  return ISO_ALTERNATIVE.test(text) ? text : `P${halves.join('T')}`
 }
 
 function readIso(text: string, sum: IntervalSum): void {

@@ -1,5 +1,6 @@
 /** PostgreSQL's text form of values: what its input functions read and its output functions print. */
 
+import type { IntervalStyle } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { decimalText } from '../decimal.ts'
 import { doubleText, realText } from '../double.ts'
@@ -8,10 +9,11 @@ import { integerText } from '../integer.ts'
 import { checkJson, readJsonb } from '../jsonb.ts'
 import { readNumeric } from '../numeric.ts'
 import type { SqlType } from '../sql-type.ts'
-import type { Decimal, Integer, Value } from '../value.ts'
+import type { Decimal, Integer, Interval, Value } from '../value.ts'
 import { arrayText, readArray, recordText } from './array-text.ts'
 import { asPostgresType } from './builtin-types.ts'
 import { checkNoNul, readBytea, readPostgresUuid } from './bytes-input.ts'
+import { styledIntervalText } from './interval-output.ts'
 import {
   labelOf,
   padded,
@@ -23,13 +25,13 @@ import {
   readString,
   readWhole,
 } from './scalar-text.ts'
+import type { InputSettings } from './text-settings.ts'
 import { readTemporal } from './time-input.ts'
 import { temporalText } from './time-output.ts'
-import type { ZoneFinder } from './time-zone.ts'
 import { readVector, vectorText } from './vector.ts'
 
 /** `value` must not be NULL. */
-export function postgresText(value: Value, type: SqlType, timeZone: string): string {
+export function postgresText(value: Value, type: SqlType, timeZone: string, style?: IntervalStyle): string {
   switch (type.kind) {
     case 'text':
       return type.variant === 'bpchar' ? padded(value as string, type.modifiers?.[0] ?? 0) : (value as string)
@@ -53,8 +55,9 @@ export function postgresText(value: Value, type: SqlType, timeZone: string): str
     case 'time':
     case 'timestamp':
     case 'datetime':
-    case 'interval':
       return temporalText(value, type.kind, timeZone)
+    case 'interval':
+      return styledIntervalText(value as Interval, style)
     case 'inet':
       return inetText(value as Buffer)
     case 'enum':
@@ -64,9 +67,11 @@ export function postgresText(value: Value, type: SqlType, timeZone: string): str
     case 'vector':
       return vectorText(value as Float32Array)
     case 'array':
-      return arrayText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone))
+      return arrayText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone, style))
     case 'record':
-      return recordText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone))
+      return recordText(value as readonly Value[], type, (item, of) =>
+        postgresText(item, of, timeZone, style),
+      )
     default:
       return String(value)
   }
@@ -80,7 +85,7 @@ export function readPostgresText(
   text: string,
   given: SqlType,
   timeZone: string,
-  findZone?: ZoneFinder,
+  settings?: InputSettings,
 ): Value {
   const type = asPostgresType(given)
   switch (type.kind) {
@@ -108,7 +113,7 @@ export function readPostgresText(
     case 'timestamp':
     case 'datetime':
     case 'interval':
-      return readTemporal(text, type, timeZone, findZone)
+      return readTemporal(text, type, timeZone, settings)
     case 'json':
       return checkJson(text)
     case 'jsonb':
@@ -120,7 +125,7 @@ export function readPostgresText(
     case 'vector':
       return readVector(text)
     case 'array':
-      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, findZone))
+      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, settings))
     case 'record':
       throw new SqlFailure('NOT_SUPPORTED', ['input of anonymous composite types', ''])
     default:

@@ -2,15 +2,23 @@
 
 import { dateOf, daysOf } from '../../../lib/calendar.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { isDate } from '../calendar.ts'
+import { isDate, LAST_DAY } from '../calendar.ts'
 import { roundHalfEven } from '../double.ts'
 import type { SqlType } from '../sql-type.ts'
-import { DATE_INFINITY, DATE_MINUS_INFINITY, DAY, HOUR, MINUTE, SECOND } from '../times.ts'
+import { DATE_INFINITY, DATE_MINUS_INFINITY, DAY, HOUR, MINUTE, SECOND, splitMicros } from '../times.ts'
 import { LONGEST_SHORT_TEXT, shortened, type Value } from '../value.ts'
 import { postgresTypeText } from './builtin-types.ts'
 import { readPostgresInterval } from './interval-input.ts'
-import { checkedDate, instantOf, midnightOf, timestampAt, withTimePrecision } from './time-values.ts'
-import { findFixedZone, sessionZone, type TimeZone, type ZoneFinder, zoneNamed } from './time-zone.ts'
+import type { InputSettings } from './text-settings.ts'
+import {
+  checkedDate,
+  instantOf,
+  midnightOf,
+  secondsOf,
+  timestampAt,
+  withTimePrecision,
+} from './time-values.ts'
+import { findFixedZone, frozenZoneNamed, sessionZone, type TimeZone, zoneNamed } from './time-zone.ts'
 
 export const MONTH_NAMES =
   'January February March April May June July August September October November December'.split(' ')
@@ -33,7 +41,13 @@ const SPECIAL_DAYS: ReadonlyMap<string, number> = new Map([
   ['-infinity', DATE_MINUS_INFINITY],
   ['epoch', 0],
 ])
-const RELATIVE = ['now', 'today', 'tomorrow', 'yesterday']
+/** In days from today. */
+const RELATIVE: ReadonlyMap<string, number> = new Map(
+  Object.entries({ now: 0, today: 0, tomorrow: 1, yesterday: -1 }),
+)
+export const CLOCK_WORDS = new RegExp([...RELATIVE.keys()].join('|'), 'i')
+/** PostgreSQL counts from 2000, so its timestamps end later than ours. */
+const POSTGRES_LAST_YEAR = { date: 5_874_897, timestamp: 294_276 }
 
 /** The groups are a time, a date, a number, an offset, a name with punctuation, and a word. */
 const FIELD = new RegExp(
@@ -52,10 +66,15 @@ const FIELD = new RegExp(
 )
 const ISO = /^(\d{4})-(\d\d)-(\d\d)(?:[ T](\d\d:\d\d:\d\d(?:\.\d{1,9})?)(Z|[+-]\d\d(?::\d\d)?)?)?$/
 
-/** Reads a value of one of TEMPORAL_KINDS. `findZone` resolves a zone that the text names. */
-export function readTemporal(text: string, type: SqlType, timeZone: string, findZone = zoneNamed): Value {
-  if (type.kind === 'interval') return withTimePrecision(readPostgresInterval(text), type)
-  const fields = new TimeFields(text, type, findZone)
+/** Reads a value of one of TEMPORAL_KINDS. */
+export function readTemporal(
+  text: string,
+  type: SqlType,
+  timeZone: string,
+  settings: InputSettings = {},
+): Value {
+  if (type.kind === 'interval') return withTimePrecision(readPostgresInterval(text, '', settings), type)
+  const fields = new TimeFields(text, type, settings)
   if (type.kind === 'time') return withTimePrecision(fields.time(), type)
   const days = fields.special ?? fields.days()
   if (type.kind === 'date') return days
@@ -74,7 +93,7 @@ class TimeFields {
   zone: TimeZone | undefined
   readonly #text: string
   readonly #type: SqlType
-  readonly #findZone: ZoneFinder
+  readonly #settings: InputSettings
   #year: number | undefined
   #month: number | undefined
   #day: number | undefined
@@ -87,10 +106,10 @@ class TimeFields {
   /** T or J, which says that the next field is a time or a Julian day. */
   #prefix = ''
 
-  constructor(text: string, type: SqlType, findZone: ZoneFinder) {
+  constructor(text: string, type: SqlType, settings: InputSettings) {
     this.#text = text
     this.#type = type
-    this.#findZone = findZone
+    this.#settings = settings
     const [, year, month, day, clock, offset] = ISO.exec(text) ?? []
     if (year === undefined) this.#readFields()
     else {
@@ -112,7 +131,14 @@ class TimeFields {
     if (this.#dayOfYear !== undefined) return checkedDate(daysOf(year, 1, 1) + this.#dayOfYear - 1)
     if (!isDate(year, this.#month ?? 1, this.#day ?? 1)) this.#overflow()
     if (this.#month === undefined || this.#day === undefined) this.#fail()
-    return checkedDate(daysOf(year, this.#month, this.#day))
+    const days = daysOf(year, this.#month, this.#day)
+    const lastYear = POSTGRES_LAST_YEAR[this.#type.kind === 'date' ? 'date' : 'timestamp']
+    if (days > LAST_DAY && year <= lastYear && !this.#settings.isReplicated)
+      throw new SqlFailure('NOT_SUPPORTED', [
+        `a date after the year ${dateOf(LAST_DAY).year}`,
+        "use 'infinity'",
+      ])
+    return checkedDate(days)
   }
 
   micros(): number {
@@ -159,17 +185,32 @@ class TimeFields {
   }
 
   #readWord(word: string): void {
-    if (RELATIVE.includes(word)) {
-      const hint = 'use now() or CURRENT_DATE, and add an interval if needed'
-      throw new SqlFailure('NOT_SUPPORTED', [`'${word}' as a date or time`, hint])
-    }
-    if (MONTHS.has(word)) this.#readMonthName(word)
+    if (RELATIVE.has(word)) this.#readRelative(word)
+    else if (MONTHS.has(word)) this.#readMonthName(word)
     else if (SPECIAL_DAYS.has(word)) this.special = this.#once(this.special, SPECIAL_DAYS.get(word))
     else if (word === 'am' || word === 'pm') this.#half = this.#once(this.#half, word)
     else if (word === 'ad' || word === 'bc') this.#era = this.#once(this.#era, word)
     else if (word === 't' || word === 'j') this.#prefix = word
     else if (word === 'allballs') this.#setClock(0, 0, 0, '')
     else if (!IGNORED.has(word)) this.#setZone(findFixedZone(word) ?? this.#zoneOfWord(word))
+  }
+
+  #readRelative(word: string): void {
+    const now = this.#settings.clock?.readClock()
+    if (now === undefined) {
+      const hint = 'use now() or CURRENT_DATE, and add an interval if needed'
+      throw new SqlFailure('NOT_SUPPORTED', [`'${word}' as a date or time`, hint])
+    }
+    const offset = sessionZone(now.timeZone).offsetAt(secondsOf(now.micros))
+    const { days, micros } = splitMicros(now.micros + offset * SECOND)
+    this.#setDate(days + (RELATIVE.get(word) ?? 0))
+    if (word !== 'now') return
+    this.#clock = this.#once(this.#clock, micros)
+    this.offset = this.#once(this.offset ?? this.zone, offset)
+  }
+
+  #findZone(name: string): TimeZone {
+    return this.#settings.isReplicated ? frozenZoneNamed(name) : zoneNamed(name)
   }
 
   #zoneOfWord(word: string): TimeZone {
@@ -223,13 +264,17 @@ class TimeFields {
     else this.#readDatePart(digits)
   }
 
-  #readJulian(digits: string, fraction: string): void {
+  #setDate(days: number): void {
     if (this.#hasDatePart()) this.#fail()
-    const { year, month, day } = dateOf(checkedDate(Number(digits) - JULIAN_1970))
+    const { year, month, day } = dateOf(checkedDate(days))
     this.#year = year > 0 ? year : 1 - year
     this.#era = year > 0 ? 'ad' : 'bc'
     this.#month = month
     this.#day = day
+  }
+
+  #readJulian(digits: string, fraction: string): void {
+    this.#setDate(Number(digits) - JULIAN_1970)
     this.#prefix = ''
     if (fraction !== '') this.#clock = Math.trunc(Number(`0.${fraction}`) * DAY)
   }

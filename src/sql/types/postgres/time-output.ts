@@ -1,6 +1,5 @@
-/** Output of dates, times and intervals, with DateStyle ISO and IntervalStyle postgres. */
+/** Output of dates and times, with DateStyle ISO. */
 
-import { intervalText } from '../interval.ts'
 import type { TypeKind } from '../sql-type.ts'
 import {
   dateText,
@@ -11,12 +10,11 @@ import {
   timestampText,
   timeText,
 } from '../times.ts'
-import type { Integer, Interval, Value } from '../value.ts'
+import type { Integer, Value } from '../value.ts'
 import { secondsOf } from './time-values.ts'
 import { offsetText, sessionZone } from './time-zone.ts'
 
 export function temporalText(value: Value, kind: TypeKind, timeZone: string): string {
-  if (kind === 'interval') return intervalText(value as Interval)
   if (kind === 'time') return timeText(value as number)
   const time = value as Integer
   if (kind === 'date') return dateText(time as number)

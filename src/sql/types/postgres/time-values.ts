@@ -28,6 +28,11 @@ export const TEMPORAL_KINDS: ReadonlySet<TypeKind> = new Set([
   'interval',
 ])
 
+/** Whether the type, or that of its elements, is one of TEMPORAL_KINDS. */
+export function isTemporal(type: SqlType): boolean {
+  return TEMPORAL_KINDS.has(type.kind === 'array' ? type.element.kind : type.kind)
+}
+
 export function timeOutOfRange(what: string): SqlFailure {
   return new SqlFailure('TIME_OUT_OF_RANGE', [`${what} out of range`])
 }

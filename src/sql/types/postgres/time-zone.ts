@@ -245,8 +245,6 @@ export function frozenZoneNamed(name: string): TimeZone {
   throw new SqlFailure('NOT_SUPPORTED', [`the time zone "${name}" in a column that a write converts`, hint])
 }
 
-export type ZoneFinder = typeof zoneNamed
-
 function refuseZone(name: string): never {
   throw new SqlFailure('UNKNOWN_TIME_ZONE', [shortened(name)])
 }
