@@ -183,6 +183,10 @@ export const limits = {
   sqlJsonDepth: 1_000,
   /** JSON elements that one @> or <@ operator compares. */
   sqlJsonSteps: 100_000,
+  /** Characters in a `jsonpath`. */
+  sqlJsonPathLength: 16_384,
+  /** Nested operators and successive accessors in a `jsonpath`. */
+  sqlJsonPathDepth: 128,
   /** Encoded size of a row's primary key, or of its indexed columns. */
   sqlKeyBytes: 4 * KiB,
   /** Characters in the names and values of the settings of one SQL session. */

@@ -80,6 +80,12 @@ export function hasLargeTransactions({ dialect, clusterVersion }: SqlEnvironment
   return dialect === 'postgres' && clusterVersion >= BULK_LOAD_LEVEL
 }
 
+/** The cluster version that adds the type jsonpath, and in which replicas evaluate more of a path than accessors. */
+export const JSON_PATH_LEVEL = 17
+
+/** The cluster version that adds the corrected to_char() of numbers and to_timestamp(). */
+export const TEMPLATES_LEVEL = 17
+
 /** The cluster version that adds topics. */
 export const TOPICS_LEVEL = 16
 

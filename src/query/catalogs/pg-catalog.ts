@@ -1,5 +1,6 @@
 /** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
 
+import type { StatementContext } from '../../sql/expression/expression.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
@@ -34,11 +35,12 @@ import {
   operatorClassRows,
 } from './operator-classes.ts'
 import { checkSchemaName } from './portability.ts'
+import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
 import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
 
 /** A row, or several objects that each have some of its columns. Spreading them into one is several times slower. */
 export type RowParts = SystemRow | SystemRow[]
-export type CatalogRows = (objects: CatalogObjects) => Iterable<RowParts>
+export type CatalogRows = (objects: CatalogObjects, context: StatementContext) => Iterable<RowParts>
 
 const { heap: HEAP, btree: BTREE, hash: HASH } = ACCESS_METHODS
 const DEFAULT_TABLESPACE = 1_663
@@ -101,6 +103,8 @@ export const pgCatalogRows: Readonly<
   pg_stats: columnStatisticsRows,
   pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
+  pg_timezone_abbrevs: zoneAbbreviationRows,
+  pg_timezone_names: zoneNameRows,
   pg_type: typeRows,
   pg_views: viewView,
 }

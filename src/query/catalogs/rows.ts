@@ -5,6 +5,7 @@ import { TABLE_OID_COLUMN } from '../../sql/binder/table-columns.ts'
 import { keyRanges } from '../../sql/executor/key-ranges.ts'
 import { InMemoryRows, type ReadRequest, type RowReader } from '../../sql/executor/operators/row-source.ts'
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { type NamespaceMember, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
@@ -44,7 +45,7 @@ function rowsOf(
   { access, ranges, frame }: ReadRequest,
 ): Iterable<readonly Value[] | null> {
   const build = (candidates?: Iterable<NamespaceMember>): Iterable<readonly Value[]> =>
-    buildRows(table, new CatalogObjects(reader, frame.context.meter, candidates))
+    buildRows(table, new CatalogObjects(reader, frame.context.meter, candidates), frame.context)
   // The other catalogs without keys are small, and some show the session.
   const isCached = table.indexes.length > 0 ? !UNCACHED.includes(table.name) : table.name === 'pg_opclass'
   const [column] = access.index?.columns ?? []
@@ -59,10 +60,14 @@ function rowsOf(
   return cache.lookUp(table, reader, build, { position: column - 1, keys: new Set(keys), build: buildSome })
 }
 
-function* buildRows(table: TableDefinition, objects: CatalogObjects): Generator<readonly Value[]> {
+function* buildRows(
+  table: TableDefinition,
+  objects: CatalogObjects,
+  context: StatementContext,
+): Generator<readonly Value[]> {
   const sources: Readonly<Record<string, CatalogRows>> =
     table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
-  for (const row of sources[table.name]?.(objects) ?? []) yield valuesOf(table, row)
+  for (const row of sources[table.name]?.(objects, context) ?? []) yield valuesOf(table, row)
 }
 
 export function catalogTuple(table: TableDefinition, row: SystemRow): Tuple {

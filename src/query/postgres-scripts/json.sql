@@ -211,8 +211,6 @@ SELECT jsonb_path_query('[1, [2]]', '$[*]');
 --> jsonb_path_query jsonb
 --> 1
 --> [2]
-SELECT jsonb_path_exists('1', '$ ? (@ > 0)');
---> refused
 SELECT json_populate_record(NULL::record, '{}');
 --> refused
 

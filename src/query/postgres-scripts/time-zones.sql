@@ -109,3 +109,10 @@ SELECT column_default LIKE '%now%' FROM information_schema.columns WHERE table_n
 SELECT 'now 10:00'::timestamp;
 ALTER TABLE stamped ALTER a SET DEFAULT 'now'::text::timestamptz;
 --> refused
+
+-- Abbreviations whose offsets have changed, and the lists of names.
+SET TIME ZONE 'UTC';
+SELECT t::timestamptz FROM unnest(ARRAY['2024-05-06 12:00 SGT', '1975-05-06 12:00 SGT', '2005-07-01 12:00 MSK', '2012-07-01 12:00 msk']) t;
+SELECT * FROM pg_timezone_names WHERE name IN ('Asia/Kolkata', 'Asia/Kathmandu', 'Etc/GMT+5', 'Japan', 'UTC');
+SELECT (abbrev, utc_offset::text, is_dst) IN (('CET', '01:00:00', false), ('CEST', '02:00:00', true)) FROM pg_timezone_names WHERE name = 'Europe/Oslo';
+SELECT * FROM pg_timezone_abbrevs WHERE abbrev IN ('SGT', 'EDT', 'MSK');

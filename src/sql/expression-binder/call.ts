@@ -2,6 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -154,23 +155,39 @@ export function callOf(
   const { callee, signature } = found
   const cast = castArguments(signature, args, callee.name, at, inputs)
   const type = resultOf(signature, cast, inputs)
-  const call = { kind: 'call', type, function: numberFor(callee, cast[1], inputs), args: cast, at } as const
+  const call = { kind: 'call', type, function: numberFor(callee, cast, inputs), args: cast, at } as const
   return (
     asElapsedTime(call, inputs) ??
     withZone(call, inputs.environment.timeZone, (argument) => constantOf(cast[argument], inputs))
   )
 }
 
-function numberFor(callee: SqlFunction, pattern: Expression | undefined, inputs: StatementInputs): number {
-  const { bindsAs, number } = callee
+/** Units of the cost meter for each character of a pattern that is inspected while binding. */
+const PATTERN_COST = 1_000
+/** A cast to one of these does not change what a pattern means. */
+const KEEPING_TEXT = ['text', 'character varying', 'jsonpath']
+
+function numberFor(
+  { bindsAs, number }: SqlFunction,
+  args: readonly Expression[],
+  inputs: StatementInputs,
+): number {
   if (bindsAs === undefined) return number
-  if (pattern?.kind === 'call' && CASTS.has(pattern.function) && !('modifiers' in pattern.type))
-    return numberFor(callee, pattern.args[0], inputs)
-  const { clusterVersion } = inputs.environment
-  const choose = (value: Value): number => bindsAs(typeof value === 'string' ? value : null, clusterVersion)
-  return pattern?.kind === 'value' && pattern.isOuter !== true
-    ? (assume(inputs, pattern.index, choose) as number)
-    : choose(null)
+  const [{ clusterVersion }, count] = [inputs.environment, args.length]
+  const choose = (value: Value): number =>
+    bindsAs(typeof value === 'string' ? value : null, clusterVersion, count)
+  let pattern = args[1]
+  while (
+    pattern?.kind === 'call' &&
+    CASTS.has(pattern.function) &&
+    KEEPING_TEXT.includes(postgresTypeText(pattern.type))
+  )
+    pattern = pattern.args[0]
+  if (pattern?.kind !== 'value' || pattern.isOuter === true) return choose(null)
+  inputs.meter.charge(
+    PATTERN_COST * Math.min(String(inputs.values[pattern.index]).length, limits.sqlJsonPathLength),
+  )
+  return assume(inputs, pattern.index, choose) as number
 }
 
 export function resultOf(

@@ -19,7 +19,7 @@ import {
 import { usesTimeZone } from '../types/postgres/cast-value.ts'
 import { sessionZone } from '../types/postgres/time-zone.ts'
 import { typeText } from '../types/print.ts'
-import { BOOLEAN, type SqlType, TEXT, type TypeKind, UNKNOWN } from '../types/sql-type.ts'
+import { BOOLEAN, isJsonPath, type SqlType, TEXT, type TypeKind, UNKNOWN } from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
 import { literalStyle, styledCast } from './interval-style.ts'
 import { OpenType } from './open-type.ts'
@@ -125,6 +125,8 @@ function coerceInPostgres(
     castTo(expression, type, at, how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast),
     from.kind === 'unknown' ? literalStyle(environment) : environment.intervalStyle,
   )
+  // Only the gateway node reads paths.
+  if (isJsonPath(type)) return { ...cast, function: FUNCTION.zonedCast }
   const { timeZone: session, literalZone = session } = environment
   const timeZone = from.kind === 'unknown' ? literalZone : session
   // Even in UTC, a call keeps its cast, which a default must repeat in the zone of each session.

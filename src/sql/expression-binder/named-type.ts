@@ -1,7 +1,7 @@
 /** Type name resolution, in either dialect. */
 
 import { enumTypeOf } from '../ddl/enums.ts'
-import type { SqlEnvironment } from '../environment.ts'
+import { JSON_PATH_LEVEL, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { isTypeObject } from '../schema/objects.ts'
@@ -9,7 +9,7 @@ import { lookUp } from '../schema/resolver.ts'
 import { classicType } from '../types/classic-type.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
 import { builtinNamed, missingType, vectorType } from '../types/postgres/type-names.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { isJsonPath, type SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
 export interface TypeScope {
@@ -22,6 +22,12 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
   if (syntax.resolved !== undefined) return syntax.resolved
   if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
   const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
+  if (isJsonPath(type) && scope.environment.clusterVersion < JSON_PATH_LEVEL)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['the type jsonpath', 'finish the upgrade of the cluster'],
+      syntax.at,
+    )
   if (!syntax.isArray || (type.kind === 'array' && type.variant === undefined)) return type
   if (type.kind === 'enum' || (builtinOf(type)?.arrayOid && type.kind !== 'array' && type.kind !== 'file'))
     return { kind: 'array', element: type }

@@ -11,7 +11,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import { hasKind, isVectorKind, LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
+import { hasKind, isJsonPath, isVectorKind, LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
 import { isIntegerType } from './function.ts'
 import { CASTS, FUNCTION } from './function-numbers.ts'
@@ -187,10 +187,11 @@ const COMPARISONS: ReadonlySet<number> = new Set([
   7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27, 1206, 1220, 1221, 1222, 1232, 1233, 1234, 1235,
 ])
 const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 80 }
+const PARSED_PATH: LengthSurcharge = { cost: 2_000, bytes: 200 }
 
 function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
   const from = must(args[at], 'argument').type
-  if (JSON_PARSERS.has(number)) return true
+  if (JSON_PARSERS.has(number) || functionOf(number).signatures[0]?.parameters[1] === 'jsonpath') return true
   if (hasKind(from, 'jsonb')) return COMPARISONS.has(number)
   return hasKind(type, 'jsonb') && (hasKind(from, 'json') || CASTS.has(number))
 }
@@ -206,6 +207,7 @@ export interface LengthSurcharge {
 /** For the long argument `at` of a call, beyond lengthSteps(). */
 export function lengthSurcharge(call: CallExpression, at: number): LengthSurcharge | null {
   const { function: number, args } = call
+  if (CASTS.has(number) && isJsonPath(call.type)) return PARSED_PATH
   if (parsesJson(call, at)) return PARSED_JSON
   if (PRINTING.has(number) && args[at]?.type.kind === 'embedding') return { cost: PRINTED_NUMBER, bytes: 0 }
   if (args[at]?.type.kind === 'vector' && printsVector(call)) return { cost: PRINTED_NUMBER, bytes: 0 }

@@ -79,7 +79,7 @@ export interface SqlFunction {
  * cannot be corrected or extended, so it keeps the calls that it answers correctly, which stored indexes then still
  * match, and a newer one takes the others.
  */
-export type FunctionChoice = (pattern: string | null, clusterVersion: number) => number
+export type FunctionChoice = (pattern: string | null, clusterVersion: number, argumentCount: number) => number
 
 export interface FunctionSteps {
   readonly call?: number

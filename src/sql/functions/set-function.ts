@@ -26,8 +26,14 @@ export interface SetFunction {
   readonly columns: readonly string[]
   /** Whether a NULL argument means no rows. */
   readonly isStrict: boolean
-  /** A function whose work is more than linear in its arguments must report it to `spend`. */
-  readonly rows: (args: readonly Value[], call: SetCall, spend: Spend, context: StatementContext) => SetRows
+  /** It must report work that is more than linear in its arguments to `spend`, and memory beyond them to `keep`. */
+  readonly rows: (
+    args: readonly Value[],
+    call: SetCall,
+    spend: Spend,
+    context: StatementContext,
+    keep: (bytes: number) => void,
+  ) => SetRows
 }
 
 export interface SetColumn {
@@ -55,7 +61,13 @@ export interface SetCall {
 export function defineSet(
   called: string,
   signatures: string | readonly FunctionSignature[],
-  rows: (args: never, call: SetCall, spend: Spend, context: StatementContext) => SetRows,
+  rows: (
+    args: never,
+    call: SetCall,
+    spend: Spend,
+    context: StatementContext,
+    keep: (bytes: number) => void,
+  ) => SetRows,
   { columns = [''], isStrict = true }: Partial<Pick<SetFunction, 'columns' | 'isStrict'>> = {},
 ): SetFunction {
   const all =

@@ -7,7 +7,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
-import { type Expression, nodesOf } from '../expression/expression.ts'
+import { type CallExpression, type Expression, nodesOf } from '../expression/expression.ts'
 import { immutableContext } from '../expression/row-context.ts'
 import { type ComparisonOperator, comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
@@ -18,6 +18,8 @@ import { functionOf } from '../functions/function-table.ts'
 import type { IndexDefinition, StoredExpression } from '../schema/definition.ts'
 import { compareValues } from '../types/compare.ts'
 import { isSameType } from '../types/compatibility.ts'
+import { tryJsonPath } from '../types/postgres/jsonpath/canonical.ts'
+import { isJsonPath } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
 import { OperandMeter } from './estimate-basis.ts'
@@ -165,8 +167,16 @@ class Matcher {
       query.kind === 'call' &&
       query.function === stored.function &&
       query.args.length === stored.args.length &&
-      query.args.every((arg, at) => this.isSame(arg, stored.args[at] as Expression))
+      query.args.every((arg, at) => this.isSame(arg, this.#argumentOf(stored, at, arg)))
     )
+  }
+
+  /** Older definitions hold a JSON path as the text that was written. */
+  #argumentOf(stored: CallExpression, at: number, { type }: Expression): Expression {
+    const arg = stored.args[at] as Expression
+    const isPath = isJsonPath(type) && functionOf(stored.function).name.startsWith('jsonb_path_')
+    const value = isPath ? tryJsonPath(this.#valueOf(arg)) : null
+    return value === null ? arg : { kind: 'constant', type, value }
   }
 
   /** Whether two conditions select the same rows. */

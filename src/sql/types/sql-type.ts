@@ -29,13 +29,14 @@ export type PlainKind =
   // From cluster version 16 on. Its modifier is the number of dimensions.
   | 'vector'
 
-/** PostgreSQL types whose values are those of another kind: the first five are text, and the others are OIDs. */
+/** PostgreSQL types whose values are those of another kind: the first six are text, and the others are OIDs. */
 export type TypeVariant =
   | 'varchar'
   | 'bpchar'
   | 'name'
   | 'char'
   | 'pg_node_tree'
+  | 'jsonpath'
   | 'regclass'
   | 'regtype'
   | 'regnamespace'
@@ -105,6 +106,13 @@ export function isVectorKind(kind: TypeKind | undefined): boolean {
 export function hasKind(type: SqlType, kind: TypeKind): boolean {
   if (type.kind === 'record') return type.fields.some((field) => hasKind(field.type, kind))
   return type.kind === 'array' ? hasKind(type.element, kind) : type.kind === kind
+}
+
+/** Whether it is jsonpath, or an array of it. Its values are strings, but it is not a string type. */
+export function isJsonPath(type: SqlType): boolean {
+  return type.kind === 'array'
+    ? isJsonPath(type.element)
+    : type.kind === 'text' && type.variant === 'jsonpath'
 }
 
 export const TEXT: SqlType = { kind: 'text' }

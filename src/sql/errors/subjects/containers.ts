@@ -48,4 +48,25 @@ export const containerErrors = {
     text: 'array size exceeds the maximum allowed ({0} elements)',
   },
   JSON_PATH_MISMATCH: { number: 863, state: '2203A', text: '{0}' },
+  JSON_PATH_SYNTAX: { number: 864, state: '42601', text: '{0}' },
+  JSON_PATH_LIMIT: { number: 865, state: '54000', text: 'the JSON path needs more than {0} (limit {1})' },
+  JSON_PATH_VARIABLE: { number: 866, state: '42704', text: 'could not find jsonpath variable "{0}"' },
+  JSON_PATH_SUBSCRIPT: { number: 867, state: '22033', text: 'jsonpath array subscript is {0}' },
+  JSON_PATH_NOT_NUMERIC: {
+    number: 868,
+    state: '22036',
+    text: 'jsonpath item method .{0}() can only be applied to a numeric value',
+  },
+  JSON_PATH_SINGLETON: { number: 869, state: '22038', text: '{0}' },
+  JSON_PATH_NOT_ARRAY: { number: 870, state: '22039', text: 'jsonpath {0} can only be applied to an array' },
+  JSON_PATH_SIGN: {
+    number: 871,
+    state: '2203B',
+    text: 'operand of unary jsonpath operator {0} is not a numeric value',
+  },
+  JSON_PATH_NOT_OBJECT: {
+    number: 872,
+    state: '2203C',
+    text: 'jsonpath {0} can only be applied to an object',
+  },
 } as const satisfies SqlErrorSpecs

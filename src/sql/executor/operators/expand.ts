@@ -78,6 +78,7 @@ class RunningCalls {
   readonly #iterators: readonly RowIterator[]
   readonly #operator: OperatorRun
   readonly #argumentBytes: number
+  #keptBytes = 0
   /** The next call to advance, its first column, and whether an earlier call had a value for the current row. */
   #call = 0
   #column = 0
@@ -90,8 +91,12 @@ class RunningCalls {
     this.#argumentBytes = bytes
     this.#calls = calls
     const spend = (steps: number): void => operator.execution.slice.weigh?.(steps / BYTE_STEPS)
+    const keep = (more: number): void => {
+      operator.take(more, OPERATOR)
+      this.#keptBytes += more
+    }
     this.#iterators = calls.map((call, i) =>
-      rowsOf(call, args[i] as readonly Value[], spend, operator.execution.frame.context),
+      rowsOf(call, args[i] as readonly Value[], spend, operator.execution.frame.context, keep),
     )
     this.#operator = operator
   }
@@ -105,7 +110,7 @@ class RunningCalls {
     this.#hasRow ||= found !== undefined
     if (++this.#call < this.#calls.length) return 'partial'
     if (!this.#hasRow) {
-      this.#operator.take(-this.#argumentBytes, OPERATOR)
+      this.#operator.take(-this.#argumentBytes - this.#keptBytes, OPERATOR)
       return 'done'
     }
     this.#call = 0
@@ -116,9 +121,17 @@ class RunningCalls {
   }
 }
 
-function rowsOf(call: SetCall, args: readonly Value[], spend: Spend, context: StatementContext): RowIterator {
+function rowsOf(
+  call: SetCall,
+  args: readonly Value[],
+  spend: Spend,
+  context: StatementContext,
+  keep: (bytes: number) => void,
+): RowIterator {
   const { isStrict, rows } = call.callee
-  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call, spend, context))[Symbol.iterator]()
+  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call, spend, context, keep))[
+    Symbol.iterator
+  ]()
 }
 
 /** A part of a string would keep the whole argument in memory, where no operator counts it. */

@@ -25,7 +25,7 @@ import {
   textOfJson,
 } from './json-values.ts'
 import { jsonbChanges } from './jsonb-changes.ts'
-import { pathFunctions, pathQuery } from './jsonb-paths.ts'
+import { pathFunctions, pathQuery } from './jsonpath/functions.ts'
 
 type ReadPart = (text: string, part: JsonSpan | null) => Value
 

@@ -182,6 +182,8 @@ function byUnknownCategories<Kind extends Candidate>(
     }
     const category = (signature: FunctionSignature): string =>
       categoryOf(declared(signature) ?? { kind: 'void' })
+    // The overloads that take a path as text are not PostgreSQL's.
+    found = withMost(found, (signature) => Number(parameterAt(signature, at) === 'jsonpath'))
     found = withMost(found, (signature) => Number(category(signature) === 'S'))
     if (new Set(found.map(({ signature }) => category(signature))).size > 1) return null
     found = withMost(found, (signature) => Number(isPreferred(declared(signature) ?? INT)))

@@ -44,6 +44,7 @@ function int64(value: Integer): Buffer {
 
 /** `value` must not be NULL. */
 export function postgresBinary(value: Value, type: SqlType): Buffer {
+  if (type.kind === 'text' && type.variant === 'jsonpath') return postgresBinary(value, { kind: 'jsonb' })
   switch (type.kind) {
     case 'boolean':
       return Buffer.of(value === true ? 1 : 0)
@@ -156,6 +157,8 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
   const type = asPostgresType(given)
   const sized = (size: number): Buffer => (bytes.length === size ? bytes : invalid(type))
   const ofText = (text: string): Value => readPostgresText(text, given, 'UTC')
+  if (type.kind === 'jsonb' || (type.kind === 'text' && type.variant === 'jsonpath'))
+    return bytes[0] === JSONB_VERSION ? ofText(textOfUtf8(bytes.subarray(1))) : invalid(type)
   switch (type.kind) {
     case 'boolean':
       return sized(1)[0] !== 0
@@ -192,8 +195,6 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
       }
     case 'uuid':
       return ofText(sized(16).toString('hex'))
-    case 'jsonb':
-      return bytes[0] === JSONB_VERSION ? ofText(textOfUtf8(bytes.subarray(1))) : invalid(type)
     case 'inet':
       return ofText(inetText(bytes) ?? invalid(type))
     case 'vector':

@@ -55,6 +55,7 @@ const ROWS: readonly (readonly [number, number, string, string, number, string, 
   [2278, 0, 'void', 'void', 4, 'P', plain('void')],
   [2950, 2951, 'uuid', 'uuid', 16, 'U', plain('uuid')],
   [3802, 3807, 'jsonb', 'jsonb', -1, 'U', plain('jsonb')],
+  [4072, 4073, 'jsonpath', 'jsonpath', -1, 'U', plain('text', 'jsonpath')],
   [4089, 4090, 'regnamespace', 'regnamespace', 4, 'N', plain('oid', 'regnamespace')],
   [4096, 4097, 'regrole', 'regrole', 4, 'N', plain('oid', 'regrole')],
 ]

@@ -1,7 +1,7 @@
 /** PostgreSQL's cast table: which types convert to which, and in what context. */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import type { SqlType, TypeKind } from '../sql-type.ts'
+import { isJsonPath, type SqlType, type TypeKind } from '../sql-type.ts'
 import { asPostgresType, builtinOf } from './builtin-types.ts'
 
 /** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
@@ -53,6 +53,8 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
     return VECTOR_ELEMENTS.includes(from.element.kind) ? 'assignment' : null
   if (from.kind === 'vector' && to.kind === 'array') return to.element.kind === 'real' ? 'implicit' : null
   if (from.kind === 'enum' && to.kind === 'enum') return from.oid === to.oid ? 'implicit' : null
+  if (isJsonPath(from) !== isJsonPath(to))
+    return categoryOf(to) === 'S' ? 'assignment' : categoryOf(from) === 'S' ? 'explicit' : null
   if (from.kind === 'text' && to.kind === 'text') {
     if (to.variant === undefined || to.variant === from.variant) return 'implicit'
     return to.variant === 'char' || from.variant === 'char' || from.variant === 'name'
@@ -165,5 +167,7 @@ export function postgresCommonType(
 export function isComparable(given: SqlType): boolean {
   const type = asPostgresType(given)
   if (type.kind === 'record') return type.fields.every((field) => isComparable(field.type))
-  return type.kind === 'array' ? isComparable(type.element) : type.kind !== 'json' && type.kind !== 'void'
+  return type.kind === 'array'
+    ? isComparable(type.element)
+    : type.kind !== 'json' && type.kind !== 'void' && !isJsonPath(type)
 }

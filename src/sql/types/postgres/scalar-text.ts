@@ -6,6 +6,7 @@ import { readInet } from '../inet.ts'
 import { type IntegerKind, integerNames, integerOf } from '../integer.ts'
 import type { EnumType, TypeVariant } from '../sql-type.ts'
 import { type Integer, LONGEST_SHORT_TEXT, shortened } from '../value.ts'
+import { readJsonPath } from './jsonpath/canonical.ts'
 
 function invalid(type: string, text: string): SqlFailure {
   return new SqlFailure('INVALID_TEXT', [type, shortened(text)])
@@ -97,6 +98,8 @@ export function readString(text: string, variant: TypeVariant | undefined): stri
   switch (variant) {
     case 'bpchar':
       return withoutPadding(text)
+    case 'jsonpath':
+      return readJsonPath(text)
     case 'name':
       return clipped(text, NAME_BYTES)
     case 'char':

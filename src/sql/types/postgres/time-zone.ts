@@ -39,6 +39,40 @@ const ABBREVIATIONS: ReadonlyMap<string, number> = new Map(
     }),
 )
 
+/** The other abbreviations of that set stand for a zone, whose offset has changed over time. */
+const ZONE_ABBREVIATIONS: ReadonlyMap<string, string> = new Map(
+  `america/argentina/buenos_aires art arst, america/asuncion pyt, america/caracas vet, america/guyana gyt,
+  america/santiago clt, antarctica/davis davt, antarctica/mawson mawt, asia/anadyr anast anat, asia/ashgabat tmt,
+  asia/baku azst azt, asia/bishkek kgt, asia/colombo lkt, asia/irkutsk irkst irkt, asia/kamchatka petst pett,
+  asia/krasnoyarsk krast krat, asia/magadan magst magt, asia/novosibirsk novst novt, asia/omsk omsst omst,
+  asia/singapore sgt, asia/tbilisi gest get, asia/ulaanbaatar ulat, asia/vladivostok vlast vlat, asia/yakutsk yakst
+  yakt, asia/yekaterinburg yekt, asia/yerevan amst, atlantic/stanley fkst fkt, australia/lord_howe lhdt,
+  europe/volgograd volt, indian/chagos iot, pacific/easter easst east, pacific/fakaofo tkt, pacific/kiritimati lint,
+  pacific/kosrae kost, pacific/niue nut, pacific/rarotonga ckt`
+    .split(',')
+    .flatMap((group) => {
+      const [zone = '', ...names] = group.trim().split(/\s+/)
+      return names.map((name) => [name, zone] as const)
+    }),
+)
+
+/** In lower case. */
+export function zoneAbbreviations(): string[] {
+  return [...ABBREVIATIONS.keys(), ...ZONE_ABBREVIATIONS.keys(), MOSCOW_STANDARD.name].sort()
+}
+
+/** Unlike Europe/Moscow, MSK has no summer time. It was an hour ahead between these times. */
+const [MSK_AHEAD, MSK_BACK] = [
+  daysOf(2011, 3, 26) * DAY_SECONDS + 23 * 3600,
+  daysOf(2014, 10, 25) * DAY_SECONDS + 22 * 3600,
+]
+const MOSCOW_STANDARD: TimeZone = {
+  name: 'msk',
+  isFixed: false,
+  offsetAt: (utc) => (utc >= MSK_AHEAD && utc < MSK_BACK ? 4 : 3) * 3600,
+  abbreviationAt: () => 'MSK',
+}
+
 function fixedZone(name: string, offset: number, abbreviation: string): TimeZone {
   return { name, isFixed: true, offsetAt: () => offset, abbreviationAt: () => abbreviation }
 }
@@ -205,7 +239,10 @@ function fixedZoneNamed(lower: string, hasAbbreviations: boolean): TimeZone | nu
 
 function findZone(name: string, hasAbbreviations: boolean): TimeZone | null {
   const lower = lowerName(name)
-  const zone = fixedZoneNamed(lower, hasAbbreviations) ?? namedZone(lower)
+  if (hasAbbreviations && lower === MOSCOW_STANDARD.name) return MOSCOW_STANDARD
+  const zone =
+    fixedZoneNamed(lower, hasAbbreviations) ??
+    namedZone((hasAbbreviations && ZONE_ABBREVIATIONS.get(lower)) || lower)
   if (zone !== null || !/^[a-z]{3,}[+-]?[\d:]+[a-z]{3}/.test(lower)) return zone
   throw new SqlFailure('NOT_SUPPORTED', [
     `the POSIX time zone "${name}" with daylight-saving rules`,

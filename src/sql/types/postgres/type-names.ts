@@ -42,7 +42,7 @@ const builtins: ReadonlyMap<string, SqlType> = new Map(
 )
 
 const UNSUPPORTED: ReadonlySet<string> = new Set(
-  `timetz money cidr macaddr macaddr8 bit varbit xml jsonpath tsvector tsquery point line lseg box path polygon circle
+  `timetz money cidr macaddr macaddr8 bit varbit xml tsvector tsquery point line lseg box path polygon circle
   int4range int8range numrange tsrange tstzrange daterange int4multirange int8multirange nummultirange tsmultirange
   tstzmultirange datemultirange pg_lsn pg_snapshot txid_snapshot xid xid8 cid tid aclitem refcursor regprocedure
   regoper regoperator regconfig regdictionary regcollation citext hstore ltree halfvec sparsevec`.split(

@@ -1,12 +1,14 @@
-/** SQL/JSON paths in lax mode, made of accessors only: $.a."b c"[0][last][*].* */
+/**
+ * The path functions of cluster version 12, which stored expressions refer to. They take a path as text, in lax mode
+ * and made of accessors only: $.a."b c"[0][last][*].*
+ */
 
-import { SqlFailure } from '../../errors/failure.ts'
-import { isJson } from '../../types/json.ts'
-import { type JsonTree, parseTree, sortedMembers, treeText, unquote } from '../../types/json-tree.ts'
-import { type Jsonb, nestedJsonb } from '../../types/jsonb.ts'
-import { shortened } from '../../types/value.ts'
-import { define, type SqlFunction, signature, strict } from '../function.ts'
-import { defineSet, type SetFunction } from '../set-function.ts'
+import { SqlFailure } from '../../../errors/failure.ts'
+import { isJson } from '../../../types/json.ts'
+import { type JsonTree, parseTree, sortedMembers, treeText, unquote } from '../../../types/json-tree.ts'
+import { type Jsonb, nestedJsonb } from '../../../types/jsonb.ts'
+import { shortened } from '../../../types/value.ts'
+import { define, type SqlFunction, strict } from '../../function.ts'
 
 type Accessor = (item: JsonTree) => readonly JsonTree[]
 
@@ -38,7 +40,8 @@ function element(written: string): Accessor {
     written === 'last' ? elementsOf(item).slice(-1) : elementsOf(item).slice(+written, +written + 1)
 }
 
-function parsePath(path: string): readonly Accessor[] {
+/** Null for any other path. */
+export function accessorsOf(path: string): readonly Accessor[] | null {
   const accessors: Accessor[] = []
   let at = path.length > LONGEST_PATH ? undefined : START.exec(path)?.[0].length
   while (at !== undefined && at < path.length && accessors.length < MOST_ACCESSORS) {
@@ -48,7 +51,12 @@ function parsePath(path: string): readonly Accessor[] {
     accessors.push(key === undefined ? element(index) : member(key))
     at += all.length
   }
-  if (at === path.length) return accessors
+  return at === path.length ? accessors : null
+}
+
+function parsePath(path: string): readonly Accessor[] {
+  const accessors = accessorsOf(path)
+  if (accessors !== null) return accessors
   const hint = 'a path may use the accessors .key, .*, [n], [last] and [*]'
   throw new SqlFailure('NOT_SUPPORTED', [`the JSON path ${shortened(path)}`, hint])
 }
@@ -63,21 +71,7 @@ function jsonbOfTree(tree: JsonTree | undefined): Jsonb | null {
 
 const searching = { steps: { call: 5_000, character: 60 } }
 
-function refused(number: number, names: string, parameters: string, what: string): SqlFunction {
-  const refuse = (): never => {
-    throw new SqlFailure('NOT_SUPPORTED', [what, ''])
-  }
-  return define(number, names, [signature(parameters, refuse)], refuse, { isFrozen: false })
-}
-
-export const pathFunctions: readonly SqlFunction[] = [
-  refused(1373, '@@,jsonb_path_match', 'jsonb text -> boolean', 'a JSON path predicate'),
-  refused(
-    1374,
-    'jsonb_path_exists,jsonb_path_query_first,jsonb_path_query_array',
-    'jsonb text jsonb [boolean] -> jsonb',
-    'a JSON path with variables',
-  ),
+export const accessorPathFunctions: readonly SqlFunction[] = [
   define(
     1370,
     'jsonb_path_exists,@?',
@@ -100,11 +94,3 @@ export const pathFunctions: readonly SqlFunction[] = [
     searching,
   ),
 ]
-
-export const pathQuery: SetFunction = defineSet(
-  'jsonb_path_query',
-  'jsonb text -> jsonb',
-  function* ([value, path]: readonly [Jsonb, string]) {
-    for (const item of query(value, path)) yield [jsonbOfTree(item)]
-  },
-)
