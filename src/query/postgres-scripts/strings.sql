@@ -122,3 +122,5 @@ FROM unnest('{0,1,4,7,9,10,11,12,30}'::int[]) n, left('jobs:größe:0123456789ab
 --> 30 | 2146373302 | -4462103034189640010 | 8992977339503625958
 SELECT 'B' ~<~ 'a', 'a'::varchar ~<=~ 'a', 'é' ~>~ 'z', 'a'::char(3) ~>=~ 'a ', 'b' ~<~ ANY (ARRAY['a', 'c']);
 SELECT 1 ~<~ 2;
+SELECT U&'#0041##\' UESCAPE '#' AS U&"*0062" uescape '*', '\132'::"char";
+SELECT U&'a' UESCAPE 'f';

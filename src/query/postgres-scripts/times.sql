@@ -156,3 +156,4 @@ SELECT current_timestamp(3), localtimestamp(0), localtime(2), current_date WHERE
 SELECT (date '2001-02-16', date '2001-12-21') OVERLAPS (date '2001-10-30', date '2002-10-30') AS a, (date '2001-02-16', interval '100 days') OVERLAPS (date '2001-10-30', date '2002-10-30') AS b, (time '1:00', time '2:00') OVERLAPS (time '2:00', NULL::time) AS c, (now(), now()) OVERLAPS (now(), now()) AS d;
 --> a boolean | b boolean | c boolean | d boolean
 --> t | f | NULL | t
+SELECT to_timestamp('2024 59.99765', 'YYYY SS.FF' || n), to_char(27, '\"99\"') FROM generate_series(2, 3) n;

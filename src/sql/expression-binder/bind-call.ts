@@ -26,7 +26,7 @@ import {
   resultOf,
 } from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
-import { coerce } from './coerce.ts'
+import { coerce, condition } from './coerce.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { comparable, withText } from './json-operands.ts'
 import { resolve } from './overloads.ts'
@@ -157,6 +157,17 @@ export function orderBy(
   return { expression, isDescending, nullsFirst: nullsFirst ?? isDescending }
 }
 
+/** Repeats the fraction of a percentile outside the aggregate, where it may use only the keys of the group. */
+function ofGroup(percentile: Expression, fraction: Expression): Expression {
+  const { type } = percentile
+  const args: Expression[] = [
+    condition(FUNCTION.isNull, [fraction]),
+    { kind: 'constant', type, value: null },
+    percentile,
+  ]
+  return { kind: 'call', type, function: FUNCTION.case, args }
+}
+
 function bindAggregate(binder: Binder, named: readonly AggregateFunction[], syntax: CallSyntax): Expression {
   const { name, isDistinct, isWithinGroup, at } = syntax
   const { scope } = binder
@@ -198,7 +209,9 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
     const hint = `use ${name}(…) WITHIN GROUP (ORDER BY …)`
     throw new SqlFailure('NOT_SUPPORTED', [`ORDER BY in the arguments of ${name}`, hint], at)
   }
-  if (isOrderedSet && !cast.slice(1).every(isRowIndependent)) throw new SqlFailure('SHARE_OF_ROW', [name], at)
+  const fraction = isOrderedSet ? bound.slice(1).find((arg) => !isRowIndependent(arg)) : undefined
+  if (fraction !== undefined && !(isWithinGroup && scope.inputs.environment.dialect === 'postgres'))
+    throw new SqlFailure('SHARE_OF_ROW', [name], at)
   const aggregate: Aggregate = {
     aggregate: found.callee,
     type: returnedType(resultOf(found.signature, cast, scope.inputs)),
@@ -213,6 +226,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
         ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
         : syntax.order.map((key) => orderBy(comparable(inner.bind(key.expression), scope.inputs), key)),
   }
-  const result = scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)
+  const value = scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)
+  const result = fraction === undefined ? value : ofGroup(value, binder.copy(fraction, at))
   return cast[0] === typed[0] ? result : withText(result, must(typed[0], 'argument').type)
 }

@@ -55,6 +55,8 @@ export interface AggregateFunction {
   readonly dependsOnOrder: boolean
   /** An ordered-set aggregate: its first argument arrives sorted, as WITHIN GROUP (ORDER BY …) specifies. */
   readonly isOrderedSet: boolean
+  /** False if only the gateway node may evaluate it. */
+  readonly isFrozen?: boolean
   /** Returns a factory that creates one collector per group. */
   readonly collectors: (call: Pick<Aggregate, 'type' | 'args'>) => () => Collector
 }

@@ -84,6 +84,13 @@ export class Covariance implements Collector {
     this.#xy += distanceX * distanceY * scale
   }
 
+  /** As in PostgreSQL, the sums of products become NaN with any value that is not finite, even the first. */
+  spreadNaN(y: number, x: number): void {
+    this.#xx += x - x
+    this.#yy += y - y
+    this.#xy += x - x + (y - y)
+  }
+
   result(): Value {
     if (this.#count === 0) return this.#emptyResult
     const [x, y, xx, yy, xy] = [this.#sumX, this.#sumY, this.#xx, this.#yy, this.#xy]

@@ -69,6 +69,7 @@ const DOLLAR_TAG = /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/y
 const NON_SQL_OPERATOR_CHARS = /[~!@#^&|`?%]/
 const OPERATOR_MAX = 63
 const LOOKALIKES = /[\u00a0\u00ab\u00bb\u2000-\u206f\u3000\ufeff]/
+const ESCAPE_CLAUSE = /\s*uescape\s*'[!-&(-~]'(?!')/iy
 
 export class SqlTokens {
   text = ''
@@ -221,11 +222,19 @@ export class SqlTokens {
     }
     // U&'…' and U&"…". In `classic`, that is a column u and an operator.
     if (next === AMPERSAND && end === from + 1 && (first | 32) === 117 && this.dialect === 'postgres') {
-      if (this.text.charCodeAt(end + 1) === QUOTE) return this.#add(TEXT, this.#quoted(end + 1, false))
-      if (this.text.charCodeAt(end + 1) === DOUBLE_QUOTE) return this.#add(QUOTED_NAME, this.#name(end + 1))
+      if (this.text.charCodeAt(end + 1) === QUOTE)
+        return this.#add(TEXT, this.#afterEscapeClause(this.#quoted(end + 1, false)))
+      if (this.text.charCodeAt(end + 1) === DOUBLE_QUOTE)
+        return this.#add(QUOTED_NAME, this.#afterEscapeClause(this.#name(end + 1)))
     }
     if (this.#hasNonAscii) this.#checkLookalikes(from, end)
     return this.#add(WORD, end)
+  }
+
+  /** UESCAPE '!' is part of the token before it. */
+  #afterEscapeClause(end: number): number {
+    ESCAPE_CLAUSE.lastIndex = end
+    return ESCAPE_CLAUSE.test(this.text) ? ESCAPE_CLAUSE.lastIndex : end
   }
 
   /** Rejects the typographic quotes and spaces that editors and web pages insert, which would lex as letters. */

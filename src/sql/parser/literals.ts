@@ -30,24 +30,35 @@ function stringOf(text: string, token: number, dialect: Dialect): string {
   const first = text[0]
   if (first === "'") return piecesOf(text, 0)
   if (first === '$') return text.slice(text.indexOf('$', 1) + 1, text.lastIndexOf('$', text.length - 2))
-  if (text[1] === '&') return withoutUnicodeEscapes(piecesOf(text, 2), token)
+  if (text[1] === '&') return withoutUnicodeEscapes(text, (quoted) => piecesOf(quoted, 2), token)
   return first === 'e' || first === 'E' ? withoutEscapes(text, token, dialect) : piecesOf(text, 1)
 }
 
 /** Decodes "a""b" or U&"a\0062". */
 export function unquoteName(text: string, token: number): string {
-  const name = text.slice(text.indexOf('"') + 1, -1).replaceAll('""', '"')
-  return text[0] === '"' ? name : withoutUnicodeEscapes(name, token)
+  return text[0] === '"' ? nameOf(text) : withoutUnicodeEscapes(text, nameOf, token)
 }
 
-function withoutUnicodeEscapes(text: string, token: number): string {
-  const decoded = text.replace(/\\(?:\\|([\da-f]{4})|\+([\da-f]{6}))?/gi, (escaped, short, long) => {
-    if (escaped === '\\\\') return '\\'
-    const code = Number.parseInt(short ?? long, 16)
-    return code > 0 && code <= 0x10ffff
-      ? String.fromCodePoint(code)
-      : fail('invalid Unicode escape', escaped, '', token)
-  })
+function nameOf(quoted: string): string {
+  return quoted.slice(quoted.indexOf('"') + 1, -1).replaceAll('""', '"')
+}
+
+/** `text` may end in a UESCAPE clause. */
+function withoutUnicodeEscapes(text: string, contentOf: (quoted: string) => string, token: number): string {
+  const [clause = '', mark = '\\'] = /(?<=['"])\s*uescape\s*'([^'])'$/i.exec(text) ?? []
+  if (/[\da-f+"]/i.test(mark)) fail('invalid Unicode escape character', mark, '', token)
+  const sign = `\\x${mark.charCodeAt(0).toString(16)}`
+  const escapes = new RegExp(`${sign}(?:${sign}|([\\da-fA-F]{4})|\\+([\\da-fA-F]{6}))?`, 'g')
+  const decoded = contentOf(text.slice(0, text.length - clause.length)).replace(
+    escapes,
+    (escaped, short, long) => {
+      if (escaped === mark + mark) return mark
+      const code = Number.parseInt(short ?? long, 16)
+      return code > 0 && code <= 0x10ffff
+        ? String.fromCodePoint(code)
+        : fail('invalid Unicode escape', escaped, '', token)
+    },
+  )
   return isWellFormed(decoded) ? decoded : fail('invalid Unicode surrogate pair', '', '', token)
 }
 

@@ -16,6 +16,7 @@ import {
 import type { Aggregate } from '../functions/aggregate.ts'
 import { aggregateFunctions } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { isTemporal } from '../types/postgres/time-values.ts'
 import { writeType } from '../types/type-codec.ts'
 import { writeOptional, writeValues } from '../write-format/codec.ts'
@@ -106,6 +107,7 @@ class QueryEncoder {
 
   readonly #aggregate = ({ aggregate, type, args, isDistinct, filter, order }: Aggregate): void => {
     const { writer } = this
+    if (aggregate.isFrozen === false) this.isComplete = false
     const prefix = aggregateFunctions.includes(aggregate) ? '' : POSTGRES_PREFIX
     writer.text(prefix + must(aggregate.names[0], 'name of an aggregate'))
     writeType(writer, type)
@@ -142,7 +144,12 @@ class QueryEncoder {
 /** Replicas cannot evaluate it, but it has one value for the whole statement. */
 function isComputedAhead(part: Expression): boolean {
   // The gateway reads more forms of literals than replicas do, such as 'now'.
-  if (part.kind === 'call' && part.function !== FUNCTION.cast && isLiteral(part) && isTemporal(part.type))
+  if (
+    part.kind === 'call' &&
+    part.function !== FUNCTION.cast &&
+    isLiteral(part) &&
+    (isTemporal(part.type) || postgresTypeText(part.type).startsWith('"char"'))
+  )
     return true
   return !isFrozen(part) && !isVolatile(part) && columnsOf(part).size === 0
 }

@@ -25,7 +25,7 @@ import {
   continuousPercentile,
   discretePercentile,
 } from '../ordered-values.ts'
-import { Variance } from '../statistics.ts'
+import { type Covariance, Variance } from '../statistics.ts'
 import { Elements } from './arrays.ts'
 import { checked } from './floats.ts'
 
@@ -191,6 +191,18 @@ class Percentiles implements Collector {
   }
 }
 
+function withSpreadNaN(classic: AggregateFunction): AggregateFunction {
+  const collectors: AggregateFunction['collectors'] = (call) => () => {
+    const sums = classic.collectors(call)() as Covariance
+    const add = (y: Value, x: Value): void => {
+      sums.add(y, x)
+      if (x !== null) sums.spreadNaN(y as number, x as number)
+    }
+    return { add, result: () => sums.result(), heldBytes: 0 }
+  }
+  return { ...classic, collectors, isFrozen: false }
+}
+
 const SORTED = { dependsOnOrder: true, isOrderedSet: true }
 
 const percentiles: readonly AggregateFunction[] = [
@@ -224,6 +236,9 @@ export const numberAggregates: readonly AggregateFunction[] = [
   ),
   defineAggregate('avg,mean', `${NUMBERS}, interval -> interval`, meanOf),
   ...percentiles,
+  ...aggregateFunctions
+    .filter(({ names }) => /^(?:covar_|corr$|regr_)/.test(names[0] ?? ''))
+    .map(withSpreadNaN),
   extreme('max', 1),
   extreme('min', -1),
   variance('stddev,stddev_samp', 1, true),

@@ -1,12 +1,20 @@
 /** Formatting functions of the `postgres` dialect: to_char, to_date, to_timestamp and to_number. */
 
 import { dateOf } from '../../../lib/calendar.ts'
+import { TEMPLATES_LEVEL } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { instantOf, localTime, secondsOf, timestampAt } from '../../types/postgres/time-values.ts'
+import type { Evaluate } from '../../expression/expression.ts'
+import {
+  instantOf,
+  localTime,
+  secondsOf,
+  timestampAt,
+  withTimePrecision,
+} from '../../types/postgres/time-values.ts'
 import { offsetText, sessionZone, type TimeZone } from '../../types/postgres/time-zone.ts'
 import { HOUR, isFiniteTimestamp, MINUTE, SECOND, splitMicros, twoDigits } from '../../types/times.ts'
 import type { Decimal, Integer, Interval } from '../../types/value.ts'
-import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'
+import { type CompileCall, define, type FunctionChoice, type SqlFunction, strict } from '../function.ts'
 import { ordinal, patterns, type TemplatePiece } from '../to-char.ts'
 import { byTemplate, roundedDecimal, roundedDouble } from '../to-char-number.ts'
 import { readByTemplate } from './time-scan.ts'
@@ -108,11 +116,44 @@ const instantToChar = strict((value: Integer, template: string, zone: string) =>
   timestampToChar(value, template, sessionZone(zone)),
 )
 const toDate = strict((text: string, template: string) => readByTemplate(text, template).days)
-const toTimestamp = strict((text: string, template: string, zone: string) => {
+
+function timestampOf(text: string, template: string, zone: string): Integer {
   const { days, micros, offset } = readByTemplate(text, template)
   const time = timestampAt(days, micros - (offset ?? 0) * SECOND)
   return offset === null ? instantOf(time, sessionZone(zone)) : time
+}
+
+const toRoundedTimestamp = strict((text: string, template: string, zone: string) => {
+  const modifiers = templateParts(template).flatMap((part) =>
+    'name' in part && ROUNDING.test(part.name) ? [Number(part.name[2])] : [],
+  )
+  return withTimePrecision(timestampOf(text, template, zone), { kind: 'datetime', modifiers })
 })
+
+const ROUNDING = /FF[1-5]/i
+const ESCAPED_QUOTE = /\\"/
+
+/** Calls whose template may match `affected` go to the function `number`, once all replicas have it. */
+function corrected(released: SqlFunction, number: number, affected: RegExp): SqlFunction {
+  const bindsAs: FunctionChoice = (template, clusterVersion) =>
+    clusterVersion >= TEMPLATES_LEVEL && (template === null || affected.test(template))
+      ? number
+      : released.number
+  return { ...released, bindsAs }
+}
+
+/** Adds the version of to_char() in which a backslash also escapes a double quote outside quoted text. */
+function withEscapedQuotes(number: number, released: SqlFunction): SqlFunction[] {
+  const compile: CompileCall = (call, [value, template]) =>
+    released.compile(call, [
+      value as Evaluate,
+      (row, frame) =>
+        (template?.(row, frame) as string | null)?.replace(/"(?:[^"\\]|\\.)*"?|(\\")/gs, (all, bare) =>
+          bare ? `"${all}"` : all,
+        ) ?? null,
+    ])
+  return [corrected(released, number, ESCAPED_QUOTE), { ...released, number, names: [], compile }]
+}
 
 function numberToChar<Kind>(round: Parameters<typeof byTemplate<Kind>>[0]): CompileCall {
   return byTemplate(round, checkNumberTemplate)
@@ -128,12 +169,27 @@ export const timeFormats: readonly SqlFunction[] = [
   ...defineZoned([1575, 1675], 'to_char', 'datetime text -> text', instantToChar, SLOW),
   define(1576, 'to_char', 'timestamp text -> text', localToChar, SLOW),
   define(1577, 'to_char', 'interval text -> text', strict(intervalToChar), SLOW),
-  define(1578, 'to_char', 'numeric text -> text', numberToChar<Decimal>(roundedDecimal), SLOW),
-  define(1579, 'to_char', 'int text -> text, bigint text -> text', integerToChar, SLOW),
-  define(1580, 'to_char', 'double text -> text', numberToChar(roundedDouble), {
-    steps: { call: 35_000, character: 100 },
-  }),
+  ...withEscapedQuotes(
+    3330,
+    define(1578, 'to_char', 'numeric text -> text', numberToChar<Decimal>(roundedDecimal), SLOW),
+  ),
+  ...withEscapedQuotes(
+    3331,
+    define(1579, 'to_char', 'int text -> text, bigint text -> text', integerToChar, SLOW),
+  ),
+  ...withEscapedQuotes(
+    3332,
+    define(1580, 'to_char', 'double text -> text', numberToChar(roundedDouble), {
+      steps: { call: 35_000, character: 100 },
+    }),
+  ),
   define(1581, 'to_date', 'text text -> date', toDate, SLOW),
-  ...defineZoned([1582, 1682], 'to_timestamp', 'text text -> datetime', toTimestamp, SLOW),
+  ...defineZoned([1582, 1682], 'to_timestamp', 'text text -> datetime', strict(timestampOf), SLOW).map(
+    (each) => corrected(each, 3333, ROUNDING),
+  ),
+  ...defineZoned([3333, 3334], 'to_timestamp', 'text text -> datetime', toRoundedTimestamp, {
+    ...SLOW,
+    isSpecialForm: true,
+  }),
   define(1583, 'to_number', 'text text -> numeric', strict(toNumber), SLOW),
 ]

@@ -42,6 +42,8 @@ function convert(
   settings: TextSettings = { timeZone: 'UTC' },
 ): Value {
   const { timeZone } = settings
+  if (from.kind === 'unknown' && to.kind === 'text' && to.variant === 'char' && !settings.isReplicated)
+    return readPostgresText(value as string, to, timeZone)
   if (to.kind === 'text') return readString(toText(value, from, to, settings), to.variant)
   if (from.kind === 'text' && from.variant === 'char') return (value as string).charCodeAt(0) || 0
   if (to.kind === 'embedding' || to.kind === 'file') return toClassic(value, from, to)

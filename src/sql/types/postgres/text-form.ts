@@ -90,6 +90,8 @@ export function readPostgresText(
   const type = asPostgresType(given)
   switch (type.kind) {
     case 'text':
+      if (type.variant === 'char' && !settings?.isReplicated && /^\\[0-3][0-7]{2}$/.test(text))
+        return readString(String.fromCharCode(Number.parseInt(text.slice(1), 8)).replace('\0', ''), 'char')
       return readString(checkNoNul(text), type.variant)
     case 'smallint':
     case 'int':
