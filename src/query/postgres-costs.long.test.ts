@@ -91,3 +91,15 @@ test('Q8: a write whose returned arrays or padding no frontend could send has no
   assert.match(await outcome('DELETE FROM t RETURNING s::char(9000000)'), /queryBytes/)
   assert.equal(await outcome('SELECT FROM t'), 'SELECT 9')
 })
+
+test('Q8: the work, the result and the depth of a JSON path are limited', async () => {
+  const outcome = await sessionWith(...TABLE)
+  const update = (document: string, path: string): Promise<string> =>
+    outcome(`UPDATE t SET s = jsonb_path_query_array(to_jsonb(${document}), '${path}', '{}', true)`)
+  assert.match(await update('id', `$${'[0, 0]'.repeat(60)}.x`), /sqlCallSteps/)
+  assert.match(await update('repeat(s, 100000)', `$${'[0, 0]'.repeat(10)}`), /sqlCallSteps/)
+  assert.equal(await update('id', `$${'[0]'.repeat(120)}`), 'UPDATE 1')
+  for (const path of ['('.repeat(5000), `1${'+1'.repeat(5000)}`, `$${'.a'.repeat(5000)}`])
+    assert.match(await update('id', path), /sqlJsonPathDepth/)
+  assert.match(await update('id', `$[${list(100, () => '1e999')}]`), /sqlJsonPathLength/)
+})

@@ -11,7 +11,9 @@ import { realClock } from '../../testing/frontends/real-clock.ts'
 import { exchangeDifferences } from '../../testing/postgres/exchanges.ts'
 import {
   bind,
+  COPY_DONE,
   cancelRequest,
+  copyData,
   describe,
   exchange,
   execute,
@@ -96,6 +98,19 @@ test('a parameter is never read in a time zone that its pipeline has replaced', 
   const { client } = await withTable(t)
   const sent = [run('BEGIN'), run("SET TIME ZONE 'Asia/Tokyo'"), run('SELECT $1::timestamptz', '2020-01-01')]
   assert.match(await exchange(client, ...sent, run('COMMIT'), SYNC), /D\(2020-01-01 00:00:00\+09\)/)
+})
+
+test('parameters, rows and COPY follow the interval style and the time of the transaction', async (t) => {
+  const { client } = await withTable(t)
+  const setup = query('SET intervalstyle = sql_standard; CREATE TABLE s (i interval, t timestamptz)')
+  assert.match(await exchange(client, setup), /S\(IntervalStyle,sql_standard\)/)
+  await exchange(client, query('BEGIN; COPY s FROM STDIN CSV'), copyData('-1 2:00,now\n'), COPY_DONE)
+  const select = run('SELECT i FROM s WHERE i = $1 AND t = $2 AND t = now()', '-1 2:00', 'now')
+  assert.match(await exchange(client, select, SYNC), /D\(-1 2:00:00\)/)
+  assert.match(
+    await exchange(client, query('SET intervalstyle = iso_8601; COPY s (i) TO STDOUT')),
+    /P-1DT-2H/,
+  )
 })
 
 test('others are served during a long Query or pipeline of statements that never wait', async (t) => {

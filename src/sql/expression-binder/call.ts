@@ -2,7 +2,6 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
-import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -13,7 +12,7 @@ import {
   parameterAt,
   type SqlFunction,
 } from '../functions/function.ts'
-import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import {
   aggregatesNamed,
   callableNames,
@@ -39,6 +38,7 @@ import {
   dialectFor,
   resolveUnknown,
 } from './coerce.ts'
+import { numberFor } from './function-choice.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
@@ -160,34 +160,6 @@ export function callOf(
     asElapsedTime(call, inputs) ??
     withZone(call, inputs.environment.timeZone, (argument) => constantOf(cast[argument], inputs))
   )
-}
-
-/** Units of the cost meter for each character of a pattern that is inspected while binding. */
-const PATTERN_COST = 1_000
-/** A cast to one of these does not change what a pattern means. */
-const KEEPING_TEXT = ['text', 'character varying', 'jsonpath']
-
-function numberFor(
-  { bindsAs, number }: SqlFunction,
-  args: readonly Expression[],
-  inputs: StatementInputs,
-): number {
-  if (bindsAs === undefined) return number
-  const [{ clusterVersion }, count] = [inputs.environment, args.length]
-  const choose = (value: Value): number =>
-    bindsAs(typeof value === 'string' ? value : null, clusterVersion, count)
-  let pattern = args[1]
-  while (
-    pattern?.kind === 'call' &&
-    CASTS.has(pattern.function) &&
-    KEEPING_TEXT.includes(postgresTypeText(pattern.type))
-  )
-    pattern = pattern.args[0]
-  if (pattern?.kind !== 'value' || pattern.isOuter === true) return choose(null)
-  inputs.meter.charge(
-    PATTERN_COST * Math.min(String(inputs.values[pattern.index]).length, limits.sqlJsonPathLength),
-  )
-  return assume(inputs, pattern.index, choose) as number
 }
 
 export function resultOf(

@@ -1,0 +1,39 @@
+/** Calls keep their released function where it is right, and replicas get a newer one only with its cluster version. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { boundExpression } from '../../testing/sql/expressions.ts'
+import { POSTGRES } from '../environment.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { isStored, testOfInputs } from '../planner/index-matching.ts'
+import { TEXT } from '../types/sql-type.ts'
+
+test('Q2: the function of a call follows from its pattern and the cluster version', () => {
+  for (const [text, ...wanted] of [
+    [`'1'::jsonb @? '$.a'`, 1370, 1370],
+    [`'1'::jsonb @? ('$.' || 'a')`, 1370, 1370],
+    [`'1'::jsonb @? '$ ? (@ > 1)'`, 3311, 3310],
+    [`'1'::jsonb @? '$ like_regex "a"'`, 3311, 3311],
+    [`to_timestamp('1', 'US')`, 1582, 1582],
+    [`to_timestamp('1', 'FF3')`, 1582, 3333],
+  ] as const) {
+    const numberAt = (clusterVersion: number): number =>
+      (boundExpression(text, [], undefined, { ...POSTGRES, clusterVersion }).expression as CallExpression)
+        .function
+    assert.deepEqual([16, 17].map(numberAt), wanted, text)
+  }
+})
+
+test('an index that holds its JSON path as written text still matches', () => {
+  const { expression, inputs } = boundExpression(`'1'::jsonb @? '$.a'`, [], undefined, POSTGRES)
+  const call = expression as CallExpression
+  const column: Expression = { kind: 'column', type: { kind: 'jsonb' }, column: 1 }
+  const query = { ...call, args: [column, ...call.args.slice(1)] }
+  const stored: Expression = {
+    ...call,
+    function: 1370,
+    args: [column, { kind: 'value', type: TEXT, index: 0 }],
+  }
+  const matches = (path: string): boolean =>
+    isStored(query, { expression: stored, values: [path] }, testOfInputs(inputs, null))
+  assert.deepEqual(['$.a', '$.b'].map(matches), [true, false])
+})
