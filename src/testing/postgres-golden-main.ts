@@ -4,6 +4,7 @@
  */
 
 import { writeFileSync } from 'node:fs'
+import { ENGINE_LEVEL } from '../engine/level.ts'
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
 import { POSTGRES } from '../sql/environment.ts'
@@ -23,9 +24,10 @@ const CALLS_PER_FUNCTION = 3
 const MAX_LINE_LENGTH = 500
 /** The outcome that stands for NULL. */
 const NULL = '00'
+const NEWEST = { ...POSTGRES, clusterVersion: ENGINE_LEVEL }
 
 const lines = goldenCalls(GOLDEN_POSTGRES_CALLS).map((call) =>
-  call.encoded === '' ? goldenLine(call.text, POSTGRES) : Object.values(call).join('\t'),
+  call.encoded === '' ? goldenLine(call.text, NEWEST) : Object.values(call).join('\t'),
 )
 const numbersOf = (line: string): number[] => functionsCalled(line.split('\t')[1] ?? '')
 const outermost = lines.map((line) => numbersOf(line)[0])
@@ -49,7 +51,7 @@ try {
     const calls = new RandomCalls(new SeededRandom(lines.length), client, new LocalSession())
     for (let left = Number(process.argv[2] ?? 10_000); left > 0; left--) {
       const { expression, isConfirmed } = await calls.next()
-      if (isConfirmed && !/SELECT|current_|"age"/.test(expression)) consider(goldenLine(expression, POSTGRES))
+      if (isConfirmed && !/SELECT|current_|"age"/.test(expression)) consider(goldenLine(expression, NEWEST))
     }
   })
 } finally {

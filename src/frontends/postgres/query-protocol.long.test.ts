@@ -113,6 +113,21 @@ test('parameters, rows and COPY follow the interval style and the time of the tr
   )
 })
 
+test("a cached plan reads 'now' again, and a default or view keeps it", async (t) => {
+  const { client } = await withTable(t)
+  const schema = `CREATE TABLE s (a timestamptz, b timestamptz DEFAULT now(), c timestamptz DEFAULT 'now');
+    CREATE VIEW v AS SELECT timestamptz 'now' AS d`
+  await exchange(client, query(schema))
+  for (let round = 0; round < 3; round++) {
+    await exchange(client, query('SELECT pg_sleep(0.003)'))
+    for (const text of [
+      "INSERT INTO s VALUES ('now') RETURNING a = b AND a = 'now' AND c < a",
+      "SELECT now() IN ('now', 'epoch') AND d < 'now' FROM v",
+    ])
+      assert.match(await exchange(client, query(text)), /D\(t\)/, text)
+  }
+})
+
 test('others are served during a long Query or pipeline of statements that never wait', async (t) => {
   const { client, frontend } = await withTable(t)
   const portals = Array.from({ length: 500 }, () => [bind(''), execute()]).flat()

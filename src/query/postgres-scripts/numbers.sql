@@ -99,5 +99,12 @@ SELECT 100 ^ 0.5, 1e4 ^ 0.25, 0.0 ^ 0.5, (-8) ^ 3.0, 1.0001 ^ 100000, 1123459.25
 --> ?column? numeric | ?column? numeric | ?column? numeric | ?column? numeric | ?column? numeric | float4 real | mod smallint | ?column? time without time zone
 --> 10.000000000000000 | 10.0000000000000000 | 0.0000000000000000 | -512.0000000000000000 | 22015.4560485521986457 | 1.1234592e+06 | 1 | 11:00:00
 SELECT covar_pop(2, x), regr_sxx(2, x), regr_syy(2, x) FROM (VALUES ('Infinity'::float8)) v (x);
+--> covar_pop double precision | regr_sxx double precision | regr_syy double precision
+--> NaN | NaN | 0
 SELECT f, percentile_cont(f) WITHIN GROUP (ORDER BY n) FROM generate_series(1, 5) n, unnest(ARRAY[0.5, 0.75]) f GROUP BY ROLLUP (f);
+--> f numeric | percentile_cont double precision
+--> 0.5 | 3
+--> 0.75 | 4
+--> NULL | NULL
 SELECT percentile_disc(n / 5.0) WITHIN GROUP (ORDER BY n) FROM generate_series(1, 5) n;
+--> error 42803

@@ -121,6 +121,12 @@ FROM unnest('{0,1,4,7,9,10,11,12,30}'::int[]) n, left('jobs:größe:0123456789ab
 --> 12 | -1216019061 | -5676729890623912565 | -6031521090612545444
 --> 30 | 2146373302 | -4462103034189640010 | 8992977339503625958
 SELECT 'B' ~<~ 'a', 'a'::varchar ~<=~ 'a', 'é' ~>~ 'z', 'a'::char(3) ~>=~ 'a ', 'b' ~<~ ANY (ARRAY['a', 'c']);
+--> ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean
+--> t | t | t | t | t
 SELECT 1 ~<~ 2;
+--> error 42883
 SELECT U&'#0041##\' UESCAPE '#' AS U&"*0062" uescape '*', '\132'::"char";
+--> b text | char "char"
+--> A#\ | Z
 SELECT U&'a' UESCAPE 'f';
+--> error 42601

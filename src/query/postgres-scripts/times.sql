@@ -157,3 +157,6 @@ SELECT (date '2001-02-16', date '2001-12-21') OVERLAPS (date '2001-10-30', date 
 --> a boolean | b boolean | c boolean | d boolean
 --> t | f | NULL | t
 SELECT to_timestamp('2024 59.99765', 'YYYY SS.FF' || n), to_char(27, '\"99\"') FROM generate_series(2, 3) n;
+--> to_timestamp timestamp with time zone | to_char text
+--> 2024-01-01 00:00:59.998+00 | " 27"
+--> 2024-01-01 00:01:00+00 | " 27"

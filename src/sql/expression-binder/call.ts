@@ -74,7 +74,16 @@ export function callOperator(
   const dialect = dialectOf(args, inputs)
   const callees = functionsNamed(name, dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')
-  if (known !== undefined && args.length === 2 && args.some(({ type }) => type.kind === 'unknown')) {
+  // An operator with an overload for `character` must not take its operands for text.
+  const isPadded = callees.some(({ signatures }) =>
+    signatures.some(({ parameters }) => parameters[1] === 'bpchar'),
+  )
+  if (
+    known !== undefined &&
+    !isPadded &&
+    args.length === 2 &&
+    args.some(({ type }) => type.kind === 'unknown')
+  ) {
     const declared = dialect === 'postgres' ? withoutModifiers(asPostgresType(known.type)) : known.type
     const type = declared.kind === 'text' ? TEXT : declared
     const assumed = args.map(() => type)

@@ -67,7 +67,8 @@ export class TermBuilder {
   typed(term: PrintedTerm, type: SqlType = TEXT): PrintedTerm {
     const { literal } = term
     if (literal === undefined || type.kind === 'unknown') return term
-    const isVerbatim = type.kind === 'text' || type.kind === 'enum' || type.kind === 'oid'
+    const isVerbatim =
+      (type.kind === 'text' && type.variant !== 'jsonpath') || type.kind === 'enum' || type.kind === 'oid'
     if (literal === null || isVerbatim) return this.constant(literal, type)
     const { timeZone, literalZone = timeZone } = this.#inputs.environment
     const base = baseOf(type)

@@ -61,7 +61,8 @@ function standardText(fields: IntervalFields): string {
   const [years = 0, months = 0, days = 0, hours = 0, minutes = 0, micros = 0] = fields.map(Math.abs)
   const sign = (from: number, to?: number): string => (Math.min(...fields.slice(from, to)) < 0 ? '-' : '+')
   const span = `${years}-${months}`
-  const clock = `${hours}:${twoDigits(minutes)}:${twoDigits(Math.floor(micros / SECOND))}${fractionText(micros % SECOND)}`
+  const seconds = twoDigits(Math.floor(micros / SECOND)) + fractionText(micros % SECOND)
+  const clock = `${hours}:${twoDigits(minutes)}:${seconds}`
   const [hasSpan, hasRest] = [years + months > 0, days + hours + minutes + micros > 0]
   const minus = sign(0) === '-' ? '-' : ''
   if ((hasSpan && hasRest) || (minus !== '' && Math.max(...fields) > 0))

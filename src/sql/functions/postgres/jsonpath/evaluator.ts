@@ -23,7 +23,7 @@ import { regexOf } from '../../regex.ts'
 import type { Spend } from '../../set-function.ts'
 import { calculate, compareItems, itemType, numericMethod, PathFault, stringOf } from './items.ts'
 
-/** Steps (costs.ts) for visiting a node or an item, for computing an item, and for a character of a string or number. */
+/** Steps (costs.ts) for visiting a node or item, computing an item, and a character of a string or number. */
 const [VISIT_STEPS, COMPUTE_STEPS, CHARACTER_STEPS, DIGIT_STEPS] = [50, 1_500, 8, 20]
 
 /** Null continues with the next item, and anything else ends the search. */

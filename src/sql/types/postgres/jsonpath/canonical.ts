@@ -61,8 +61,10 @@ function nodeText(node: PathNode, depth: number): string {
       return `(${plain(node.operand)}) is unknown`
     case 'exists':
       return `exists (${plain(node.operand)})`
-    case 'like_regex':
-      return `${operand(node.operand)} like_regex ${JSON.stringify(node.pattern)}${node.flags && ` flag "${node.flags}"`}`
+    case 'like_regex': {
+      const flags = node.flags && ` flag "${node.flags}"`
+      return `${operand(node.operand)} like_regex ${JSON.stringify(node.pattern)}${flags}`
+    }
     default:
       return node.kind
   }

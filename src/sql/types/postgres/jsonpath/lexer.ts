@@ -13,7 +13,7 @@ export interface PathToken {
 }
 
 const LETTER = /[^?%$.[\]{}()|&!=<>@#,*:+/\\" \t\n\r\f-]/.source
-/** The groups are a dollar sign and the string after it, a variable, a number and junk after it, a word, and a symbol. */
+/** The groups are a dollar sign and its string, a variable, a number and junk after it, a word, and a symbol. */
 const TOKEN = new RegExp(
   [
     /[ \t\n\r\f]+|\/\*.*?\*\//.source,
