@@ -12,7 +12,7 @@ import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax } from '../parser/syntax.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import { typeText } from '../types/print.ts'
-import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import { isJsonPath, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import { checkColumnName } from './names.ts'
 import { type DdlContext, storedDefault } from './stored-expression.ts'
 
@@ -129,6 +129,7 @@ export function checkOrdered(
 ): void {
   const { kind } = type.kind === 'array' ? type.element : type
   if (kind === 'vector') throw new SqlFailure('NOT_SUPPORTED', ['an index on a vector', EXACT_SEARCH], at)
+  if (isJsonPath(type)) throw new SqlFailure('NO_OPERATOR_CLASS', ['jsonpath'], at)
   if (!WITHOUT_ORDER.includes(kind) && !PSEUDO_TYPES.includes(kind)) return
   if (dialect === 'postgres') throw new SqlFailure('NO_OPERATOR_CLASS', [kind], at)
   const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'
