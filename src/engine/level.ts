@@ -31,7 +31,8 @@
  *  17  (open) draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
  *      the type `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
- *      a failed schema job keeps its error's number and values; shards
+ *      a failed schema job keeps its error's number and values; shards;
+ *      CHECK … NOT VALID, and INCLUDE in primary keys
  */
 
 /** The version of a new cluster, and of a node that reports none. */

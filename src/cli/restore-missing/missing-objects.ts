@@ -4,12 +4,7 @@
  */
 
 import { foldName } from '../../sql/names/name-match.ts'
-import {
-  nextValueAt,
-  type ObjectDdl,
-  type SchemaDdl,
-  withDependencies,
-} from '../../sql/printer/object-ddl.ts'
+import { nextValueAt, type ObjectDdl, type SchemaDdl, withDependencies, isAddedAfterRows } from '../../sql/printer/object-ddl.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import {
   ALIAS_OFF,
@@ -49,7 +44,7 @@ export class MissingObjects {
     )
   }
 
-  /** Creates what is missing apart from views and foreign keys. With `isNamed`, only what those in `gone` need. */
+  /** Creates what is missing apart from views and constraints. With `isNamed`, only what those in `gone` need. */
   async beforeTables(gone: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const { sql, node } = this.#task
     const schemas = (await sql.rows('SELECT schema_name FROM information_schema.schemata')).map(
@@ -74,7 +69,7 @@ export class MissingObjects {
         const statements = isPublic ? [aliasStatement(ALIAS_OFF), ...object.statements] : object.statements
         if (isWanted && !isThere) await this.#create(`namespace ${name}`, { ...object, statements })
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
-      } else if (kind !== 'table' && kind !== 'foreign key' && kind !== 'view') {
+      } else if (kind !== 'table' && kind !== 'view' && !isAddedAfterRows(object)) {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
         if (!needed.has(object) && (isNamed || sequence?.owner !== undefined)) continue

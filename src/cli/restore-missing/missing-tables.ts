@@ -108,18 +108,18 @@ export class MissingTables {
       const found = presentOf(table)
       return found === null || (found !== 'taken' && !isSameTable(known(table), found))
     })
-    await this.#addForeignKeys(new Set(recreated.map(({ oid }) => oid)))
+    await this.#addConstraints(new Set(recreated.map(({ oid }) => oid)))
     if (!isNamed) await this.#objects.views()
     this.#task.users.noteSkipped()
   }
 
-  /** Dropping a table drops the keys from and to it. An interrupted run may have recreated it without them. */
-  async #addForeignKeys(recreated: ReadonlySet<number | undefined>): Promise<void> {
+  /** Adds the foreign keys from and to these tables, and their NOT VALID checks, also after an interrupted run. */
+  async #addConstraints(recreated: ReadonlySet<number | undefined>): Promise<void> {
     const { sql, node } = this.#task
     const lost = node.definitions.tables.flatMap((table) =>
-      foreignKeysOf(table).flatMap((key) =>
-        recreated.has(table.oid) || recreated.has(key.parent) ? { table, key } : [],
-      ),
+      [...foreignKeysOf(table).map((key) => this.#ddl.foreignKey(table, key)), ...this.#ddl.notValidChecks(table)]
+        .filter(({ dependsOn }) => dependsOn.some((oid) => recreated.has(oid)))
+        .map((ddl) => ({ table, ddl })),
     )
     if (lost.length === 0) return
     const tables = setOf(await sql.rows('SELECT table_schema, table_name FROM information_schema.tables'))
@@ -128,11 +128,11 @@ export class MissingTables {
         'SELECT table_schema, table_name, constraint_name FROM information_schema.table_constraints',
       ),
     )
-    for (const { table, key } of lost) {
+    for (const { table, ddl } of lost) {
       const name = `${table.namespace}.${table.name}`.toLowerCase()
-      if (keys.has(`${name}.${key.name.toLowerCase()}`) || !(tables.has(name) || recreated.has(table.oid)))
+      if (keys.has(`${name}.${ddl.name.toLowerCase()}`) || !(tables.has(name) || recreated.has(table.oid)))
         continue
-      await this.#create(`foreign key ${key.name} of ${nameOf(table)}`, this.#ddl.foreignKey(table, key))
+      await this.#create(`${ddl.kind} ${ddl.name} of ${nameOf(table)}`, ddl)
     }
   }
 

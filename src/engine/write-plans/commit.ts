@@ -3,6 +3,7 @@
  * but replicas verify that and all constraints anyway. It replies with the constant OK (P20).
  */
 
+import { shapeForOldRows } from './table-shape.ts'
 import { AssertionError } from '../../lib/assert.ts'
 import { errorCodeReply, OK_REPLY } from '../../protocol/reply.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
@@ -108,6 +109,8 @@ function storeRows(
   meter.hold(3 * OBJECT_BYTES * rows.length)
   const stored = tables.open(id, table.version)
   stored.needSome(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => key))
+  // The statements have enforced each NOT VALID check, except on rows that were rewritten or written before it.
+  const rules = { shape: shapeForOldRows(stored.shape), isPostgres: stored.isPostgres }
   const changes: RowChange[] = []
   for (const { key, replacedSeq, bytes } of rows) {
     const old = replacedSeq === 0 ? null : stored.get(key)
@@ -115,7 +118,7 @@ function storeRows(
     if (!hasExpired && replacedSeq !== (old === null ? 0 : seqOf(old)))
       throw new SqlFailure('COMMIT_OUTDATED', [table.name])
     const after = bytes && new StoredRow(meter).set(table, stored.keyspace.row(key), bytes)
-    if (after !== null) checkRow(after, stored, statement)
+    if (after !== null) checkRow(after, rules, statement)
     if (old !== null || after !== null) changes.push({ before: old && { key, bytes: old }, after })
   }
   stored.onChange?.(lost.map((before) => ({ key: '', before, after: null })))

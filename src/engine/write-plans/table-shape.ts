@@ -24,6 +24,7 @@ export interface BoundExpression {
 
 export interface CheckShape extends BoundExpression {
   readonly name: string
+  readonly isNotValid: boolean
 }
 
 export interface IndexShape {
@@ -70,6 +71,12 @@ export function shapeOf(table: TableDefinition): TableShape {
   return shape
 }
 
+/** The shape for checking rows that may be older than the table's NOT VALID checks. */
+export function shapeForOldRows(shape: TableShape): TableShape {
+  if (!shape.checks.some(({ isNotValid }) => isNotValid)) return shape
+  return { ...shape, checks: shape.checks.filter(({ isNotValid }) => !isNotValid) }
+}
+
 /** Q18: writes also obey the new checks of a pending change, and maintain its new indexes. */
 function withPending(shape: TableShape, pending: TableDefinition): TableShape {
   const [indexes, checks] = [pending.indexes.filter(isUnvalidated), pending.checks.filter(isUnvalidated)]
@@ -114,7 +121,7 @@ function makeShape(table: TableDefinition): TableShape {
     ),
     checks: table.checks
       .filter(({ state }) => state !== 'failed')
-      .map(({ name, condition }) => ({ name, ...boundOf(condition) }))
+      .map(({ name, state, condition }) => ({ name, isNotValid: state === 'not valid', ...boundOf(condition) }))
       // PostgreSQL tests checks in the order of their names.
       .sort((a, b) => (table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0)),
     indexes: table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition)),

@@ -250,11 +250,11 @@ export const indexesOf = cached((member): readonly CatalogIndex[] => {
     .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
     .map((index) => ({ ...index, oid: index.oid ?? 0, table, isPrimary: false }))
   if (table.primaryKey.length === 0) return declared
-  const { primaryKeyIndexComment: comment, primaryKey: columns } = table
+  const { primaryKeyIndexComment: comment, primaryKey: columns, primaryKeyIncluded: included = [] } = table
   const oid = (table.oid ?? 0) + TABLE_OIDS.primaryKeyIndex
   const primary = { id: 0, oid, name: primaryKeyName(table), columns, table, isPrimary: true, isUnique: true }
   return [
-    { ...primary, state: 'ready', problem: '', ...(comment === undefined ? {} : { comment }) },
+    { ...primary, included, state: 'ready', problem: '', ...(comment === undefined ? {} : { comment }) },
     ...declared,
   ]
 })

@@ -1,5 +1,7 @@
 /** ALTER TABLE, and CREATE, ALTER and DROP INDEX. */
 
+import { type ViewChange } from '../../sql/parser/name-syntax.ts'
+import { authorizeTableUse } from '../authorization.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
 import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
@@ -20,9 +22,9 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, tableOf, type SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { messageResult, refusedWith } from '../runtime/outcome.ts'
+import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
@@ -38,31 +40,31 @@ import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
-import { viewsLosingKey } from './views.ts'
+import { viewsLosingKey, alterView } from './views.ts'
 
 export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { table: name, changes, ifExists, at } = statement
   const found = lookUpRelation(call, name)
+  const isPostgres = call.environment.dialect === 'postgres'
+  const index = isPostgres && found === null ? findIndex(call, name) : null
+  if (index !== null) {
+    authorizeTableUse(call.actor.role, index.table, 'alter', name.at)
+    return alterOtherRelation(host, call, statement, 'index', done)
+  }
   if (ifExists && found === null) {
     const missing = messageResult(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
     return confirmSchema(
       host,
       call,
-      (definitions) => lookUpRelation({ ...call, definitions }, name),
+      (definitions) => lookUpRelation({ ...call, definitions }, name) ?? (isPostgres && findIndex({ ...call, definitions }, name)),
       missing,
       done,
     )
   }
-  const [first] = changes
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
     return confirmUnchanged(host, call, `${found.name} unchanged`, done)
-  if (found?.kind === 'sequence' && first?.kind === 'rename table' && call.environment.dialect === 'postgres')
-    return alterSequence(
-      host,
-      call,
-      { ...statement, kind: 'alter sequence', name, change: { kind: 'rename', to: first.to } },
-      done,
-    )
+  if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
+    return alterOtherRelation(host, call, statement, found.kind, done)
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
     return done(refusedWith('UPGRADING'))
   const table = tableOf(call, name)
@@ -102,6 +104,29 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     if (loss === null) return done(messageResult(message))
     done(messageResult(`${message}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss }))
   })
+}
+
+/** As in PostgreSQL, ALTER TABLE can stand for ALTER INDEX, ALTER SEQUENCE and ALTER VIEW. */
+function alterOtherRelation(
+  host: QueryHost,
+  call: StatementCall,
+  { table: name, changes, ifExists, at }: SyntaxOf<'alter table'>,
+  kind: 'index' | 'sequence' | 'view',
+  done: StatementCallback,
+): void {
+  const change = changes.length === 1 ? changes[0] : undefined
+  const changeView = (change: ViewChange): void => alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at }, done)
+  if (change?.kind === 'rename table') {
+    const { to } = change
+    if (kind === 'view') return changeView({ kind: 'rename', to })
+    if (kind === 'index') return alterIndex(host, call, { kind: 'alter index', name, ifExists, to, at }, done)
+    return alterSequence(host, call, { kind: 'alter sequence', name, ifExists, change: { kind: 'rename', to }, at }, done)
+  }
+  if (kind === 'view' && change?.kind === 'rename column') return changeView(change)
+  const validInPostgres = { index: ['options', 'no effect', 'rename column'], view: ['options', 'no effect', 'default'], sequence: ['no effect'] }[kind]
+  if (changes.every((each) => validInPostgres.includes(each.kind)))
+    throw new SqlFailure('NOT_SUPPORTED', [`this action on the ${kind} ${name.name}`, ''], at)
+  throw new SqlFailure('WRONG_OBJECT_KIND', [name.name, 'a table', `It is ${kind === 'index' ? 'an' : 'a'} ${kind}.`], name.at)
 }
 
 /** A FILE column that gets another type keeps the text of its references, so nothing else shows the loss. */

@@ -4,7 +4,7 @@ import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { checkRow } from '../../engine/write-plans/constraints.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
-import { shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { shapeOf, shapeForOldRows } from '../../engine/write-plans/table-shape.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
@@ -98,7 +98,7 @@ export function rewriteRows(
   }
   const appender = new TableAppender(false)
   const insert = (batch: readonly (readonly Value[])[]): WorkStep => {
-    const shape = shapeOf(currentTable(run, after))
+    const shape = shapeForOldRows(shapeOf(currentTable(run, after)))
     if (call.transaction.state.writeSet.isPrivate(shape.table.id))
       return appender.append(run, shape.table, batch, makeRow)
     return locally(run, (local, statement) => {

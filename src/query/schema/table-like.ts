@@ -1,5 +1,8 @@
 /** CREATE TABLE … (LIKE other): each LIKE is replaced by the definitions that it stands for, and the text is parsed. */
 
+import { printName } from '../../sql/names/print-name.ts'
+import { isTable } from '../../sql/schema/definition.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/parser/parse.ts'
@@ -7,7 +10,7 @@ import type { CreateTableSyntax, LikeSyntax, ParsedStatement } from '../../sql/p
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { TableDdl } from '../../sql/printer/table-ddl.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
-import { type StatementCall, tableOf } from '../call.ts'
+import { type StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import { createTable } from './tables.ts'
@@ -20,10 +23,7 @@ export function createTableLike(
 ): void {
   let { text } = call.parsed
   for (const like of likes.toReversed()) {
-    const table = tableOf(call, like.table)
-    const printer = new DdlPrinter(call.definitions, 'postgres')
-    const elements = new TableDdl(printer, table, ownedSequences(call.definitions, table)).likeElements(like)
-    text = text.slice(0, like.start) + elements.join(', ') + text.slice(like.end)
+    text = text.slice(0, like.start) + elementsOf(call, like).join(', ') + text.slice(like.end)
     if (text.length > limits.sqlBytes) throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
   }
   try {
@@ -33,4 +33,16 @@ export function createTableLike(
     // A position in the expanded text means nothing to the client.
     throw error instanceof SqlFailure ? Object.assign(error, { at: -1 }) : error
   }
+}
+
+function elementsOf(call: StatementCall, like: LikeSyntax): readonly string[] {
+  const { definitions, environment } = call
+  const { name, at } = like.table
+  const source = findRelation(call, like.table)
+  const printer = new DdlPrinter(definitions, 'postgres', environment.database)
+  if (isTable(source)) return new TableDdl(printer, source, ownedSequences(definitions, source)).likeElements(like)
+  if (source.kind !== 'view') throw new SqlFailure('WRONG_OBJECT_KIND', [name, 'a table or view', ''], at)
+  if (like.included.includes('comments') && source.columns.some(({ comment }) => comment !== undefined))
+    throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
+  return source.columns.map((column) => `${printName(column.name)} ${printer.type(column.type)}`)
 }

@@ -10,7 +10,7 @@ import { withoutIndex } from '../../sql/ddl/alter-table.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isSameTable } from '../../sql/ddl/create-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
-import { newParentsOf } from '../../sql/ddl/key-dependencies.ts'
+import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -55,11 +55,12 @@ export function replaceTable(
   const { isRewritten } = effects
   const objects = [...effects.objects, ...viewsLosingKey(call, table, planned, isCascade)]
   const own = {
-    ...replaced(table, isRewritten ? emptied(planned) : planned),
+    ...replaced(table, null),
+    after: isRewritten ? emptied(planned) : planned,
     isEmptied: isRewritten,
     isEmpty: !hasRows,
   }
-  const change = withDependents(call.definitions, { tables: [own], objects }, isCascade)
+  const change = withDependents(call.definitions, { tables: withMovedKeys(call.definitions, own, effects.adoptedIndexes), objects }, isCascade)
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
   const parents = referencedTables(host, call, after, done)
   if (parents === null) return

@@ -138,7 +138,7 @@ function* constraints(_host: QueryHost, definitions: Definitions, role: AccountR
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
       yield { ...constraintOf(table, name), constraint_type, ...always }
     }
-    for (const { name } of table.checks.filter(({ state }) => state === 'ready'))
+    for (const { name } of table.checks.filter(({ state }) => state === 'ready' || state === 'not valid'))
       yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
     for (const { name, timing } of foreignKeysOf(table)) {
       const is_deferrable = timing === 'immediate' ? 'NO' : 'YES'

@@ -4,7 +4,7 @@
  */
 
 import { type AppendedRows, encodeAppended, type HighestKeys } from '../../engine/write-plans/append.ts'
-import { shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
+import { shapeOf, type TableShape, shapeForOldRows } from '../../engine/write-plans/table-shape.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
@@ -19,13 +19,13 @@ import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
 export type MakeRow<Item> = (shape: TableShape, item: Item, context: StatementContext) => Tuple
 
 export class TableAppender {
-  readonly #checksReferences: boolean
+  readonly #areRowsNew: boolean
   /** Null unless all rows of the table came from here. Nothing else may write the table between two batches. */
   #highest: HighestKeys | null = null
 
-  /** Rows that a table already had, before its copy or rewrite, need no check of their foreign keys. */
-  constructor(checksReferences = true) {
-    this.#checksReferences = checksReferences
+  /** Rows that a table had before its rewrite are exempt from foreign keys and NOT VALID checks. */
+  constructor(areRowsNew = true) {
+    this.#areRowsNew = areRowsNew
   }
 
   /** `table` must be private. An error names the position of its item. */
@@ -36,7 +36,7 @@ export class TableAppender {
     make: MakeRow<Item>,
   ): WorkStep {
     const { transaction } = run.call
-    const shape = shapeOf(table)
+    const shape = this.#areRowsNew ? shapeOf(table) : shapeForOldRows(shapeOf(table))
     const appendPart =
       (from: number, to: number): WorkStep =>
       (done) => {
@@ -45,7 +45,7 @@ export class TableAppender {
           run.call,
           (context, statement) => {
             const rows = mapRows(items.slice(from, to), (item) => make(shape, item, statement))
-            const options = { highest: this.#highest, checksReferences: this.#checksReferences }
+            const options = { highest: this.#highest, checksReferences: this.#areRowsNew }
             return encodeAppended(context, statement, shape, rows, options)
           },
           (outcome) => {

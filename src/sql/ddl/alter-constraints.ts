@@ -1,5 +1,8 @@
-/** DROP CONSTRAINT, RENAME CONSTRAINT and the renaming of indexes. */
+/** Changes of existing constraints and indexes: DROP, RENAME and VALIDATE CONSTRAINT, and USING INDEX. */
 
+import { columnOf } from '../rows/layout.ts'
+import { type ConstraintSyntax } from '../parser/syntax.ts'
+import { withAlteredKey } from './foreign-keys.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { matchName, type Named } from '../names/name-match.ts'
 import type { Name } from '../parser/query-syntax.ts'
@@ -10,10 +13,10 @@ import {
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
-import { droppedIndex } from '../schema/index-keys.ts'
+import { droppedIndex, isPlainIndex } from '../schema/index-keys.ts'
 import { renamed } from './columns.ts'
-import { indexName, type TableDdlContext } from './constraints.ts'
-import { isConstraintName } from './default-names.ts'
+import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
+import { isConstraintName, isRelationName } from './default-names.ts'
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(
@@ -56,7 +59,7 @@ export function withoutPrimaryKey(
   at: number,
 ): TableDefinition {
   effects.rewrite('dropping the primary key', at)
-  const { primaryKeyName: _name, primaryKeyComment, primaryKeyIndexComment, ...rest } = table
+  const { primaryKeyName: _name, primaryKeyIncluded, primaryKeyComment, primaryKeyIndexComment, ...rest } = table
   return { ...rest, primaryKey: [] }
 }
 
@@ -92,4 +95,62 @@ export function renameIndex(
     ...table,
     indexes: table.indexes.map((each) => (each === index ? renamed(index, name, 'postgres') : each)),
   }
+}
+
+export function validateConstraint(
+  table: TableDefinition,
+  change: Parameters<typeof withAlteredKey>[1],
+  ddl: TableDdlContext,
+): TableDefinition {
+  const check = matchName(table.checks, change.name.text, ddl.inputs.environment.dialect)
+  if (check === null) return withAlteredKey(table, change, ddl)
+  if (check.state !== 'not valid') return table
+  const state = ddl.hasRows ? 'checking' : 'ready'
+  return { ...table, checks: table.checks.map((each) => (each === check ? { ...check, state } : each)) }
+}
+
+/** ADD CONSTRAINT … USING INDEX. Rows are stored by their primary key, so a new one replaces its index in a rewrite. */
+export function withIndexAsConstraint(
+  table: TableDefinition,
+  { kind, name: given, at }: ConstraintSyntax,
+  wanted: Name,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const index = indexForConstraint(table, wanted, ddl)
+  const name = given || index.name
+  const replacedBy = (other: IndexDefinition): TableDefinition => ({
+    ...table,
+    indexes: table.indexes.map((each) => (each === index ? other : each)),
+  })
+  const without = replacedBy(droppedIndex(index))
+  if (kind === 'unique') {
+    ddl.effects.adoptedIndexes.set(index.id, index.id)
+    return replacedBy({ ...renamed(index, indexName(without, { name, at }, [], 'key', ddl), 'postgres'), isConstraint: true })
+  }
+  const names = (ids: readonly number[] = []): Name[] => ids.map((id) => ({ text: columnOf(table, id).name, at }))
+  const key = { kind: 'primary key', name, columns: names(index.columns), included: names(index.included), at } as const
+  ddl.effects.adoptedIndexes.set(index.id, 0)
+  return { ...withConstraint(without, key, ddl), ...(index.comment !== undefined && { primaryKeyIndexComment: index.comment }) }
+}
+
+function indexForConstraint(table: TableDefinition, { text, at }: Name, { definitions }: TableDdlContext): IndexDefinition {
+  const index = matchName(table.indexes, text, 'postgres')
+  const refuse = (what: string): never => {
+    throw new SqlFailure('WRONG_OBJECT_KIND', [text, what, ''], at)
+  }
+  if (index?.isConstraint === true || isPrimaryKeyName(table, text))
+    throw new SqlFailure('INDEX_STATE', [text, 'is already associated with a constraint'], at)
+  if (index === null) {
+    if (definitions.member(table.namespace, text, 'postgres') !== null) refuse('an index')
+    if (!isRelationName(definitions, table.namespace, text, table)) throw new SqlFailure('UNKNOWN_OBJECT', ['index', text], at)
+    throw new SqlFailure('INDEX_STATE', [text, `does not belong to table "${table.name}"`], at)
+  }
+  if (index.state !== 'ready') throw new SqlFailure('INDEX_STATE', [text, 'is not valid'], at)
+  if (!index.isUnique) refuse('a unique index')
+  if (!isPlainIndex(index)) refuse('an index without expressions and WHERE')
+  if ((index.keys ?? index.operatorClasses) !== undefined) refuse('an index with the default sort order')
+  // No dump could declare such a constraint.
+  if (new Set(index.columns).size < index.columns.length)
+    throw new SqlFailure('NOT_SUPPORTED', ['a constraint that lists a column twice', ''], at)
+  return index
 }

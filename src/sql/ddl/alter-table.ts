@@ -12,16 +12,7 @@ import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { columnTypeText } from '../printer/describe.ts'
 import { checkTextLength } from '../rows/text-length.ts'
-import {
-  type ColumnDefinition,
-  foreignKeysOf,
-  type IndexDefinition,
-  liveColumns,
-  primaryKeyName,
-  type StoredExpression,
-  type TableDefinition,
-  withForeignKeys,
-} from '../schema/definition.ts'
+import { type ColumnDefinition, foreignKeysOf, type IndexDefinition, liveColumns, primaryKeyName, type StoredExpression, type TableDefinition, withForeignKeys, primaryKeyNeeds } from '../schema/definition.ts'
 import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { notNullName } from '../schema/pending-change.ts'
@@ -30,7 +21,7 @@ import { storedFileIn } from '../types/file-ref.ts'
 import { typeText } from '../types/print.ts'
 import { type SqlType, TEXT } from '../types/sql-type.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
-import { dropConstraint, renameConstraint, withoutPrimaryKey } from './alter-constraints.ts'
+import { dropConstraint, renameConstraint, withoutPrimaryKey, validateConstraint, withIndexAsConstraint } from './alter-constraints.ts'
 import { isClassicColumn, withPostgresType } from './column-type.ts'
 import {
   checkOrdered,
@@ -90,6 +81,7 @@ export function alteredTable(
     altered.name !== table.name ||
     !isSameTable(table, altered) ||
     ddl.effects.objects.length > 0 ||
+    ddl.effects.adoptedIndexes.size > 0 ||
     (ddl.hasRows && ddl.effects.isRewritten)
   return { table: isChanged ? altered : table, said: changes.map((it) => said.get(it)).join(', '), isChanged }
 }
@@ -117,9 +109,11 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
     case 'default':
       return changeDefault(table, change, ddl)
     case 'add constraint': {
-      const { kind, name } = change.constraint
+      const { constraint } = change
+      const { kind, name } = constraint
+      const index = 'index' in constraint ? constraint.index : undefined
       return {
-        table: withConstraint(table, change.constraint, ddl),
+        table: index ? withIndexAsConstraint(table, constraint, index, ddl) : withConstraint(table, constraint, ddl),
         said: `ADD ${name === '' ? kind.toUpperCase() : name}`,
       }
     }
@@ -128,11 +122,9 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
     case 'rename constraint':
       return { table: renameConstraint(table, change, ddl), said: `RENAME CONSTRAINT ${change.name.text}` }
     case 'validate constraint':
+      return { table: validateConstraint(table, change, ddl), said: `VALIDATE CONSTRAINT ${change.name.text}` }
     case 'alter constraint':
-      return {
-        table: withAlteredKey(table, change, ddl),
-        said: `${change.kind.toUpperCase()} ${change.name.text}`,
-      }
+      return { table: withAlteredKey(table, change, ddl), said: `ALTER CONSTRAINT ${change.name.text}` }
     case 'add identity':
     case 'alter identity':
       return { table: changeIdentity(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
@@ -207,7 +199,7 @@ function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: Tabl
   refuseSystemColumn(table, name, 'drop', dialect)
   if (ifExists && findColumn(table.columns, name.text, dialect) === null) return { table, said }
   const column = columnNamed(table.columns, name, dialect)
-  const isKey = table.primaryKey.includes(column.id)
+  const isKey = primaryKeyNeeds(table, column.id)
   if (isKey && dialect === 'classic') {
     throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'], name.at)
   }
@@ -239,7 +231,7 @@ export function withoutColumn(
     checks: table.checks.filter(({ condition }) => !columnsOf(condition.expression).has(id)),
   }
   const derived = rest.columns.filter(({ generated }) => generated && columnsOf(generated.expression).has(id))
-  const blocking = derived.find((column) => !isCascade || table.primaryKey.includes(column.id))
+  const blocking = derived.find((column) => !isCascade || primaryKeyNeeds(table, column.id))
   if (blocking === undefined) return derived.reduce((each, column) => withoutColumn(each, column, true), rest)
   throw new SqlFailure('COLUMN_IN_USE', ['drop', name, `the generated column ${blocking.name} uses it`])
 }

@@ -1,7 +1,7 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
 import { limits } from '../../protocol/limits.ts'
-import { type Dialect, TRANSACTIONS_LEVEL } from '../environment.ts'
+import { type Dialect, TRANSACTIONS_LEVEL, CONSTRAINT_FORMS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
@@ -91,6 +91,16 @@ export function withConstraint(
   }
 }
 
+function checkClusterVersion(what: string, { inputs }: TableDdlContext): void {
+  if (inputs.environment.clusterVersion >= CONSTRAINT_FORMS_LEVEL) return
+  throw new SqlFailure('NOT_SUPPORTED', [`${what} before cluster version ${CONSTRAINT_FORMS_LEVEL}`, 'finish upgrading the cluster'])
+}
+
+function checkKeyCount(count: number, at: number): void {
+  if (count > KEYS_MAX)
+    throw new SqlFailure('SCHEMA_LIMIT', ['columns in an index', `${KEYS_MAX}`, 'of PostgreSQL'], at)
+}
+
 function plainKey({ text, at }: Name): IndexKeySyntax {
   const expression: ExpressionSyntax = { kind: 'column', table: '', name: text, isQuoted: false, at }
   return { expression, text, isDescending: false, nullsFirst: null }
@@ -111,13 +121,18 @@ export function withPrimaryKey(
   const isJsonb = (type: SqlType): boolean => (type.kind === 'array' ? type.element : type).kind === 'jsonb'
   if (table.columns.some(({ id, type }) => primaryKey.includes(id) && isJsonb(type)))
     throw new SqlFailure('NOT_SUPPORTED', ['jsonb in a primary key', 'use UNIQUE NOT NULL'], at)
-  if (included.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['INCLUDE in a primary key', ''], at)
+  const primaryKeyIncluded = included.map((column) => columnNamed(table.columns, column, dialect).id)
+  if (included.length > 0) {
+    checkClusterVersion('INCLUDE in a primary key', ddl)
+    checkKeyCount(columns.length + included.length, at)
+  }
   return {
     ...table,
     columns: table.columns.map((column) =>
       primaryKey.includes(column.id) ? { ...column, isNullable: false } : column,
     ),
     primaryKey,
+    ...(included.length > 0 && { primaryKeyIncluded }),
     ...(dialect === 'postgres' && { primaryKeyName: indexName(table, { name, at }, [], 'pkey', ddl) }),
   }
 }
@@ -172,8 +187,7 @@ function postgresFields(
   const refuse = (what: string): never => {
     throw new SqlFailure('NOT_SUPPORTED', [what, ''], at)
   }
-  if (columns.length + included.length > KEYS_MAX)
-    throw new SqlFailure('SCHEMA_LIMIT', ['columns in an index', `${KEYS_MAX}`, 'of PostgreSQL'], at)
+  checkKeyCount(columns.length + included.length, at)
   const keys = columns.map((key): IndexKeyDefinition => {
     const direction = { isDescending: key.isDescending, isNullsFirst: key.nullsFirst ?? key.isDescending }
     if (key.expression.kind === 'column') return direction
@@ -252,20 +266,24 @@ interface CheckSyntax {
   readonly name: string
   readonly condition: ExpressionSyntax
   readonly text: string
+  readonly isNotValid?: boolean
 }
 
 export function withCheck(
   table: TableDefinition,
-  { name, condition, text }: CheckSyntax,
+  { name, condition, text, isNotValid = false }: CheckSyntax,
   ddl: TableDdlContext,
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
   const stored = storedCheck({ expression: condition, text }, table, ddl)
+  // CREATE TABLE ignores NOT VALID.
+  const isSkipped = isNotValid && table.version > 1
+  if (isSkipped) checkClusterVersion('CHECK … NOT VALID', ddl)
   const check: CheckDefinition = {
     name: name === '' ? checkNameFor(table, stored.expression, dialect) : name,
     ...namedIn(dialect),
     condition: stored,
-    state: ddl.hasRows ? 'checking' : 'ready',
+    state: isSkipped ? 'not valid' : ddl.hasRows ? 'checking' : 'ready',
     problem: '',
   }
   return { ...table, checks: [...table.checks, check] }

@@ -85,9 +85,9 @@ function isForeignKey({ kind }: ConstraintSyntax): boolean {
 }
 
 function columnsText(constraint: ConstraintSyntax | undefined): string {
-  return constraint === undefined || constraint.kind === 'check'
-    ? ''
-    : JSON.stringify(constraint.columns.map(({ text }) => text))
+  if (constraint?.kind !== 'primary key' && constraint?.kind !== 'unique') return ''
+  const { columns, included = [] } = constraint
+  return JSON.stringify([columns, included].map((names) => names.map(({ text }) => text)))
 }
 
 /** Whether the same statement would create both tables. */

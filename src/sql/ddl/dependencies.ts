@@ -5,14 +5,7 @@
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import {
-  type ColumnDefinition,
-  type Definitions,
-  isTable,
-  liveColumns,
-  type StoredExpression,
-  type TableDefinition,
-} from '../schema/definition.ts'
+import { type ColumnDefinition, type Definitions, isTable, liveColumns, type StoredExpression, type TableDefinition, primaryKeyNeeds } from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import { expressionsOf, neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../schema/object-users.ts'
@@ -205,7 +198,7 @@ class Cascade {
 }
 
 function withoutKeylessColumn(table: TableDefinition, column: ColumnDefinition): TableDefinition {
-  if (!table.primaryKey.includes(column.id)) return withoutColumn(table, column, true)
+  if (!primaryKeyNeeds(table, column.id)) return withoutColumn(table, column, true)
   throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'])
 }
 

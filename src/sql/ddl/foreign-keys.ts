@@ -203,7 +203,7 @@ export function checkKeyTypes(
   }
 }
 
-/** VALIDATE CONSTRAINT and ALTER CONSTRAINT. */
+/** VALIDATE CONSTRAINT and ALTER CONSTRAINT of a foreign key. */
 export function withAlteredKey(
   table: TableDefinition,
   change: Extract<TableChange, { readonly kind: 'validate constraint' | 'alter constraint' }>,
@@ -214,7 +214,6 @@ export function withAlteredKey(
   const key = matchName(foreignKeysOf(table), text, dialect)
   const isValidation = change.kind === 'validate constraint'
   if (key === null) {
-    if (isValidation && matchName(table.checks, text, dialect) !== null) return table
     if (!isConstraintName(table, text, 'postgres'))
       throw new SqlFailure('CONSTRAINT_NOT_FOUND', [text, table.name], at)
     const kinds = isValidation ? 'foreign key or check' : 'foreign key'

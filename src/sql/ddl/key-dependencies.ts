@@ -109,6 +109,28 @@ function lossOf(
   }
 }
 
+/** Completes the change of a parent: the keys that reference one of its indexes follow that to its id in `moved`. */
+export function withMovedKeys(
+  definitions: Definitions,
+  parent: TableReplacement & { readonly after: TableDefinition },
+  moved: ReadonlyMap<number, number>,
+): readonly TableReplacement[] {
+  const { oid = 0 } = parent.after
+  const indexOf = (key: ForeignKeyDefinition): number =>
+    (key.parent === oid ? moved.get(key.parentIndex) : undefined) ?? key.parentIndex
+  const isMoved = (key: ForeignKeyDefinition): boolean => indexOf(key) !== key.parentIndex
+  const followed = (table: TableDefinition): TableDefinition =>
+    withForeignKeys(table, foreignKeysOf(table).map((key) => ({ ...key, parentIndex: indexOf(key) })))
+  const children = definitions.tablesReferencing(oid).flatMap((child) => {
+    const { id, version, pending } = child
+    if (id === parent.id || ![child, pending ?? child].flatMap(foreignKeysOf).some(isMoved)) return []
+    if (pending !== undefined) throw busyFailure(child)
+    const after = { ...followed(child), version: version + 1 }
+    return { id, before: version, after, isEmptied: false, isEmpty: false }
+  })
+  return [{ ...parent, after: followed(parent.after) }, ...children]
+}
+
 /** The other tables that the new keys of `table` reference. A key has no OID until its change is applied. */
 export function newParentsOf(definitions: Definitions, table: TableDefinition): readonly TableDefinition[] {
   const added = foreignKeysOf(table).filter(({ oid, parent }) => oid === undefined && parent !== table.oid)

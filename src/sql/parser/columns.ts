@@ -188,7 +188,10 @@ export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   const name = reader.take('constraint') ? reader.name('a constraint name').text : ''
   const constraint = parseConstraintBody(reader, name, at)
   refuseDeferrable(reader)
-  return constraint
+  if (reader.dialect === 'classic' || !reader.takeAll('not valid')) return constraint
+  if (constraint.kind !== 'check') return reader.unsupported(`${constraint.kind.toUpperCase()} … NOT VALID`, '', at)
+  reader.takeAll('no inherit')
+  return { ...constraint, isNotValid: true }
 }
 
 function refuseDeferrable(reader: TokenReader): void {
@@ -215,7 +218,10 @@ function refuseTemporal(reader: TokenReader): void {
 function parseKeyColumns(reader: TokenReader): {
   readonly columns: Name[]
   readonly included: readonly Name[]
+  readonly index?: Name
 } {
+  if (reader.dialect === 'postgres' && reader.takeAll('using index'))
+    return { columns: [], included: [], index: reader.name('an index name') }
   if (reader.is('using')) reader.unsupported('a constraint USING INDEX', 'name the columns instead')
   refuseTemporal(reader)
   return { columns: reader.names(), included: parseIndexOptions(reader) }

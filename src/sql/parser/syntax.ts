@@ -94,8 +94,10 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         readonly kind: 'primary key' | 'unique'
         readonly columns: readonly Name[]
         readonly included?: readonly Name[]
+        /** USING INDEX, in which case `columns` is empty. */
+        readonly index?: Name
       }
-    | { readonly kind: 'check'; readonly condition: ExpressionSyntax; readonly text: string }
+    | { readonly kind: 'check'; readonly condition: ExpressionSyntax; readonly text: string; readonly isNotValid?: boolean }
     | {
         readonly kind: 'foreign key'
         readonly columns: readonly Name[]

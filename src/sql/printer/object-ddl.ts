@@ -34,7 +34,7 @@ import { foreignKeyText } from './foreign-key-text.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 
 export interface ObjectDdl {
-  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key'
+  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key' | 'check'
   /** 0 in a schema from before cluster version 12. */
   readonly oid: number
   /** '' for a database or a namespace. */
@@ -54,6 +54,11 @@ export interface ObjectDdl {
 }
 
 export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
+
+/** Whether it is a constraint that is added after the rows of its table, which is the first that it depends on. */
+export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
+  return kind === 'foreign key' || kind === 'check'
+}
 
 /** The value that would be drawn next, if the sequence had no bounds. */
 export function nextValueAt({ increment }: SequenceDefinition, { value, isCalled }: SequenceCounter): bigint {
@@ -103,6 +108,7 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables) yield this.table(table)
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
+    for (const table of this.#definitions.tables) yield* this.notValidChecks(table)
     for (const view of inDependencyOrder(this.#all('view'))) yield this.#view(view)
   }
 
@@ -116,11 +122,12 @@ export class SchemaDdl {
       columns.some(({ type }) => isPostgresOnly(type) || 'variant' in type || 'modifiers' in type) ||
       expressions.some(({ source }) => source !== undefined) ||
       sequences.length > 0 ||
+      table.primaryKeyIncluded !== undefined ||
       databaseOf(table.namespace) !== DEFAULT_DATABASE
     const dialect = isPostgres ? 'postgres' : 'classic'
     const ddl = new TableDdl(
       new DdlPrinter(this.#definitions, dialect, databaseOf(table.namespace)),
-      table,
+      { ...table, checks: table.checks.filter(({ state }) => state !== 'not valid') },
       sequences,
     )
     const needed = expressions.flatMap(({ dependsOn = [] }) => dependsOn.map(({ oid }) => oid))
@@ -163,6 +170,22 @@ export class SchemaDdl {
       name: key.name,
     } as const
     return { ...this.#member(member, statements), dialect, dependsOn: [table.oid ?? 0, key.parent] }
+  }
+
+  /** They are added after the table's rows, which may violate them. */
+  notValidChecks(table: TableDefinition): ObjectDdl[] {
+    const { namespace } = table
+    const printer = new DdlPrinter(this.#definitions, 'postgres', databaseOf(namespace))
+    return table.checks
+      .filter(({ state }) => state === 'not valid')
+      .map(({ oid = 0, name, condition, comment }) => {
+        const [target, constraint] = [printer.qualified(table), `CONSTRAINT ${printName(name)}`]
+        const statements = [
+          `ALTER TABLE ${target} ADD ${constraint} CHECK (${printer.expression(condition, table)}) NOT VALID`,
+          ...commentOn(`${constraint} ON ${target}`, comment),
+        ]
+        return { ...this.#member({ kind: 'check', oid, namespace, name }, statements), dependsOn: [table.oid ?? 0] }
+      })
   }
 
   /** Gives the table `from`, which is in the same namespace, the name of `table`. */

@@ -57,7 +57,7 @@ const ALWAYS_GENERATED = 4
 const KINDS: readonly TableDefinition['kind'][] = ['shared', 'user', 'stream']
 const COMPRESSION_CODES: readonly Compression[] = ['', ...COMPRESSIONS]
 const INDEX_STATES: readonly IndexDefinition['state'][] = ['filling', 'ready', 'failed', 'dropped']
-const CHECK_STATES: readonly CheckDefinition['state'][] = ['checking', 'ready', 'failed']
+const CHECK_STATES: readonly CheckDefinition['state'][] = ['checking', 'ready', 'failed', 'not valid']
 
 const REFERENCE = recordOf<SourceReference>({
   at: [1, U32],
@@ -107,6 +107,7 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   primaryKeyComment: [9, STRING, 'note'],
   primaryKeyIndexComment: [10, STRING, 'note'],
   foreignKeys: [11, listOf(FOREIGN_KEY)],
+  primaryKeyIncluded: [12, listOf(U32)],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,

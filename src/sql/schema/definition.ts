@@ -112,8 +112,11 @@ export interface CheckDefinition extends Numbered {
   readonly name: string
   /** Refers to columns by id. */
   readonly condition: StoredExpression
-  /** checking: enforced on writes, but older rows are not yet validated. failed: some violate it; see `problem`. */
-  readonly state: 'checking' | 'ready' | 'failed'
+  /**
+   * checking: enforced on writes, but older rows are not yet validated. failed: some violate it; see `problem`.
+   * not valid: enforced on writes, but older rows may violate it. That state exists from cluster version 17 on.
+   */
+  readonly state: 'checking' | 'ready' | 'failed' | 'not valid'
   readonly problem: string
 }
 
@@ -176,6 +179,8 @@ export interface TableDefinition extends Numbered {
   readonly primaryKey: readonly number[]
   /** The name of the constraint and of its index. Read it with primaryKeyName(). */
   readonly primaryKeyName?: string
+  /** The column ids of its INCLUDE, which only the catalogs show. From cluster version 17 on. */
+  readonly primaryKeyIncluded?: readonly number[]
   readonly primaryKeyComment?: string
   readonly primaryKeyIndexComment?: string
   readonly indexes: readonly IndexDefinition[]
@@ -268,6 +273,11 @@ export function primaryKeyName(table: TableDefinition): string {
 
 export function isPrimaryKeyName(table: TableDefinition, name: string): boolean {
   return table.primaryKey.length > 0 && primaryKeyName(table) === name
+}
+
+/** Whether the primary key cannot exist without the column. */
+export function primaryKeyNeeds({ primaryKey, primaryKeyIncluded = [] }: TableDefinition, column: number): boolean {
+  return primaryKey.includes(column) || primaryKeyIncluded.includes(column)
 }
 
 export function foreignKeysOf({ foreignKeys = [] }: TableDefinition): readonly ForeignKeyDefinition[] {

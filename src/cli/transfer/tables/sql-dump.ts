@@ -8,7 +8,7 @@ import { printName } from '../../../sql/names/print-name.ts'
 import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/printer/describe.ts'
 import { printText } from '../../../sql/printer/expression.ts'
-import { type ObjectDdl, withDependencies } from '../../../sql/printer/object-ddl.ts'
+import { type ObjectDdl, withDependencies, isAddedAfterRows } from '../../../sql/printer/object-ddl.ts'
 import { ALIAS_OFF, aliasStatement } from '../../../sql/schema/namespace-names.ts'
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
@@ -75,7 +75,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     }
   }
   for (const object of newer)
-    if (!['table', 'foreign key', 'view'].includes(object.kind)) yield script.text(object)
+    if (!['table', 'view'].includes(object.kind) && !isAddedAfterRows(object)) yield script.text(object)
   for (const one of tables) {
     const object = find('table', one.namespace, one.name)
     const generated = object === undefined ? await alwaysGenerated(link, one) : []
@@ -88,11 +88,11 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   }
   for (const object of newer) if (object.kind === 'view') yield `\n${script.text(object)}`
   yield* countersOf(link, newer, script)
-  // They come last, because one fails if its parent is missing, or if the tables changed during the export.
-  for (const object of newer) if (object.kind === 'foreign key') yield `\n${script.text(object)}`
+  // They come last, because a foreign key fails if its parent is missing, or if the tables changed during the export.
+  for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
 }
 
-/** All objects, or the foreign keys of `tables` and the objects that they need. */
+/** All objects, or the constraints of `tables` and the objects that they need. */
 function wantedObjects(
   all: readonly DumpedObject[],
   tables: readonly TransferTable[] | null,
@@ -102,7 +102,7 @@ function wantedObjects(
     kind === 'table' && tables.some((table) => table.namespace === namespace && table.name === name)
   const wanted = all.filter(isWanted)
   const keys = all.filter(
-    ({ kind, dependsOn }) => kind === 'foreign key' && wanted.some(({ oid }) => oid === dependsOn[0]),
+    ({ kind, dependsOn }) => isAddedAfterRows({ kind }) && wanted.some(({ oid }) => oid === dependsOn[0]),
   )
   return [...withDependencies(all, wanted), ...keys]
 }

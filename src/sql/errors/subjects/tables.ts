@@ -60,6 +60,7 @@ export const tableErrors = {
   },
   AMBIGUOUS_TABLE: { number: 969, state: '42P09', text: 'table reference "{0}" is ambiguous' },
   COLUMN_STATE: { number: 1016, state: '55000', text: 'column "{0}" of relation "{1}" {2}' },
+  INDEX_STATE: { number: 2460, state: '55000', text: 'index "{0}" {1}' },
   INVALID_DEFINITION: { number: 1017, state: '42P17', text: '{0}' },
   NO_OPERATOR_CLASS: {
     number: 1018,
