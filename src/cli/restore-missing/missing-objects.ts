@@ -4,7 +4,13 @@
  */
 
 import { foldName } from '../../sql/names/name-match.ts'
-import { nextValueAt, type ObjectDdl, type SchemaDdl, withDependencies, isAddedAfterRows } from '../../sql/printer/object-ddl.ts'
+import {
+  isAddedAfterRows,
+  nextValueAt,
+  type ObjectDdl,
+  type SchemaDdl,
+  withDependencies,
+} from '../../sql/printer/object-ddl.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import {
   ALIAS_OFF,

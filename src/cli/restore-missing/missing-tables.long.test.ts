@@ -1,4 +1,5 @@
 /** Tests of restoring tables into a running node over HTTP: renames, interruptions and retried requests. */
+
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import {
@@ -23,6 +24,7 @@ import {
   fixtureContents,
   type RunFixtureSql,
 } from '../../testing/postgres/fixture-schema.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 import { RestoreCounts } from './counts.ts'
 import { HttpLink } from './http-link.ts'
@@ -338,4 +340,13 @@ test('P3: the alias public is restored, with a table that has no key', async () 
     CREATE TABLE public.k (n INT); INSERT INTO public.k VALUES (1)`)
   await bring()
   assert.deepEqual(await running.rows('SELECT * FROM public.k'), [[1]])
+})
+
+test('a NOT VALID check comes back after the rows that violate it', async () => {
+  await new LocalSession(backup).query(`CREATE TABLE t (id int, n int, PRIMARY KEY (id) INCLUDE (n));
+    INSERT INTO t VALUES (1, 0); ALTER TABLE t ADD CHECK (n > 0) NOT VALID`)
+  assert.deepEqual((await bring()).made, ['table default.t', 'check t_n_check of default.t'])
+  assert.deepEqual(await running.rows('SELECT n FROM t'), [[0]])
+  assert.deepEqual(running.table('t').primaryKeyIncluded, [2])
+  assert.deepEqual((await bring()).made, [])
 })

@@ -3,7 +3,6 @@
  * but replicas verify that and all constraints anyway. It replies with the constant OK (P20).
  */
 
-import { shapeForOldRows } from './table-shape.ts'
 import { AssertionError } from '../../lib/assert.ts'
 import { errorCodeReply, OK_REPLY } from '../../protocol/reply.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
@@ -35,6 +34,7 @@ import { clearBuiltEntries } from './build-index.ts'
 import { checkRow } from './constraints.ts'
 import { checkReads } from './read-validation.ts'
 import type { RowChange } from './returned-rows.ts'
+import { shapeForOldRows } from './table-shape.ts'
 import { WritePlanTables } from './targets.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')

@@ -68,6 +68,11 @@ export class StageWriter {
     if (++this.#count === COMMAND_RECORDS || writer.size >= COMMAND_BYTES) this.#endCommand()
   }
 
+  /** Whether a command is complete. */
+  get hasCommand(): boolean {
+    return this.#commands.length > 0
+  }
+
   /** Takes the commands that are complete. */
   take(): Buffer[][] {
     return this.#commands.splice(0)

@@ -121,7 +121,11 @@ function makeShape(table: TableDefinition): TableShape {
     ),
     checks: table.checks
       .filter(({ state }) => state !== 'failed')
-      .map(({ name, state, condition }) => ({ name, isNotValid: state === 'not valid', ...boundOf(condition) }))
+      .map(({ name, state, condition }) => ({
+        name,
+        isNotValid: state === 'not valid',
+        ...boundOf(condition),
+      }))
       // PostgreSQL tests checks in the order of their names.
       .sort((a, b) => (table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0)),
     indexes: table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition)),

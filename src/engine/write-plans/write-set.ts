@@ -56,6 +56,11 @@ export class WriteSet {
     this.supersededBytes = supersededBytes
   }
 
+  /** P23: a write set in which these tables are private, and have no records yet. */
+  static ofPrivateTables(ids: readonly number[]): WriteSet {
+    return new WriteSet(new Map(ids.map((id) => [id, { ...NO_WRITES, stagings: 0 }])), 0)
+  }
+
   get tableIds(): Iterable<number> {
     return this.#tables.keys()
   }

@@ -26,12 +26,19 @@ import {
 import {
   canonicalDatabase,
   databaseOf,
+  isBuiltInTemplate,
   PG_CATALOG,
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
 import { isTypeObject } from '../../sql/schema/objects.ts'
-import { DEFAULT_DATABASE_OID, INDEX_OIDS, oidsFrom, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import {
+  DEFAULT_DATABASE_OID,
+  INDEX_OIDS,
+  oidsFrom,
+  TABLE_OIDS,
+  TEMPLATE_DATABASE_OID,
+} from '../../sql/schema/oids.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
@@ -221,6 +228,7 @@ export function databasesOf({
 }: CatalogReader): readonly { readonly oid: number; readonly name: string }[] {
   const name = canonicalDatabase(database) === DEFAULT_DATABASE ? database : DEFAULT_DATABASE
   return [
+    ...(isBuiltInTemplate(definitions, database) ? [{ oid: TEMPLATE_DATABASE_OID, name: database }] : []),
     { oid: DEFAULT_DATABASE_OID, name },
     ...definitions.objects.filter(({ kind }) => kind === 'database'),
   ]

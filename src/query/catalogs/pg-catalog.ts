@@ -5,7 +5,7 @@ import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-
 import { isTable } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
-import { TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { TABLE_OIDS, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { mayReadSequence } from '../authorization.ts'
@@ -123,7 +123,8 @@ function* namespaces(objects: CatalogObjects): Generator<SystemRow> {
 function* databases({ reader }: CatalogObjects): Generator<SystemRow> {
   const locale = { encoding: UTF8, datlocprovider: 'c', datcollate: 'C', datctype: 'C' }
   const rest = { datdba: ROOT_OID, datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
-  for (const { oid, name } of databasesOf(reader)) yield { oid, datname: name, ...locale, ...rest }
+  for (const { oid, name } of databasesOf(reader))
+    yield { oid, datname: name, datistemplate: oid === TEMPLATE_DATABASE_OID, ...locale, ...rest }
 }
 
 function* classes(objects: CatalogObjects): Generator<SystemRow> {

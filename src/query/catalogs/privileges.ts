@@ -5,7 +5,7 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeKind, PrivilegeQuestion } from '../../sql/expression/catalog-lookup.ts'
 import { isOwned, isTable } from '../../sql/schema/definition.ts'
-import { DEFAULT_DATABASE_OID } from '../../sql/schema/oids.ts'
+import { DEFAULT_DATABASE_OID, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { type CatalogObjects, columnsOf } from './objects.ts'
 
 /** The lowest role that has each privilege on an object that it can see. */
@@ -54,7 +54,9 @@ function findObject(
   const { definitions } = objects.reader
   if (kind === 'database') {
     if (typeof object === 'number')
-      return object === DEFAULT_DATABASE_OID || definitions.objectByOid(object)?.kind === 'database'
+      return object === DEFAULT_DATABASE_OID ||
+        object === TEMPLATE_DATABASE_OID ||
+        definitions.objectByOid(object)?.kind === 'database'
         ? 'shared'
         : null
     if (object === DEFAULT_DATABASE || definitions.database(object) !== null) return 'shared'

@@ -1,7 +1,5 @@
 /** ALTER TABLE, and CREATE, ALTER and DROP INDEX. */
 
-import { type ViewChange } from '../../sql/parser/name-syntax.ts'
-import { authorizeTableUse } from '../authorization.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
 import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
@@ -12,6 +10,7 @@ import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { FILES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
+import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
 import {
   type Definitions,
@@ -22,7 +21,8 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, tableOf, type SyntaxOf } from '../call.ts'
+import { authorizeTableUse } from '../authorization.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -40,7 +40,7 @@ import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
-import { viewsLosingKey, alterView } from './views.ts'
+import { alterView, viewsLosingKey } from './views.ts'
 
 export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { table: name, changes, ifExists, at } = statement
@@ -56,7 +56,9 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     return confirmSchema(
       host,
       call,
-      (definitions) => lookUpRelation({ ...call, definitions }, name) ?? (isPostgres && findIndex({ ...call, definitions }, name)),
+      (definitions) =>
+        lookUpRelation({ ...call, definitions }, name) ??
+        (isPostgres && findIndex({ ...call, definitions }, name)),
       missing,
       done,
     )
@@ -115,18 +117,32 @@ function alterOtherRelation(
   done: StatementCallback,
 ): void {
   const change = changes.length === 1 ? changes[0] : undefined
-  const changeView = (change: ViewChange): void => alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at }, done)
+  const changeView = (change: ViewChange): void =>
+    alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at }, done)
   if (change?.kind === 'rename table') {
     const { to } = change
     if (kind === 'view') return changeView({ kind: 'rename', to })
     if (kind === 'index') return alterIndex(host, call, { kind: 'alter index', name, ifExists, to, at }, done)
-    return alterSequence(host, call, { kind: 'alter sequence', name, ifExists, change: { kind: 'rename', to }, at }, done)
+    return alterSequence(
+      host,
+      call,
+      { kind: 'alter sequence', name, ifExists, change: { kind: 'rename', to }, at },
+      done,
+    )
   }
   if (kind === 'view' && change?.kind === 'rename column') return changeView(change)
-  const validInPostgres = { index: ['options', 'no effect', 'rename column'], view: ['options', 'no effect', 'default'], sequence: ['no effect'] }[kind]
+  const validInPostgres = {
+    index: ['options', 'no effect', 'rename column'],
+    view: ['options', 'no effect', 'default'],
+    sequence: ['no effect'],
+  }[kind]
   if (changes.every((each) => validInPostgres.includes(each.kind)))
     throw new SqlFailure('NOT_SUPPORTED', [`this action on the ${kind} ${name.name}`, ''], at)
-  throw new SqlFailure('WRONG_OBJECT_KIND', [name.name, 'a table', `It is ${kind === 'index' ? 'an' : 'a'} ${kind}.`], name.at)
+  throw new SqlFailure(
+    'WRONG_OBJECT_KIND',
+    [name.name, 'a table', `It is ${kind === 'index' ? 'an' : 'a'} ${kind}.`],
+    name.at,
+  )
 }
 
 /** A FILE column that gets another type keeps the text of its references, so nothing else shows the loss. */

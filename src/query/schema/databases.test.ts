@@ -195,3 +195,22 @@ test('P3: with the alias turned off, public is a separate namespace', async () =
   )
   assert.deepEqual(await node.rows('SELECT n FROM t'), [])
 })
+
+test('ALTER TABLE on an index or view requires the privileges of ALTER INDEX or ALTER VIEW', async () => {
+  const node = new SqlNode()
+  await run(
+    new LocalSession(node),
+    "CREATE USER ann WITH PASSWORD 'a-long-password' ROLE user",
+    'CREATE USER TABLE t (id int PRIMARY KEY); CREATE VIEW v AS TABLE t',
+  )
+  const ann = new LocalSession(node, { principal: await node.principalOf('ann') })
+  for (const name of ['t_pkey', 'v'])
+    assert.equal(await run(ann, `ALTER TABLE ${name} RENAME TO other`), '42501')
+})
+
+test('R7: the constraints that cluster version 16 cannot store are refused there', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: 16 }))
+  await run(session, 'CREATE TABLE t (a int, b int)')
+  for (const constraint of ['CHECK (a > 0) NOT VALID', 'PRIMARY KEY (a) INCLUDE (b)'])
+    assert.equal(await run(session, `ALTER TABLE t ADD ${constraint}`), '0A000')
+})

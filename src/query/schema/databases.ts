@@ -1,33 +1,41 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
 import { namespaceOptions } from '../../sql/ddl/options.ts'
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE, hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { foldName } from '../../sql/names/name-match.ts'
 import {
   canonicalDatabase,
   databaseOf,
   hasDatabase,
+  isBuiltInTemplate,
   namespaceName,
   PG_CATALOG,
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf } from '../call.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import { messageResult, refusedWith } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
+import { copyDatabase } from './copy-database.ts'
 import { dropNamespaces } from './namespaces.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 
+const EMPTY_TEMPLATES = ['template0', 'template1']
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
-export const createDatabase: RunnerOf<'create database'> = (
+export const createDatabase: RunnerOf<'create database', ReadDeps> = (
   host,
   call,
-  { name: { text: name, at }, locale },
+  { name: { text: name, at }, locale, template },
   done,
+  { reads },
 ) => {
   const { definitions } = call
-  if (hasDatabase(definitions, name)) throw new SqlFailure('DATABASE_EXISTS', [name], at)
+  // An export may have a database named template1, which takes the place of the built-in one.
+  if (hasDatabase(definitions, name) && !isBuiltInTemplate(definitions, name))
+    throw new SqlFailure('DATABASE_EXISTS', [name], at)
   // A system namespace is named as if it were in this database.
   if (foldName(name) === PG_CATALOG)
     throw new SqlFailure('INVALID_NAME', [`The name '${name}' is reserved`], at)
@@ -55,7 +63,19 @@ export const createDatabase: RunnerOf<'create database'> = (
     message,
     caveat === '' ? undefined : { severity: 'WARNING', code: '01000', message: caveat },
   )
-  changeSchema(host, call, change, done, () => done(answer))
+  if (
+    template === null ||
+    (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
+  )
+    return changeSchema(host, call, change, done, () => done(answer))
+  if (!hasLargeTransactions(call.environment)) return done(refusedWith('UPGRADING'))
+  inSchemaTransaction(
+    host,
+    reads,
+    call,
+    (own, end) => copyDatabase(own, template, name)((failure) => end(failure ?? answer)),
+    done,
+  )
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
@@ -72,7 +92,12 @@ export const dropDatabase: RunnerOf<'drop database'> = (
     throw new SqlFailure('DATABASE_IN_USE', ['the default database'], at)
   const database = definitions.database(name)
   if (database === null) {
-    if (!ifExists) throw new SqlFailure('UNKNOWN_DATABASE', [name], at)
+    if (!ifExists)
+      throw new SqlFailure(
+        isBuiltInTemplate(definitions, name) ? 'BUILT_IN_TEMPLATE' : 'UNKNOWN_DATABASE',
+        [name],
+        at,
+      )
     const missing = messageResult(`Database '${name}' does not exist (skipped)`)
     return confirmSchema(host, call, (newest) => newest.database(name), missing, done)
   }

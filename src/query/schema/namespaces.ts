@@ -21,6 +21,7 @@ import {
   aliasOption,
   DEFAULT_NAMESPACE,
   hasDatabase,
+  isBuiltInTemplate,
   isDefaultPublic,
   namespaceName,
   PUBLIC_ALIAS,
@@ -234,6 +235,7 @@ function checkNewName(call: StatementCall, name: Name): void {
       at,
     )
   if (lookUpNamespace(call, text) !== null) throw new SqlFailure('NAMESPACE_EXISTS', [text], at)
+  if (isBuiltInTemplate(definitions, database)) throw new SqlFailure('BUILT_IN_TEMPLATE', [], at)
   if (!hasDatabase(definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database], at)
 }
 

@@ -1,16 +1,16 @@
 /** CREATE TABLE … (LIKE other): each LIKE is replaced by the definitions that it stands for, and the text is parsed. */
 
-import { printName } from '../../sql/names/print-name.ts'
-import { isTable } from '../../sql/schema/definition.ts'
-import { findRelation } from '../../sql/binder/find-table.ts'
 import { limits } from '../../protocol/limits.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { printName } from '../../sql/names/print-name.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { CreateTableSyntax, LikeSyntax, ParsedStatement } from '../../sql/parser/syntax.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { TableDdl } from '../../sql/printer/table-ddl.ts'
+import { isTable } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
-import { type StatementCall } from '../call.ts'
+import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import { createTable } from './tables.ts'
@@ -40,7 +40,8 @@ function elementsOf(call: StatementCall, like: LikeSyntax): readonly string[] {
   const { name, at } = like.table
   const source = findRelation(call, like.table)
   const printer = new DdlPrinter(definitions, 'postgres', environment.database)
-  if (isTable(source)) return new TableDdl(printer, source, ownedSequences(definitions, source)).likeElements(like)
+  if (isTable(source))
+    return new TableDdl(printer, source, ownedSequences(definitions, source)).likeElements(like)
   if (source.kind !== 'view') throw new SqlFailure('WRONG_OBJECT_KIND', [name, 'a table or view', ''], at)
   if (like.included.includes('comments') && source.columns.some(({ comment }) => comment !== undefined))
     throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)

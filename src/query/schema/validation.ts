@@ -60,7 +60,11 @@ export function replaceTable(
     isEmptied: isRewritten,
     isEmpty: !hasRows,
   }
-  const change = withDependents(call.definitions, { tables: withMovedKeys(call.definitions, own, effects.adoptedIndexes), objects }, isCascade)
+  const change = withDependents(
+    call.definitions,
+    { tables: withMovedKeys(call.definitions, own, effects.adoptedIndexes), objects },
+    isCascade,
+  )
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
   const parents = referencedTables(host, call, after, done)
   if (parents === null) return

@@ -81,6 +81,8 @@ export class Transaction implements ReadingTransaction {
   #anchor: HomeAnchor | null = null
   /** M9: it has run a catalog statement, if only a no-op, so its commit waits for the shards. */
   hasCatalogStatement = false
+  /** All its rows are staged, and are those of one snapshot, so its commit has no deferred keys to check. */
+  isExactCopy = false
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []

@@ -27,6 +27,7 @@ export function commitTransaction(
     })
   }
   const refusal = transaction.commitRefusal()
-  if (refusal !== null || state.writeSet.privateIds.length === 0) return send(refusal && failed(refusal))
+  if (refusal !== null || state.writeSet.privateIds.length === 0 || transaction.isExactCopy)
+    return send(refusal && failed(refusal))
   finishPrivateTables(workOf({ ...call, transaction }))(send)
 }

@@ -4,7 +4,7 @@
  */
 
 import { type AppendedRows, encodeAppended, type HighestKeys } from '../../engine/write-plans/append.ts'
-import { shapeOf, type TableShape, shapeForOldRows } from '../../engine/write-plans/table-shape.ts'
+import { shapeForOldRows, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'

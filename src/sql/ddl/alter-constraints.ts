@@ -1,11 +1,10 @@
 /** Changes of existing constraints and indexes: DROP, RENAME and VALIDATE CONSTRAINT, and USING INDEX. */
 
-import { columnOf } from '../rows/layout.ts'
-import { type ConstraintSyntax } from '../parser/syntax.ts'
-import { withAlteredKey } from './foreign-keys.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { matchName, type Named } from '../names/name-match.ts'
 import type { Name } from '../parser/query-syntax.ts'
+import type { ConstraintSyntax } from '../parser/syntax.ts'
+import { columnOf } from '../rows/layout.ts'
 import {
   foreignKeysOf,
   type IndexDefinition,
@@ -17,6 +16,7 @@ import { droppedIndex, isPlainIndex } from '../schema/index-keys.ts'
 import { renamed } from './columns.ts'
 import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
 import { isConstraintName, isRelationName } from './default-names.ts'
+import { withAlteredKey } from './foreign-keys.ts'
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(
@@ -59,7 +59,13 @@ export function withoutPrimaryKey(
   at: number,
 ): TableDefinition {
   effects.rewrite('dropping the primary key', at)
-  const { primaryKeyName: _name, primaryKeyIncluded, primaryKeyComment, primaryKeyIndexComment, ...rest } = table
+  const {
+    primaryKeyName: _name,
+    primaryKeyIncluded,
+    primaryKeyComment,
+    primaryKeyIndexComment,
+    ...rest
+  } = table
   return { ...rest, primaryKey: [] }
 }
 
@@ -125,15 +131,32 @@ export function withIndexAsConstraint(
   const without = replacedBy(droppedIndex(index))
   if (kind === 'unique') {
     ddl.effects.adoptedIndexes.set(index.id, index.id)
-    return replacedBy({ ...renamed(index, indexName(without, { name, at }, [], 'key', ddl), 'postgres'), isConstraint: true })
+    return replacedBy({
+      ...renamed(index, indexName(without, { name, at }, [], 'key', ddl), 'postgres'),
+      isConstraint: true,
+    })
   }
-  const names = (ids: readonly number[] = []): Name[] => ids.map((id) => ({ text: columnOf(table, id).name, at }))
-  const key = { kind: 'primary key', name, columns: names(index.columns), included: names(index.included), at } as const
+  const names = (ids: readonly number[] = []): Name[] =>
+    ids.map((id) => ({ text: columnOf(table, id).name, at }))
+  const key = {
+    kind: 'primary key',
+    name,
+    columns: names(index.columns),
+    included: names(index.included),
+    at,
+  } as const
   ddl.effects.adoptedIndexes.set(index.id, 0)
-  return { ...withConstraint(without, key, ddl), ...(index.comment !== undefined && { primaryKeyIndexComment: index.comment }) }
+  return {
+    ...withConstraint(without, key, ddl),
+    ...(index.comment !== undefined && { primaryKeyIndexComment: index.comment }),
+  }
 }
 
-function indexForConstraint(table: TableDefinition, { text, at }: Name, { definitions }: TableDdlContext): IndexDefinition {
+function indexForConstraint(
+  table: TableDefinition,
+  { text, at }: Name,
+  { definitions }: TableDdlContext,
+): IndexDefinition {
   const index = matchName(table.indexes, text, 'postgres')
   const refuse = (what: string): never => {
     throw new SqlFailure('WRONG_OBJECT_KIND', [text, what, ''], at)
@@ -142,7 +165,8 @@ function indexForConstraint(table: TableDefinition, { text, at }: Name, { defini
     throw new SqlFailure('INDEX_STATE', [text, 'is already associated with a constraint'], at)
   if (index === null) {
     if (definitions.member(table.namespace, text, 'postgres') !== null) refuse('an index')
-    if (!isRelationName(definitions, table.namespace, text, table)) throw new SqlFailure('UNKNOWN_OBJECT', ['index', text], at)
+    if (!isRelationName(definitions, table.namespace, text, table))
+      throw new SqlFailure('UNKNOWN_OBJECT', ['index', text], at)
     throw new SqlFailure('INDEX_STATE', [text, `does not belong to table "${table.name}"`], at)
   }
   if (index.state !== 'ready') throw new SqlFailure('INDEX_STATE', [text, 'is not valid'], at)

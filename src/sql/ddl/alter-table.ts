@@ -12,7 +12,17 @@ import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { columnTypeText } from '../printer/describe.ts'
 import { checkTextLength } from '../rows/text-length.ts'
-import { type ColumnDefinition, foreignKeysOf, type IndexDefinition, liveColumns, primaryKeyName, type StoredExpression, type TableDefinition, withForeignKeys, primaryKeyNeeds } from '../schema/definition.ts'
+import {
+  type ColumnDefinition,
+  foreignKeysOf,
+  type IndexDefinition,
+  liveColumns,
+  primaryKeyName,
+  primaryKeyNeeds,
+  type StoredExpression,
+  type TableDefinition,
+  withForeignKeys,
+} from '../schema/definition.ts'
 import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { notNullName } from '../schema/pending-change.ts'
@@ -21,7 +31,13 @@ import { storedFileIn } from '../types/file-ref.ts'
 import { typeText } from '../types/print.ts'
 import { type SqlType, TEXT } from '../types/sql-type.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
-import { dropConstraint, renameConstraint, withoutPrimaryKey, validateConstraint, withIndexAsConstraint } from './alter-constraints.ts'
+import {
+  dropConstraint,
+  renameConstraint,
+  validateConstraint,
+  withIndexAsConstraint,
+  withoutPrimaryKey,
+} from './alter-constraints.ts'
 import { isClassicColumn, withPostgresType } from './column-type.ts'
 import {
   checkOrdered,
@@ -113,7 +129,9 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
       const { kind, name } = constraint
       const index = 'index' in constraint ? constraint.index : undefined
       return {
-        table: index ? withIndexAsConstraint(table, constraint, index, ddl) : withConstraint(table, constraint, ddl),
+        table: index
+          ? withIndexAsConstraint(table, constraint, index, ddl)
+          : withConstraint(table, constraint, ddl),
         said: `ADD ${name === '' ? kind.toUpperCase() : name}`,
       }
     }
@@ -122,7 +140,10 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
     case 'rename constraint':
       return { table: renameConstraint(table, change, ddl), said: `RENAME CONSTRAINT ${change.name.text}` }
     case 'validate constraint':
-      return { table: validateConstraint(table, change, ddl), said: `VALIDATE CONSTRAINT ${change.name.text}` }
+      return {
+        table: validateConstraint(table, change, ddl),
+        said: `VALIDATE CONSTRAINT ${change.name.text}`,
+      }
     case 'alter constraint':
       return { table: withAlteredKey(table, change, ddl), said: `ALTER CONSTRAINT ${change.name.text}` }
     case 'add identity':

@@ -1,7 +1,7 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
 import { limits } from '../../protocol/limits.ts'
-import { type Dialect, TRANSACTIONS_LEVEL, CONSTRAINT_FORMS_LEVEL } from '../environment.ts'
+import { CONSTRAINT_FORMS_LEVEL, type Dialect, TRANSACTIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
@@ -93,7 +93,10 @@ export function withConstraint(
 
 function checkClusterVersion(what: string, { inputs }: TableDdlContext): void {
   if (inputs.environment.clusterVersion >= CONSTRAINT_FORMS_LEVEL) return
-  throw new SqlFailure('NOT_SUPPORTED', [`${what} before cluster version ${CONSTRAINT_FORMS_LEVEL}`, 'finish upgrading the cluster'])
+  throw new SqlFailure('NOT_SUPPORTED', [
+    `${what} before cluster version ${CONSTRAINT_FORMS_LEVEL}`,
+    'finish upgrading the cluster',
+  ])
 }
 
 function checkKeyCount(count: number, at: number): void {

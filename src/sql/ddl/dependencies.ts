@@ -5,7 +5,15 @@
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { type ColumnDefinition, type Definitions, isTable, liveColumns, type StoredExpression, type TableDefinition, primaryKeyNeeds } from '../schema/definition.ts'
+import {
+  type ColumnDefinition,
+  type Definitions,
+  isTable,
+  liveColumns,
+  primaryKeyNeeds,
+  type StoredExpression,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import { expressionsOf, neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../schema/object-users.ts'

@@ -120,7 +120,10 @@ export function withMovedKeys(
     (key.parent === oid ? moved.get(key.parentIndex) : undefined) ?? key.parentIndex
   const isMoved = (key: ForeignKeyDefinition): boolean => indexOf(key) !== key.parentIndex
   const followed = (table: TableDefinition): TableDefinition =>
-    withForeignKeys(table, foreignKeysOf(table).map((key) => ({ ...key, parentIndex: indexOf(key) })))
+    withForeignKeys(
+      table,
+      foreignKeysOf(table).map((key) => ({ ...key, parentIndex: indexOf(key) })),
+    )
   const children = definitions.tablesReferencing(oid).flatMap((child) => {
     const { id, version, pending } = child
     if (id === parent.id || ![child, pending ?? child].flatMap(foreignKeysOf).some(isMoved)) return []

@@ -189,7 +189,8 @@ export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   const constraint = parseConstraintBody(reader, name, at)
   refuseDeferrable(reader)
   if (reader.dialect === 'classic' || !reader.takeAll('not valid')) return constraint
-  if (constraint.kind !== 'check') return reader.unsupported(`${constraint.kind.toUpperCase()} … NOT VALID`, '', at)
+  if (constraint.kind !== 'check')
+    return reader.unsupported(`${constraint.kind.toUpperCase()} … NOT VALID`, '', at)
   reader.takeAll('no inherit')
   return { ...constraint, isNotValid: true }
 }

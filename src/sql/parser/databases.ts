@@ -13,7 +13,6 @@ import type { TokenReader } from './token-reader.ts'
 const C_LOCALE = /^(c|posix|c\.utf-?8|default)$/i
 const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
   ['owner', /^/],
-  ['template', /^(template[01]|default)$/],
   ['encoding', /^(utf-?8|unicode|default)$/i],
   ['locale', C_LOCALE],
   ['lc_collate', C_LOCALE],
@@ -86,21 +85,30 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
 function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSyntax {
   const name = reader.name('a database name')
   let locale = ''
+  let template: Name | null = null
   reader.take('with')
   while (!reader.isEnd()) {
     const position = reader.at
     const option = reader.takeAll('connection limit') ? 'connection limit' : reader.anyName('an option').text
     reader.take('=')
+    if (option === 'template') {
+      template = reader.take('default')
+        ? null
+        : reader.isName()
+          ? reader.name()
+          : { at: reader.at, text: reader.quoted('a database name') }
+      continue
+    }
     const value = parseValue(reader)
     if (DATABASE_OPTIONS.get(option)?.test(value) === true) continue
     if (LOCALE_OPTION.test(option)) {
       locale = value
       continue
     }
-    const hint = 'a new database is empty, and has the encoding UTF8 and the collation C'
+    const hint = 'every database has the encoding UTF8 and the collation C'
     reader.unsupported(`CREATE DATABASE with ${option.toUpperCase()} ${value}`, hint, position)
   }
-  return { kind: 'create database', name, locale, at }
+  return { kind: 'create database', name, locale, template, at }
 }
 
 function checkExtension(reader: TokenReader, { text, at }: Name): void {

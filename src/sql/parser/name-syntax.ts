@@ -42,7 +42,12 @@ export type NameStatementSyntax = Positioned &
         readonly isRestrict: boolean
       }
     /** `locale` is '' unless the statement asks for another one than C. */
-    | { readonly kind: 'create database'; readonly name: Name; readonly locale: string }
+    | {
+        readonly kind: 'create database'
+        readonly name: Name
+        readonly locale: string
+        readonly template: Name | null
+      }
     | { readonly kind: 'drop database'; readonly name: Name; readonly ifExists: boolean }
     | { readonly kind: 'alter schema'; readonly name: Name; readonly to: Name }
     /** An empty text removes the comment. */

@@ -97,7 +97,12 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         /** USING INDEX, in which case `columns` is empty. */
         readonly index?: Name
       }
-    | { readonly kind: 'check'; readonly condition: ExpressionSyntax; readonly text: string; readonly isNotValid?: boolean }
+    | {
+        readonly kind: 'check'
+        readonly condition: ExpressionSyntax
+        readonly text: string
+        readonly isNotValid?: boolean
+      }
     | {
         readonly kind: 'foreign key'
         readonly columns: readonly Name[]

@@ -52,7 +52,8 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
     reader.expect(')')
   }
   const adopting = constraints.find((constraint) => 'index' in constraint)
-  if (adopting !== undefined) reader.unsupported('USING INDEX in CREATE TABLE', 'name the columns instead', adopting.at)
+  if (adopting !== undefined)
+    reader.unsupported('USING INDEX in CREATE TABLE', 'name the columns instead', adopting.at)
   const options = parseTableOptions(reader)
   return {
     kind: 'create table',

@@ -184,7 +184,10 @@ export class SchemaDdl {
           `ALTER TABLE ${target} ADD ${constraint} CHECK (${printer.expression(condition, table)}) NOT VALID`,
           ...commentOn(`${constraint} ON ${target}`, comment),
         ]
-        return { ...this.#member({ kind: 'check', oid, namespace, name }, statements), dependsOn: [table.oid ?? 0] }
+        return {
+          ...this.#member({ kind: 'check', oid, namespace, name }, statements),
+          dependsOn: [table.oid ?? 0],
+        }
       })
   }
 

@@ -102,7 +102,9 @@ export class TableDdl {
     const list = (ids: readonly number[]): string => ids.map((id) => this.#column(id)).join(', ')
     return [
       ...columns,
-      ...(has('indexes') && table.primaryKey.length > 0 ? [`PRIMARY KEY (${list(table.primaryKey)})${this.#include(table.primaryKeyIncluded)}`] : []),
+      ...(has('indexes') && table.primaryKey.length > 0
+        ? [`PRIMARY KEY (${list(table.primaryKey)})${this.#include(table.primaryKeyIncluded)}`]
+        : []),
       ...indexes.map((index) => `UNIQUE (${list(index.columns)})${this.#include(index.included)}`),
       ...table.checks
         .filter(({ state }) => has('constraints') && state !== 'failed')
@@ -146,7 +148,11 @@ export class TableDdl {
     const { primaryKey } = table
     const parts = [
       ...liveColumns(table).map((column) => this.#columnDefinition(column)),
-      ...(primaryKey.length === 0 ? [] : [`${named(table.primaryKeyName)}PRIMARY KEY (${list(primaryKey)})${this.#include(table.primaryKeyIncluded)}`]),
+      ...(primaryKey.length === 0
+        ? []
+        : [
+            `${named(table.primaryKeyName)}PRIMARY KEY (${list(primaryKey)})${this.#include(table.primaryKeyIncluded)}`,
+          ]),
       ...liveIndexes(table)
         .filter((index) => this.#isConstraint(index))
         .map(

@@ -276,7 +276,10 @@ export function isPrimaryKeyName(table: TableDefinition, name: string): boolean 
 }
 
 /** Whether the primary key cannot exist without the column. */
-export function primaryKeyNeeds({ primaryKey, primaryKeyIncluded = [] }: TableDefinition, column: number): boolean {
+export function primaryKeyNeeds(
+  { primaryKey, primaryKeyIncluded = [] }: TableDefinition,
+  column: number,
+): boolean {
   return primaryKey.includes(column) || primaryKeyIncluded.includes(column)
 }
 

@@ -6,7 +6,7 @@
 import { DEFAULT_DATABASE } from '../environment.ts'
 import { foldName } from '../names/name-match.ts'
 import type { Definitions, NamespaceDefinition } from './definition.ts'
-import { DEFAULT_DATABASE_OID } from './oids.ts'
+import { DEFAULT_DATABASE_OID, TEMPLATE_DATABASE_OID } from './oids.ts'
 
 /** The namespace that `public` stands for in the default database, unless one is named `public`. */
 export const DEFAULT_NAMESPACE = 'default'
@@ -25,14 +25,23 @@ export function canonicalDatabase(database: string): string {
   return database === DEFAULT_DATABASE_ALIAS ? DEFAULT_DATABASE : database
 }
 
+/** Tools connect to `template1` to create and drop databases. It has no schemas, unless a user has created it. */
+export function isBuiltInTemplate(definitions: Definitions, database: string): boolean {
+  return database === 'template1' && definitions.database(database) === null
+}
+
+/** Whether a session can use it. */
 export function hasDatabase(definitions: Definitions, database: string): boolean {
-  return canonicalDatabase(database) === DEFAULT_DATABASE || definitions.database(database) !== null
+  return databaseOid(definitions, database) !== 0
 }
 
 /** 0 if there is no such database. */
 export function databaseOid(definitions: Definitions, database: string): number {
   if (canonicalDatabase(database) === DEFAULT_DATABASE) return DEFAULT_DATABASE_OID
-  return definitions.database(database)?.oid ?? 0
+  return (
+    definitions.database(database)?.oid ??
+    (isBuiltInTemplate(definitions, database) ? TEMPLATE_DATABASE_OID : 0)
+  )
 }
 
 /** The first dot ends the database, so dots in its name are escaped. Different pairs never give the same name. */

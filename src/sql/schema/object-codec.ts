@@ -31,7 +31,8 @@ import {
 type Kind = SchemaObject['kind']
 type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
 
-const KIND = oneOf<Kind>(['database', 'view', 'sequence', 'enum', 'extension', 'topic'])
+export const OBJECT_KINDS = ['database', 'view', 'sequence', 'enum', 'extension', 'topic'] as const
+const KIND = oneOf<Kind>(OBJECT_KINDS)
 
 /** Tags below 16 are reserved for fields that all objects have. */
 const COMMON = {

@@ -6,7 +6,8 @@ import type { SchemaObject } from './objects.ts'
 /** As in PostgreSQL, lower OIDs belong to built-in objects. */
 export const FIRST_OID = 16_384
 export const LAST_OID = 0xffff_ffff
-/** PostgreSQL's OIDs for the database `postgres` and the schema `public`. */
+/** PostgreSQL's OIDs for the databases `template1` and `postgres`, and the schema `public`. */
+export const TEMPLATE_DATABASE_OID = 1
 export const DEFAULT_DATABASE_OID = 5
 export const DEFAULT_NAMESPACE_OID = 2_200
 

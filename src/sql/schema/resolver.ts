@@ -16,6 +16,7 @@ import {
   canonicalDatabase,
   DEFAULT_NAMESPACE,
   databaseOf,
+  isBuiltInTemplate,
   isDefaultPublic,
   namespaceName,
   PG_CATALOG,
@@ -162,6 +163,8 @@ export function creationNamespace(
   if (found !== undefined) throw new SqlFailure('MANAGED_TABLE', [`${found.name}.${name.name}`], name.at)
   if (resolution.environment.dialect === 'classic')
     throw new SqlFailure('CREATE_NAMESPACE_FIRST', [searchedName(resolution, name)], at)
+  if (isBuiltInTemplate(resolution.definitions, resolution.environment.database))
+    throw new SqlFailure('BUILT_IN_TEMPLATE', [], name.at)
   if (name.namespace === '') throw new SqlFailure('NO_SCHEMA_SELECTED', [], name.at)
   throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
 }

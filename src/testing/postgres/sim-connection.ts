@@ -3,6 +3,7 @@
 import { ROOT } from '../../api/execute.ts'
 import type { CopyChannel, CopyReceiver, SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import type { SmallCluster } from '../node-sim/small-cluster.ts'
@@ -19,7 +20,7 @@ export class SimSqlConnection {
   readonly #cluster: SmallCluster
   readonly #machine: Machine
 
-  constructor(cluster: SmallCluster, machine: Machine) {
+  constructor(cluster: SmallCluster, machine: Machine, database = DEFAULT_DATABASE) {
     this.#cluster = cluster
     this.#machine = machine
     const terminate = (reason: string): void => {
@@ -28,7 +29,7 @@ export class SimSqlConnection {
       this.connection.close()
     }
     this.connection = cluster.ask(machine, (node, answer) =>
-      node.sql.connect({ ...connectionOptions(node.openSession(), ROOT), terminate }, (opened) =>
+      node.sql.connect({ ...connectionOptions(node.openSession(), ROOT), database, terminate }, (opened) =>
         answer(must(opened, 'connection')),
       ),
     )

@@ -397,3 +397,11 @@ test('no byte of an upload is logged if the parts before it show that it must fa
   await node.upload([['sql', `EXECUTE AS USER 'bob' (${into('own.open', 'RETURNING att')[1]})`], FILE])
   assert.equal(chunks(), 5)
 })
+
+test('P3: a database with uploaded files cannot be a template', async (t) => {
+  const node = await FilesNode.open(t)
+  await node.upload([INSERT, FILE])
+  const body = JSON.stringify({ sql: 'CREATE DATABASE copy TEMPLATE kvorum', dialect: 'postgres' })
+  const answer = await node.post(Buffer.from(body), { 'content-type': 'application/json' })
+  assert.match(answer.text, /has uploaded files in column/)
+})

@@ -21,6 +21,7 @@ import { alterSequenceUses, alterTableUses, createTableUses, ownerUses } from '.
 const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
 
 export const SCHEMA_ROWS = {
+  // TEMPLATE relies on this role, which may read every shared table.
   'create database': {
     role: ['dba', 'CREATE DATABASE'],
     changes: 'schema',

@@ -25,6 +25,13 @@ export const namespaceErrors = {
   UNKNOWN_DATABASE: { number: 957, state: '3D000', text: 'database "{0}" does not exist' },
   DATABASE_EXISTS: { number: 958, state: '42P04', text: 'database "{0}" already exists' },
   DATABASE_IN_USE: { number: 959, state: '55006', text: 'cannot drop {0}' },
+  BUILT_IN_TEMPLATE: {
+    number: 2461,
+    state: '0A000',
+    text: 'the database template1 is always empty, and cannot be changed',
+    hint: 'create another database, and name it in CREATE DATABASE … TEMPLATE',
+  },
+  NOT_COPYABLE: { number: 2462, state: '0A000', text: 'cannot copy the template database: {0} "{1}" {2}' },
   RESERVED_SCHEMA_NAME: {
     number: 960,
     state: '42939',

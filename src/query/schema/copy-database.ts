@@ -1,0 +1,189 @@
+/**
+ * CREATE DATABASE … TEMPLATE (P3): a transaction that drafts the template's definitions (P21), and stages its records
+ * in private tables (P23). It reads one snapshot and locks nothing in the template, so copies and writers never wait
+ * for each other. No other session can name a part of the copy, so the lock on its name protects them all.
+ */
+
+import { errorOf } from '../../api/command-error.ts'
+import { type LockRequest, nameLock, privateTableLock } from '../../engine/locks/lock-request.ts'
+import { StageWriter } from '../../engine/write-plans/stage.ts'
+import { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { assert, must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { DatabaseTemplate, refuseCopy } from '../../sql/ddl/database-template.ts'
+import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
+import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
+import { foldName } from '../../sql/names/name-match.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { keySuffix, kindAt, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { hasDatabase } from '../../sql/schema/namespace-names.ts'
+import { TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { sequenceOf } from '../../sql/schema/sequence-counter.ts'
+import { storedFileIn } from '../../sql/types/file-ref.ts'
+import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { TransactionCall } from '../call.ts'
+import { RangeScan } from '../scans/range-scan.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { stageNewRows } from '../write-sets/staging.ts'
+import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
+
+/** `call` has a transaction of its own, which has just begun. */
+export function copyDatabase(call: TransactionCall, template: Name, name: string): WorkStep {
+  const run = workOf(call)
+  const { host, reads } = run
+  const { transaction } = call
+  const applied = host.group.state.tables
+  /** Makes a step when its turn comes. `make` may throw SqlFailure. */
+  const lazily =
+    (make: () => WorkStep): WorkStep =>
+    (done) => {
+      let step: WorkStep
+      try {
+        step = make()
+      } catch (error) {
+        return done({ kind: 'error', error: errorOf(host, error) })
+      }
+      step(done)
+    }
+
+  // The applied state is still that of the snapshot, which has no counters of its own.
+  const readTemplate = (): WorkStep => {
+    const { definitions } = applied
+    if (!hasDatabase(definitions, template.text))
+      throw new SqlFailure('UNKNOWN_DATABASE', [template.text], template.at)
+    const source = new DatabaseTemplate(definitions, { ...call.environment, database: template.text }, (id) =>
+      applied.rowsOf(id),
+    )
+    const filled = source.tables.filter(({ id }) => applied.rowsOf(id) > 0)
+    const counters = new Map(
+      source.objects.flatMap((each) =>
+        each.kind === 'sequence' ? [[each.oid, applied.sequences.counterOf(each)]] : [],
+      ),
+    )
+    // A draft keeps room for one more table. The block is not returned after a failure, as its ids may have records.
+    const needed = { oids: source.oidCount + TABLE_OIDS.count, tableIds: source.tables.length }
+    const copy: WorkStep = (done) =>
+      reads.schemaIds.borrow(needed, run.call.options, (block) =>
+        'kind' in block
+          ? done({ kind: 'error', error: block })
+          : lazily(() => draftCopy(call, name, { source, filled, counters }, block))(done),
+      )
+    return inSequence([lock(run, [nameLock('', foldName(name))]), copy])
+  }
+
+  const takeSnapshot: WorkStep = (done) =>
+    transaction.snapshot !== null
+      ? done(null)
+      : transaction.start('repeatable read', run.call.options, (error) =>
+          done(error && { kind: 'error', error }),
+        )
+  return inSequence([takeSnapshot, lazily(readTemplate)])
+}
+
+/** The template at the snapshot. */
+interface TemplateState {
+  readonly source: DatabaseTemplate
+  /** The tables that have rows. */
+  readonly filled: readonly TableDefinition[]
+  /** By OID. */
+  readonly counters: ReadonlyMap<number, SequenceCounter>
+}
+
+/** Drafts the definitions, and returns the step that stages the records. Throws SqlFailure. */
+function draftCopy(
+  call: TransactionCall,
+  name: string,
+  { source, filled, counters }: TemplateState,
+  block: IdBlock,
+): WorkStep {
+  const run = workOf(call)
+  const { transaction } = call
+  const { group } = run.host
+  const { definitions } = group.state.tables
+  const { firstOid } = block
+  if (definitions.database(name) !== null) throw new SqlFailure('DATABASE_EXISTS', [name])
+  const draft = SchemaDraft.EMPTY.withBlock(definitions, block).with(
+    definitions,
+    source.copy(name, firstOid),
+    call.options.note,
+    Math.floor(group.logTimeMs()),
+  )
+  assert(draft instanceof SchemaDraft, 'The copy of a database has too few ids')
+  const schema = draft.over(definitions)
+  source.checkViews(schema, firstOid, new QueryMeter())
+  for (const [oid, counter] of counters)
+    transaction.schema.setCounter(sequenceOf(schema, source.oidInCopy(oid, firstOid)), counter)
+  const idOf = ({ oid = 0 }: TableDefinition): number =>
+    must(schema.tableByOid(source.oidInCopy(oid, firstOid)), 'copy of a table').id
+  transaction.isExactCopy = true
+  transaction.update({ draft, writeSet: WriteSet.ofPrivateTables(filled.map(idOf)) })
+  return inSequence([
+    lock(run, filled.map(idOf).map(privateTableLock)),
+    ...filled.map((table) => copyRecords(run, table, idOf(table))),
+  ])
+}
+
+function lock({ host, call }: TransactionWork, requests: readonly LockRequest[]): WorkStep {
+  return (done) =>
+    holderOf(host, call.session).lock(call, requests, 'wait', (error) =>
+      done(error && { kind: 'error', error }),
+    )
+}
+
+/** Stages the rows and index entries of `table` under `id`, one command at a time. */
+function copyRecords(run: TransactionWork, table: TableDefinition, id: number): WorkStep {
+  const keyspace = TableKeyspace.of(table, '')
+  const entries = table.indexes
+    .toSorted((a, b) => a.id - b.id)
+    .map((index) => ({ from: keyspace.index(index.id), to: keyspace.index(index.id + 1) }))
+  const copyFrom =
+    (start: ByteString): WorkStep =>
+    (done) => {
+      const ranges = [keyspace.range(kinds.row), ...entries]
+        .filter(({ to }) => to > start)
+        .map(({ from, to }) => ({ from: from > start ? from : start, to, reverse: false }))
+      const writer = new StageWriter(id)
+      let rows = 0
+      let rest = inSequence([])
+      const visit: VisitBorrowedRow = (record) => {
+        const { key, bytes } = record
+        const kind = kindAt(key)
+        if (kind === kinds.row) {
+          rows++
+          refuseUploadedFiles(table, record)
+        }
+        writer.add(kind, keySuffix(key), bytes.subarray(record.start, record.end))
+        if (writer.hasCommand) rest = copyFrom(`${key}\0`)
+        return !writer.hasCommand
+      }
+      run.reads.pinned(
+        run.call,
+        null,
+        (state, ready) => new RangeScan(state, ranges, visit, ready),
+        (outcome) => {
+          if (outcome.kind === 'error') return done(outcome)
+          stageNewRows(
+            run,
+            id,
+            rows,
+            writer.finish(),
+          )((failure) => (failure === null ? rest(done) : done(failure)))
+        },
+      )
+    }
+  return copyFrom('')
+}
+
+/** Replicas store staged rows unread, so nothing would link their files. */
+function refuseUploadedFiles(table: TableDefinition, record: BorrowedRow): void {
+  for (const { id, name } of fileColumnsOf(table)) {
+    const cell = new StoredRow().read(table, record).at(id)
+    if (typeof cell === 'string' && storedFileIn(cell) !== null)
+      refuseCopy(table, `has uploaded files in column "${name}"`)
+  }
+}
