@@ -32,7 +32,9 @@ export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope:
       : new SqlFailure('NO_CONSTRAINT', [], at)
   }
   if (columns.length + expressions.length === 0) return ANY_CONSTRAINT
-  const ids = namedColumns(table, columns, dialect).map(({ id }) => id)
+  const named =
+    dialect === 'postgres' ? [...new Map(columns.map((name) => [name.text, name])).values()] : columns
+  const ids = namedColumns(table, named, dialect).map(({ id }) => id)
   const taken: Expression[] = []
   const keys = expressions.map((key) => hoist(bind(key, scope), taken))
   const conditions = indexWhere === null ? [] : conjunctsOf(hoist(bindCondition(indexWhere, scope), taken))

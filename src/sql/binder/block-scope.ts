@@ -46,6 +46,14 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
         .columns()
         .slice(0, limits.sqlColumns)
         .map(({ shown }) => shown.name),
+    starColumns: (table) => {
+      const columns = sourceNamed(names, table, dialect)?.columns()
+      if (columns === undefined) return askOuter()?.starColumns?.(table) ?? null
+      for (const { expression } of columns) chargeNodes(inputs, nodesOf(expression))
+      return columns.flatMap(({ shown, expression, isSystem }) =>
+        isSystem ? [] : { name: shown.name, expression },
+      )
+    },
     column: (table, name, at) => {
       inputs.meter.charge(LOOKUP_COST * (1 + relations))
       const qualified = table === '' ? undefined : sourceNamed(names, table, dialect)

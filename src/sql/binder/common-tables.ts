@@ -129,6 +129,9 @@ function bindRecursive(syntax: CommonTableSyntax, around: Environment): BoundSel
       return { source, columns: renamed(numberedColumns(columns, source.relation), aliasOf(syntax)) }
     }
     const step = bindOperand(body.right, environment)
+    use = () => {
+      throw orderedRecursion(query)
+    }
     if (uses === 0) return bindSelectAll(combine(body, [anchor, step], statement), block)
     checkRecursion(query, step.query, refuse)
     const [start, next] = unifyOperands(body as SetSyntax, [typed, step], statement) as [
@@ -155,15 +158,17 @@ function bindRecursive(syntax: CommonTableSyntax, around: Environment): BoundSel
   }
 }
 
+function orderedRecursion({ at }: QuerySyntax): SqlFailure {
+  const hint = 'put it in the query that reads the result'
+  return new SqlFailure('NOT_SUPPORTED', ['ORDER BY, LIMIT or OFFSET in a recursive query', hint], at)
+}
+
 function checkRecursion(
   query: QuerySyntax,
   step: BoundQuery,
   refuse: (reason: string, at: number) => never,
 ): void {
-  if (query.order.length > 0 || query.limit !== null || query.offset !== null) {
-    const hint = 'put it in the query that reads the result'
-    throw new SqlFailure('NOT_SUPPORTED', ['ORDER BY, LIMIT or OFFSET in a recursive query', hint], query.at)
-  }
+  if (query.order.length > 0 || query.limit !== null || query.offset !== null) throw orderedRecursion(query)
   if (step.grouping !== null && step.grouping.aggregates.length > 0) {
     refuse('must not have aggregate functions in its recursive term', query.at)
   }

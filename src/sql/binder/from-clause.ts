@@ -257,7 +257,8 @@ class FromBinder {
     const { dialect } = this.#environment.statement
     this.#environment.statement.isSimple = false
     const left = this.bind(syntax.left, preceding)
-    const right = this.bind(syntax.right, joinNames(preceding, left.names, [], at, dialect))
+    // An alias of this join may yet hide the names of `left`. If not, the enclosing join reports the duplicates.
+    const right = this.bind(syntax.right, joinNames(preceding, left.names, [], at, dialect, true))
     if (join === 'right' || join === 'full') refuseLateral(left.source, right.source, at)
     const using = syntax.isNatural ? commonNames(left.names, right.names, at, dialect) : syntax.using
     const pairs = this.#pairs(using, left.names, right.names)

@@ -16,15 +16,6 @@ import { refuseGenerated } from './assigned-columns.ts'
 import type { InsertedCell, ListedRows } from './bound-write.ts'
 import { checkRowLengths } from './set-operations.ts'
 
-/** Returns null unless the source is a plain VALUES list. DEFAULT VALUES is one row without values. */
-export function valuesOf({ source }: InsertSyntax): readonly (readonly ExpressionSyntax[])[] | null {
-  if (source === 'default') return [[]]
-  const { body, order, limit, offset } = source
-  if (body.kind !== 'values' || source.with.length + order.length > 0 || limit !== null || offset !== null)
-    return null
-  return body.rows
-}
-
 /** With `sharesCasts`, the cast of a literal or parameter is bound once for each column and type. */
 export function bindListedRows(
   syntax: InsertSyntax,
@@ -41,8 +32,13 @@ export function bindListedRows(
     const { at } = cell
     refuseGenerated(column, at, syntax.isOverriding)
     const input = sharesCasts ? plainInputOf(cell, inputs) : null
-    if (input === null)
-      return { column: id, value: coerce(bind(cell, scope), type, 'assignment', at, inputs), at }
+    if (input === null) {
+      const own: NameScope =
+        cell.kind === 'subscript'
+          ? { ...scope, assignedColumn: { kind: 'constant', type, value: null } }
+          : scope
+      return { column: id, value: coerce(bind(cell, own), type, 'assignment', at, inputs), at }
+    }
     const from = inputs.types[input] as SqlType
     casts[position] ??= new Map()
     let known = casts[position].get(from.kind)
@@ -74,7 +70,7 @@ function plainInputOf(cell: ExpressionSyntax, { types, literals }: StatementInpu
 }
 
 /** Without a column list, a row may leave out the last columns. */
-function checkValueCount(
+export function checkValueCount(
   syntax: InsertSyntax,
   columns: readonly ColumnDefinition[],
   row: readonly ExpressionSyntax[],

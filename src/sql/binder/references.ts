@@ -7,11 +7,13 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { SortDirection } from '../executor/pipeline/row-order.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
 import { bind } from '../expression-binder/bind.ts'
+import { orderBy } from '../expression-binder/bind-call.ts'
 import { resolveUnknown } from '../expression-binder/coerce.ts'
-import { isSameExpression } from '../expression-binder/conditions.ts'
-import { assume } from '../expression-binder/inputs.ts'
+import { isSameExpression, matchByValue } from '../expression-binder/conditions.ts'
+import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
 import type { Value } from '../types/value.ts'
 import type { AggregateList } from './grouping.ts'
@@ -37,23 +39,58 @@ export function groupKey(
   return key
 }
 
+/**
+ * In PostgreSQL, equal items that GROUP BY names separately are different keys, and a grouping set may have only one
+ * of them. Keys are identified by their expressions here, so each repetition gets another spelling of its value.
+ */
+export function withSeparateKeys(
+  listed: readonly PlannedItem[],
+  group: readonly ExpressionSyntax[],
+  names: SourceNames,
+  inputs: StatementInputs,
+): readonly PlannedItem[] {
+  const itemOf = (key: ExpressionSyntax): PlannedItem | undefined => {
+    if (key.kind === 'ordinal') return listed[key.number - 1]
+    if (key.kind !== 'column') return undefined
+    inputs.meter.charge(COMPARISON_COST * listed.length)
+    const [column] =
+      (key.table === '' ? names : names.tables.get(key.table))?.find(key.name, 'postgres') ?? []
+    return listed.find(({ shown, expression }) =>
+      column === undefined
+        ? key.table === '' && shown.name === key.name
+        : isSameExpression(expression, column.expression),
+    )
+  }
+  const named = new Set(group.map(itemOf))
+  const keys: Expression[] = []
+  return listed.map((item) => {
+    if (!named.has(item)) return item
+    const { type } = item.expression
+    const repeats = keys.filter((key) => matchByValue([key], [item.expression], inputs))
+    keys.push(item.expression)
+    if (repeats.length === 0) return item
+    chargeNodes(inputs, repeats.length)
+    const args = [
+      item.expression,
+      ...repeats.map((): Expression => ({ kind: 'constant', type, value: null })),
+    ]
+    const expression: Expression = { kind: 'call', type, function: FUNCTION.coalesce, args }
+    return { ...item, expression, untyped: expression }
+  })
+}
+
 export function sortKey(
   order: OrderSyntax,
   items: readonly PlannedItem[],
   scope: NameScope,
 ): SortDirection & { readonly expression: Expression } {
-  const { isDescending } = order
   const { inputs } = scope
   if (
     order.expression.kind === 'parameter' &&
     assume(inputs, inputs.literals + order.expression.number - 1, mayMeanColumn)
   )
     throw new SqlFailure('ORDER_BY_PARAMETER', [], order.expression.at)
-  return {
-    expression: bindOutputReference(order.expression, items, scope, 'ORDER BY'),
-    isDescending,
-    nullsFirst: order.nullsFirst ?? isDescending,
-  }
+  return orderBy(bindOutputReference(order.expression, items, scope, 'ORDER BY'), order)
 }
 
 /** Binds an expression in which the name of an item takes precedence over a column. */

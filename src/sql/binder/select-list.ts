@@ -52,6 +52,8 @@ export function planItems(
     const columns = (
       table === '' ? names : sourceNamed(names, table, scope.inputs.environment.dialect)
     )?.columns()
+    if (columns === undefined && scope.inputs.environment.dialect === 'postgres')
+      return expandedFields(binderOf(scope), syntax).map(fieldItem)
     if (columns === undefined) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
     if (names === NO_NAMES) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
     for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))

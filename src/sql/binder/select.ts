@@ -10,13 +10,14 @@ import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
 import { comparable } from '../expression-binder/json-operands.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
+import { plainSelect } from '../parser/queries.ts'
 import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
 import { blockScope } from './block-scope.ts'
 import { type CommonTable, leavesOf, type QueryBlock } from './bound-query.ts'
 import { withDeletedRows } from './deleted-rows.ts'
 import { type BoundSource, bindFrom } from './from-clause.ts'
 import { AggregateList, groupedBy, type IsRepeated } from './grouping.ts'
-import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
+import { bindOutputReference, groupKey, itemNamed, sortKey, withSeparateKeys } from './references.ts'
 import { withRowMarks } from './row-marks.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { SetCallList } from './set-calls.ts'
@@ -45,29 +46,10 @@ export function bindSelect(select: SelectSyntax, block: BlockContext): BoundSele
 /** Binds SELECT * from a source that is already bound. */
 export function bindSelectAll(from: BoundSource, block: BlockContext): BoundSelect {
   const { at } = block.syntax.body
-  const items = [{ expression: { kind: 'star', table: '', at }, alias: '' } as const]
-  return bindClauses(
-    {
-      distinct: 'all',
-      items,
-      from: null,
-      where: null,
-      group: [],
-      groupingSets: null,
-      having: null,
-      windows: [],
-    },
-    from,
-    block,
-  )
+  return bindClauses(plainSelect([{ kind: 'star', table: '', at }], null, at), from, block)
 }
 
-type Clauses = Pick<
-  SelectSyntax,
-  'distinct' | 'items' | 'from' | 'where' | 'group' | 'groupingSets' | 'having' | 'windows'
->
-
-function bindClauses(select: Clauses, { source, names }: BoundSource, block: BlockContext): BoundSelect {
+function bindClauses(select: SelectSyntax, { source, names }: BoundSource, block: BlockContext): BoundSelect {
   const { syntax, environment, first } = block
   const { statement } = environment
   const { inputs } = statement.context
@@ -168,7 +150,7 @@ function overGroups(item: PlannedItem, expression: Expression): PlannedItem {
 }
 
 function selectList(
-  select: Clauses,
+  select: SelectSyntax,
   { source, names }: BoundSource,
   scope: NameScope,
   { statement, omitsSystemColumns }: Environment,
@@ -176,7 +158,9 @@ function selectList(
   const table = leavesOf(source).find((leaf) => leaf.kind === 'table')?.table ?? null
   const written = select.from?.kind === 'table' ? select.from.table.namespace : undefined
   const isPlain = isPostgresCompatible(table, statement.context, written)
-  const items = planItems(select.items, { names, isPlain, omitsSystemColumns }, scope)
+  const listed = planItems(select.items, { names, isPlain, omitsSystemColumns }, scope)
+  const separatesKeys = select.groupingSets !== null && statement.dialect === 'postgres'
+  const items = separatesKeys ? withSeparateKeys(listed, select.group, names, scope.inputs) : listed
   return source.kind === 'table' && select.groupingSets === null
     ? items
     : items.map((item) => ({ ...item, shown: { ...item.shown, ...COMPUTED } }))

@@ -2,7 +2,8 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import { bind } from '../expression-binder/bind.ts'
+import { binderOf } from '../expression-binder/bind.ts'
+import { bindList } from '../expression-binder/bind-containers.ts'
 import { unifyColumn } from '../expression-binder/call.ts'
 import { commonType } from '../expression-binder/coerce.ts'
 import { comparable, withText } from '../expression-binder/json-operands.ts'
@@ -119,9 +120,10 @@ export function bindValues(
 ): BoundSource {
   const { statement } = environment
   const scope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
-  const bound = rows.map((row) => row.map((item) => bind(item, scope)))
-  checkRowLengths(rows)
-  const unified = (rows[0] ?? []).map(({ at }, i) => {
+  const bound = rows.map((row) => row.flatMap((item) => bindList(binderOf(scope), [item])))
+  checkRowLengths(rows, bound)
+  const unified = (bound[0] ?? []).map((_item, i) => {
+    const at = rows[0]?.[i]?.at ?? -1
     const items = bound.map((row) => row[i] as Expression)
     if (
       commonType(
@@ -142,8 +144,11 @@ export function bindValues(
   return { source: { kind: 'values', relation, rows: coerced }, names: relationNames('', columns) }
 }
 
-/** Throws unless all rows of VALUES have the same length. */
-export function checkRowLengths(rows: readonly (readonly ExpressionSyntax[])[]): void {
-  const uneven = rows.find((row) => row.length !== rows[0]?.length)
+/** Throws unless all rows of VALUES have the same length. `expanded` are the rows with their stars expanded. */
+export function checkRowLengths(
+  rows: readonly (readonly ExpressionSyntax[])[],
+  expanded: readonly (readonly unknown[])[] = rows,
+): void {
+  const uneven = rows.find((_row, i) => expanded[i]?.length !== expanded[0]?.length)
   if (uneven !== undefined) throw new SqlFailure('UNEVEN_VALUES', [], uneven[0]?.at)
 }

@@ -181,13 +181,14 @@ export function joinNames(
   merged: readonly NamedColumn[],
   at: number,
   dialect: Dialect,
+  allowsDuplicates = false,
 ): SourceNames {
   const tables = new Map(left.tables)
   for (const [name, table] of right.tables) {
     const other = sourceNamed(left, name, dialect)
     const isElsewhere =
       other?.namespace !== undefined && (table.namespace ?? other.namespace) !== other.namespace
-    if (other !== undefined && !(isElsewhere && dialect === 'postgres'))
+    if (other !== undefined && !((isElsewhere || allowsDuplicates) && dialect === 'postgres'))
       throw new SqlFailure('DUPLICATE_ALIAS', [localName(name, dialect)], at)
     tables.set(name, other === undefined ? table : ambiguous(name))
   }

@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { negated } from '../expression-binder/bind-comparison.ts'
+import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerceForComparison } from '../expression-binder/call.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
@@ -45,7 +46,7 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
     comparison: written,
     kind,
   } = syntax as Extract<SubquerySyntax, { readonly operand: unknown }>
-  const given = (operand.kind === 'row' ? operand.items : [operand]).map((item) => binder.bind(item))
+  const given = operand.kind === 'row' ? bindList(binder, operand.items) : [binder.bind(operand)]
   const { query, items } = statement.bindQuery(syntax.query, environment)
   if (items.length !== given.length) {
     throw new SqlFailure('SUBQUERY_COLUMNS', [items.length > given.length ? 'many' : 'few'], at)

@@ -2,9 +2,11 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import { bind, bindCondition } from '../expression-binder/bind.ts'
+import { bind, bindCondition, binderOf } from '../expression-binder/bind.ts'
+import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { type NameScope, tableScope } from '../expression-binder/scope.ts'
+import { plainSelect } from '../parser/queries.ts'
 import type {
   Assignment,
   ConflictSyntax,
@@ -15,6 +17,7 @@ import type {
   UpdateSyntax,
   WriteSyntax,
 } from '../parser/query-syntax.ts'
+import { isExpanded, needsSelectList, valuesOf } from '../parser/walk.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { arbiterOf } from './arbiter.ts'
 import { assignedColumns, namedColumns, refuseGenerated } from './assigned-columns.ts'
@@ -27,9 +30,9 @@ import type {
   InsertClauses,
   SelectedRows,
 } from './bound-write.ts'
-import { columnNumber, indexOf, renumbered } from './column-numbers.ts'
+import { columnAt, columnNumber, indexOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
-import { bindListedRows, valuesOf } from './inserted-values.ts'
+import { bindListedRows, checkValueCount } from './inserted-values.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
@@ -164,19 +167,34 @@ class WriteBinder {
       target: { kind: 'table', relation: row.relation, table, isDeleted: false },
       joined: joined?.source ?? null,
       where: syntax.where && bindCondition(syntax.where, scope),
-      assignments: isUpdate ? this.#assignments(syntax.assignments, scope) : [],
+      assignments: isUpdate ? this.#assignments(syntax.assignments, row, scope) : [],
     }
   }
 
-  #assignments(assignments: readonly Assignment[], scope: NameScope): readonly BoundAssignment[] {
+  #assignments(
+    assignments: readonly Assignment[],
+    { relation }: TableRow,
+    scope: NameScope,
+  ): readonly BoundAssignment[] {
     const { inputs } = scope
     const assigned = assignedColumns(this.#table, assignments, inputs.environment.dialect)
     const subqueries = new Map<ExpressionSyntax, Expression>()
+    const lists = new Map<ExpressionSyntax, readonly Expression[]>()
     return [...assigned].map(([column, { value, field }]): BoundAssignment => {
       const { id, type } = column
       if (value.kind === 'default') return { column: id, value: zonedDefault(column, inputs) }
-      if (field === undefined || value.kind !== 'subquery')
-        return { column: id, value: coerce(bind(value, scope), type, 'assignment', value.at, inputs) }
+      const cast = (bound: Expression): BoundAssignment => ({
+        column: id,
+        value: coerce(bound, type, 'assignment', value.at, inputs),
+      })
+      if (value.kind === 'subscript')
+        return cast(bind(value, { ...scope, assignedColumn: columnAt(type, columnNumber(relation, id)) }))
+      if (field !== undefined && value.kind === 'row') {
+        const list = lists.get(value) ?? expandedRow(value, assignments, scope)
+        lists.set(value, list)
+        return cast(list[field] as Expression)
+      }
+      if (field === undefined || value.kind !== 'subquery') return cast(bind(value, scope))
       const row = subqueries.get(value) ?? this.#fields(value, assignments, scope)
       subqueries.set(value, row)
       return { column: id, value: row, field }
@@ -200,16 +218,44 @@ class WriteBinder {
     const table = this.#table
     const columns =
       syntax.columns.length === 0 ? liveColumns(table) : namedColumns(table, syntax.columns, dialect)
-    const rows = valuesOf(syntax)
     return {
       verb: 'insert',
-      source:
-        rows === null
-          ? this.#selected(syntax, columns)
-          : bindListedRows(syntax, rows, columns, this.#scope(NO_NAMES), !this.#isQuery),
+      source: this.#source(syntax, columns),
       defaults: zonedDefaults(table, context.inputs, syntax.at),
       conflict: syntax.conflict && this.#conflict(syntax.conflict),
     }
+  }
+
+  #source(insert: InsertSyntax, columns: readonly ColumnDefinition[]): InsertClauses['source'] {
+    const rows = valuesOf(insert)
+    if (rows === null) return this.#selected(insert, columns)
+    if (this.#environment.statement.dialect === 'postgres') {
+      const [row = []] = rows
+      if (rows.length === 1 && needsSelectList(row)) return this.#selectedRow(insert, row, columns)
+      if (rows.some((cells) => cells.some(isExpanded))) return this.#selected(insert, columns)
+    }
+    return bindListedRows(insert, rows, columns, this.#scope(NO_NAMES), !this.#isQuery)
+  }
+
+  /** Binds the only row of VALUES as a select list, without the columns that get their defaults. */
+  #selectedRow(
+    insert: InsertSyntax,
+    row: readonly ExpressionSyntax[],
+    columns: readonly ColumnDefinition[],
+  ): SelectedRows {
+    const query = insert.source as QuerySyntax
+    const star = row.findIndex(isExpanded)
+    if (star === -1) checkValueCount(insert, columns, row)
+    // After a star, the position of a value is not that of its column.
+    const isGiven = (_item: unknown, i: number): boolean =>
+      row[i]?.kind !== 'default' || (star !== -1 && i > star)
+    const source = { ...query, body: plainSelect(row.filter(isGiven), null, query.at) }
+    const selected = this.#selected({ ...insert, source }, columns.filter(isGiven))
+    const aggregate = selected.query.grouping?.aggregates[0]?.aggregate
+    if (aggregate !== undefined) throw new SqlFailure('NO_AGGREGATE_HERE', aggregate.names, query.at)
+    const window = selected.query.windows[0]?.calls[0]?.callee
+    if (window !== undefined) throw new SqlFailure('NO_WINDOW_HERE', window.names, query.at)
+    return selected
   }
 
   #selected(insert: InsertSyntax, named: readonly ColumnDefinition[]): SelectedRows {
@@ -256,7 +302,7 @@ class WriteBinder {
       update: {
         existing: existing.relation,
         excluded: excluded.relation,
-        assignments: this.#assignments(assignments, scope),
+        assignments: this.#assignments(assignments, existing, scope),
         condition: where && bindCondition(where, scope),
       },
     }
@@ -277,6 +323,17 @@ class WriteBinder {
       },
     }
   }
+}
+
+/** The values of SET (a, b) = ROW(t.*). */
+function expandedRow(
+  row: Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>,
+  assignments: readonly Assignment[],
+  scope: NameScope,
+): readonly Expression[] {
+  const list = bindList(binderOf(scope), row.items)
+  if (list.length === assignments.filter(({ value }) => value === row).length) return list
+  throw new SqlFailure('FIELD_COUNT', [], row.at)
 }
 
 /** The same column of the table in `row`. */

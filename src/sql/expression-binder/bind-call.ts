@@ -12,6 +12,7 @@ import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../func
 import { CHANGED_SETTING } from '../functions/postgres/session.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { bindSequenceCall } from './bind-sequence-call.ts'
@@ -152,8 +153,12 @@ function bindWindowCall(
 
 export function orderBy(
   expression: Expression,
-  { isDescending, nullsFirst }: Pick<OrderSyntax, 'isDescending' | 'nullsFirst'> = ASCENDING,
+  { isDescending, nullsFirst, patternOperator }: Omit<OrderSyntax, 'expression'> = ASCENDING,
 ): AggregateOrder {
+  if (patternOperator !== undefined && expression.type.kind !== 'text') {
+    const type = postgresTypeText(expression.type)
+    throw new SqlFailure('NO_OPERATOR', [`${type} ${patternOperator} ${type}`])
+  }
   return { expression, isDescending, nullsFirst: nullsFirst ?? isDescending }
 }
 

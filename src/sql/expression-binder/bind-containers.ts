@@ -7,10 +7,11 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { arrayOf } from '../functions/postgres/arrays.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { isExpanded } from '../parser/walk.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
-import { type RowType, type SqlType, TEXT } from '../types/sql-type.ts'
+import { BOOLEAN, type RowType, type SqlType, TEXT } from '../types/sql-type.ts'
 import { unifyTypes } from './call.ts'
 import { coerce, condition, resolveUnknown } from './coerce.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -26,6 +27,10 @@ const LAST_SUBSCRIPT = 0x7fff_ffff
 
 function integer(value: number): Expression {
   return { kind: 'constant', type: INT, value }
+}
+
+function flag(value: boolean): Expression {
+  return { kind: 'constant', type: BOOLEAN, value }
 }
 
 /** Under a cast, each item is cast to the element type, so the items need no common type. */
@@ -44,24 +49,27 @@ export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, el
 
 /** ROW(a, t.*) has the fields f1, f2 and so on. */
 export function bindRow(binder: Binder, { items, at }: Of<'array' | 'row'>): Expression {
-  const values = items.flatMap((item) =>
-    isExpanded(item)
-      ? expandedFields(binder, item).map(({ expression }) => expression)
-      : [resolveUnknown(binder.bind(item))],
-  )
+  const values = bindList(binder, items).map(resolveUnknown)
   return recordOf(
     values.map((expression, i) => ({ name: `f${i + 1}`, expression })),
     at,
   )
 }
 
-export function isExpanded(syntax: ExpressionSyntax): syntax is Of<'star' | 'field'> {
-  return syntax.kind === 'star' || (syntax.kind === 'field' && syntax.name === null)
+/** Binds the items of a row or of VALUES. In `postgres`, t.* and (x).* stand for several. */
+export function bindList(binder: Binder, items: readonly ExpressionSyntax[]): Expression[] {
+  if (binder.scope.inputs.environment.dialect === 'classic' || !items.some(isExpanded))
+    return items.map((item) => binder.bind(item))
+  return items.flatMap((item) =>
+    isExpanded(item) ? expandedFields(binder, item).map(({ expression }) => expression) : binder.bind(item),
+  )
 }
 
 /** The values that t.* or (x).* stands for in a list. */
 export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fields {
-  if (syntax.kind === 'star') return tableRow(binder.scope, syntax).fields
+  const { scope } = binder
+  if (syntax.kind === 'star')
+    return scope.starColumns?.(qualifierOf(scope, syntax)) ?? tableRow(scope, syntax).fields
   const record = binder.bind(syntax.operand)
   return fieldsOf(record, '*', syntax.at).map(({ name }, i) => ({
     name,
@@ -172,14 +180,21 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   const bound = (index: ExpressionSyntax | null, otherwise: number): Expression =>
     index === null ? integer(otherwise) : arrayIndex(binder, index)
   const args = [operand, bound(first.from, 0)]
+  if (first.isSlice) args.push(bound(first.to, LAST_SUBSCRIPT))
   if (assigned !== null) {
-    if (first.isSlice) throw new SqlFailure('NOT_SUPPORTED', ['assignment to an array slice', ''], at)
-    args.push(coerce(binder.bind(assigned), type.element, 'assignment', assigned.at, binder.scope.inputs))
-    return { kind: 'call', type, function: CONTAINER.withElement, args, at }
+    args.push(assignedValue(binder, assigned, first.isSlice ? type : type.element))
+    if (!first.isSlice) return { kind: 'call', type, function: CONTAINER.withElement, args, at }
+    args.push(flag(first.from !== null), flag(first.to !== null))
+    return { kind: 'call', type, function: CONTAINER.withSlice, args, at }
   }
   if (!first.isSlice) return { kind: 'call', type: type.element, function: CONTAINER.element, args, at }
-  args.push(bound(first.to, LAST_SUBSCRIPT))
   return { kind: 'call', type: arrayOf(type.element), function: CONTAINER.slice, args, at }
+}
+
+function assignedValue(binder: Binder, syntax: ExpressionSyntax, type: SqlType): Expression {
+  if (syntax.kind === 'default')
+    throw new SqlFailure('NOT_SUPPORTED', ['DEFAULT for a subscript', ''], syntax.at)
+  return coerce(binder.bind(syntax), type, 'assignment', syntax.at, binder.scope.inputs)
 }
 
 function arrayIndex(binder: Binder, syntax: ExpressionSyntax): Expression {
@@ -194,19 +209,16 @@ function bindJsonbSubscript(
   operand: Expression,
   { subscripts, assigned, at }: Of<'subscript'>,
 ): Expression {
-  if (assigned !== null)
-    throw new SqlFailure('NOT_SUPPORTED', ['assignment to a jsonb subscript', 'use jsonb_set()'], at)
+  const { type } = operand
   const steps = subscripts.map(({ from, isSlice }) => {
     const step = from === null || isSlice ? null : binder.bind(from)
-    if (step !== null && ['unknown', 'text', 'smallint', 'int'].includes(step.type.kind))
-      return coerce(step, TEXT, 'explicit', at, binder.scope.inputs)
+    if (step !== null && ['unknown', 'text', 'smallint', 'int'].includes(step.type.kind)) return step
     throw new SqlFailure('CANNOT_SUBSCRIPT', ['jsonb', 'a subscript must be one integer or text'], at)
   })
-  return {
-    kind: 'call',
-    type: operand.type,
-    function: CONTAINER.jsonbSubscript,
-    args: [operand, ...steps],
-    at,
-  }
+  const path = steps.map((step) => coerce(step, TEXT, 'explicit', at, binder.scope.inputs))
+  if (assigned === null)
+    return { kind: 'call', type, function: CONTAINER.jsonbSubscript, args: [operand, ...path], at }
+  const isArray = ['smallint', 'int'].includes(must(steps[0], 'subscript').type.kind)
+  const args = [operand, assignedValue(binder, assigned, type), flag(isArray), ...path]
+  return { kind: 'call', type, function: CONTAINER.withJsonbElement, args, at }
 }

@@ -3,6 +3,7 @@
  * their context.
  */
 
+import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../ddl/names.ts'
@@ -142,6 +143,8 @@ class ExpressionBinder implements Binder {
       }
       case 'case':
         return this.#case(syntax)
+      case 'assigned column':
+        return must(this.scope.assignedColumn, 'assigned column')
       case 'subscript':
         return bindSubscript(this, syntax)
       case 'field':

@@ -20,6 +20,10 @@ export interface NameScope {
   column(table: string, name: string, at?: number): Expression | null
   /** For HAVING: resolves a select list alias. It is tried only if no column has the name. */
   item?(name: string): Expression | null
+  /** The columns that `table.*` stands for in a list, without system columns. Null if there is no such table. */
+  starColumns?(table: string): WholeRow['fields'] | null
+  /** In a value that is assigned to a subscript of a column: the value of the whole column. */
+  readonly assignedColumn?: Expression
   /** For suggestions. */
   columnNames(): Iterable<string>
   readonly inputs: StatementInputs

@@ -1,14 +1,12 @@
 /** Grammar of INSERT, UPDATE and DELETE. */
 
 import { parseRestoredUser } from './accounts.ts'
+import { parseAssignments, parseTargets, withWholeColumns } from './assignments.ts'
 import { parseSources } from './from-clause.ts'
 import { parseIndexKeys } from './indexes.ts'
-import { parseSubscripts } from './operands.ts'
 import { NO_TABLES, parseItems } from './queries.ts'
 import type {
-  Assignment,
   ConflictSyntax,
-  Name,
   QuerySyntax,
   SelectItem,
   UpdateSyntax,
@@ -18,7 +16,6 @@ import type {
 import { parseActor } from './sessions.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
-import { depthOfSyntax } from './walk.ts'
 
 /** `tables` is the WITH before the statement. */
 export function parseWrite(reader: TokenReader, tables: WithClause = NO_TABLES): StatementSyntax {
@@ -41,10 +38,11 @@ function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
   reader.expect('into')
   const table = reader.qualified()
   const alias = reader.take('as') ? reader.name('an alias').text : ''
-  const columns = reader.word === '(' && !reader.isQueryNext() ? parseColumns(reader) : []
+  const targets = reader.word === '(' && !reader.isQueryNext() ? parseTargets(reader) : []
   const isOverriding = reader.takeAll('overriding system value')
   if (reader.word === 'overriding') reader.unsupported('OVERRIDING USER VALUE', 'omit the column')
-  const source = reader.takeAll('default values') ? 'default' : parseSource(reader)
+  const given = reader.takeAll('default values') ? 'default' : parseSource(reader)
+  const { columns, source } = withWholeColumns(reader, targets, given)
   const user = parseUser(reader)
   const conflict = reader.word === 'on' ? parseConflict(reader) : null
   const returning = parseReturning(reader)
@@ -61,24 +59,6 @@ function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
     at,
   } as const
   return actingAs(user ?? parseUser(reader), parts)
-}
-
-function parseColumns(reader: TokenReader): readonly Name[] {
-  reader.expect('(')
-  const found: Name[] = []
-  do found.push(parseTarget(reader))
-  while (reader.take(','))
-  reader.expect(')')
-  return found
-}
-
-function parseTarget(reader: TokenReader): Name {
-  const name = reader.name('a column name')
-  if (reader.dialect === 'postgres' && reader.is('[')) reader.unsupported('a subscript in this column list')
-  if (reader.word === '.' || reader.word === '[') {
-    reader.fail('write the target column without a table name or subscript')
-  }
-  return name
 }
 
 function parseSource(reader: TokenReader): QuerySyntax {
@@ -133,54 +113,6 @@ function parseConflictTarget(reader: TokenReader): ConflictTarget {
     indexWhere: reader.take('where') ? reader.expression() : null,
     constraint: '',
   }
-}
-
-/** SET a = 1, (b, c) = (2, 3) */
-function parseAssignments(reader: TokenReader): Assignment[] {
-  reader.expect('set')
-  const found: Assignment[] = []
-  do {
-    if (reader.word === '(') found.push(...parseSeveral(reader))
-    else if (reader.dialect === 'postgres' && reader.peek() === '[') found.push(parseElement(reader, found))
-    else {
-      const column = parseTarget(reader)
-      reader.expect('=')
-      found.push({ column, value: reader.expression() })
-    }
-  } while (reader.take(','))
-  return found
-}
-
-/** a[i] = v assigns the changed array. It takes the place of an assignment to an element before it. */
-function parseElement(reader: TokenReader, earlier: Assignment[]): Assignment {
-  const column = reader.name('a column name')
-  const { text: name, at } = column
-  const subscripts = parseSubscripts(reader)
-  reader.expect('=')
-  const index = earlier.findIndex(
-    (one) => one.column.text === name && one.value.kind === 'subscript' && one.value.assigned !== null,
-  )
-  const [previous] = index === -1 ? [] : earlier.splice(index, 1)
-  const operand = previous?.value ?? { kind: 'column', table: '', name, isQuoted: false, at }
-  if (previous !== undefined && depthOfSyntax(operand) > MOST_ELEMENTS)
-    reader.unsupported(`assignment to more than ${MOST_ELEMENTS} elements of an array`)
-  return { column, value: { kind: 'subscript', operand, subscripts, assigned: reader.expression(), at } }
-}
-
-const MOST_ELEMENTS = 50
-
-function parseSeveral(reader: TokenReader): Assignment[] {
-  const columns = parseColumns(reader)
-  reader.expect('=')
-  const { at } = reader
-  const value = reader.expression()
-  if (value.kind === 'subquery') return columns.map((column, field) => ({ column, value, field }))
-  const values = value.kind === 'row' ? value.items : [value]
-  if (values.length !== columns.length) {
-    reader.moveTo(at)
-    reader.fail(`${columns.length} values are expected, one for each column`)
-  }
-  return columns.map((column, index) => ({ column, value: values[index] ?? value }))
 }
 
 function parseUpdate(reader: TokenReader, tables: WithClause): StatementSyntax {

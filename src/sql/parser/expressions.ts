@@ -97,7 +97,7 @@ function isQualifiedOperator(reader: TokenReader): boolean {
 }
 
 /** Parses a symbol, or OPERATOR(pg_catalog.symbol). */
-function parseOperator(reader: TokenReader): string {
+export function parseOperator(reader: TokenReader): string {
   const isQualified = reader.takeAll('operator (')
   if (isQualified && reader.kind !== SYMBOL) {
     const isStandard = reader.anyName().text === STANDARD_FUNCTIONS

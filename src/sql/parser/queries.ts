@@ -1,8 +1,10 @@
 /** Grammar of queries: SELECT, VALUES, set operations, WITH, ORDER BY and LIMIT. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { isBareAlias } from '../names/keywords.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import { parseWindow } from './calls.ts'
+import { parseOperator } from './expressions.ts'
 import { parseSources } from './from-clause.ts'
 import { ordinalOf, parseGroupBy } from './group-by.ts'
 import { END, QUOTED_NAME, WORD } from './lexer.ts'
@@ -176,7 +178,16 @@ function bodyOf(reader: TokenReader, query: QuerySyntax): QueryBody {
 }
 
 function selectAll(from: SelectSyntax['from'], at: number): SelectSyntax {
-  const items = [{ expression: { kind: 'star', table: '', at }, alias: '' } as const]
+  return plainSelect([{ kind: 'star', table: '', at }], from, at)
+}
+
+/** Builds a SELECT without other clauses. */
+export function plainSelect(
+  list: readonly ExpressionSyntax[],
+  from: SelectSyntax['from'],
+  at: number,
+): SelectSyntax {
+  const items = list.map((expression) => ({ expression, alias: '' }))
   return {
     kind: 'select',
     distinct: 'all',
@@ -274,18 +285,36 @@ export function parseOrder(reader: TokenReader): OrderSyntax[] {
   reader.expect('order')
   reader.expect('by')
   const found: OrderSyntax[] = []
-  do found.push(parseOrderItem(reader, ordinalOf(reader, reader.expression())))
-  while (reader.take(','))
+  do {
+    const key = ordinalOf(reader, reader.expression())
+    found.push(reader.is('using') ? parseOrderUsing(reader, key) : parseOrderItem(reader, key))
+  } while (reader.take(','))
   return found
 }
 
 /** [ASC | DESC] [NULLS FIRST | LAST] */
 export function parseOrderItem(reader: TokenReader, expression: ExpressionSyntax): OrderSyntax {
-  if (reader.word === 'using') reader.unsupported('ORDER BY … USING', 'write ASC or DESC')
   const isDescending = reader.take('desc')
   if (!isDescending) reader.take('asc')
-  const nullsFirst = reader.take('nulls') ? reader.expectOne(['first', 'last']) === 'first' : null
-  return { expression, isDescending, nullsFirst }
+  return { expression, isDescending, nullsFirst: parseNullsFirst(reader) }
+}
+
+/** USING operator [NULLS FIRST | LAST] */
+function parseOrderUsing(reader: TokenReader, expression: ExpressionSyntax): OrderSyntax {
+  if (reader.dialect === 'classic') reader.unsupported('ORDER BY … USING', 'write ASC or DESC')
+  reader.advance()
+  const { at } = reader
+  const operator = parseOperator(reader)
+  if (operator === '*<' || operator === '*>') reader.unsupported(`the operator ${operator}`, '', at)
+  const isPattern = operator === '~<~' || operator === '~>~'
+  if (!isPattern && operator !== '<' && operator !== '>')
+    throw new SqlFailure('WRONG_OBJECT_KIND', [operator, 'an ordering operator', 'use <, >, ~<~ or ~>~'], at)
+  const key = { expression, isDescending: operator.includes('>'), nullsFirst: parseNullsFirst(reader) }
+  return isPattern ? { ...key, patternOperator: operator } : key
+}
+
+function parseNullsFirst(reader: TokenReader): boolean | null {
+  return reader.take('nulls') ? reader.expectOne(['first', 'last']) === 'first' : null
 }
 
 /**

@@ -127,6 +127,8 @@ export type ExpressionSyntax = Positioned &
         readonly subscripts: readonly SubscriptSyntax[]
         readonly assigned: ExpressionSyntax | null
       }
+    /** The operand of that subscript: the column's value before the write, which is NULL in an INSERT. */
+    | { readonly kind: 'assigned column' }
     /** (x).f, or (x).* if `name` is null. */
     | { readonly kind: 'field'; readonly operand: ExpressionSyntax; readonly name: string | null }
     /** EXISTS (SELECT …), (SELECT …) and ARRAY (SELECT …). */
@@ -180,6 +182,8 @@ export interface OrderSyntax {
   readonly isDescending: boolean
   /** Null means PostgreSQL's default: NULLs last when ascending. */
   readonly nullsFirst: boolean | null
+  /** USING ~<~ or ~>~. They order text by its bytes, as every collation here does. */
+  readonly patternOperator?: string
 }
 
 export interface SelectItem {
@@ -331,7 +335,7 @@ export type WriteSyntax = InsertSyntax | UpdateSyntax | DeleteSyntax
 export interface Assignment {
   readonly column: Name
   readonly value: ExpressionSyntax
-  /** In SET (a, b) = (SELECT …), all columns share the subquery as their value, and each gets this column of it. */
+  /** In SET (a, b) = (SELECT …) or ROW(t.*), all columns share that as their value, and each gets this field of it. */
   readonly field?: number
 }
 

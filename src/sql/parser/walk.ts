@@ -7,6 +7,7 @@ import { localName } from '../names/name-match.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type {
   ExpressionSyntax,
+  InsertSyntax,
   LockingSyntax,
   QueryBody,
   QuerySyntax,
@@ -135,6 +136,35 @@ export function effectsOf(query: QuerySyntax): QueryEffects | null {
 export function writesInWith(clause: WithClause): readonly WriteSyntax[] {
   // Every write comes here, and flatMap() is slow even for an empty list.
   return clause.with.map(({ query }) => query).filter((query) => query.kind !== 'query')
+}
+
+/** Returns null unless the source is a plain VALUES list. DEFAULT VALUES is one row without values. */
+export function valuesOf({
+  source,
+}: Pick<InsertSyntax, 'source'>): readonly (readonly ExpressionSyntax[])[] | null {
+  if (source === 'default') return [[]]
+  const { body, order, limit, offset } = source
+  if (body.kind !== 'values' || source.with.length + order.length > 0 || limit !== null || offset !== null)
+    return null
+  return body.rows
+}
+
+/** Whether it is t.* or (x).*, which stand for several items of a list. */
+export function isExpanded(
+  syntax: ExpressionSyntax,
+): syntax is Extract<ExpressionSyntax, { readonly kind: 'star' | 'field' }> {
+  return syntax.kind === 'star' || (syntax.kind === 'field' && syntax.name === null)
+}
+
+/** Whether a row of VALUES in `postgres` has a star, or calls a set-returning function outside its subqueries. */
+export function needsSelectList(row: readonly ExpressionSyntax[]): boolean {
+  let isFound = row.some(isExpanded)
+  walkSyntax(row, true, (node, isOwn) => {
+    isFound ||=
+      isOwn && node.kind === 'call' && 'name' in node && isSetReturning(node.name as string, 'postgres')
+    return isOwn && node.kind !== 'query'
+  })
+  return isFound
 }
 
 export function callsFunction(statement: object, names: readonly string[]): boolean {

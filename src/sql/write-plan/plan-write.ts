@@ -10,7 +10,6 @@ import type {
   BoundWrite,
 } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { valuesOf } from '../binder/inserted-values.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
@@ -18,6 +17,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isFrozen } from '../expression-binder/hoist.ts'
 import type { WriteSyntax } from '../parser/query-syntax.ts'
+import { valuesOf } from '../parser/walk.ts'
 import {
   type ColumnAssignment,
   EXCLUDED_COLUMNS,

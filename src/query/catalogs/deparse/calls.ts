@@ -152,7 +152,13 @@ function specialSpelling(
   return ['SUBSTRING(', first, ' FROM ', second, optional('FOR', third), ')']
 }
 
-export function direction({ isDescending, nullsFirst }: Omit<OrderSyntax, 'expression'>): string {
+export function direction({
+  isDescending,
+  nullsFirst,
+  patternOperator,
+}: Omit<OrderSyntax, 'expression'>): string {
+  if (patternOperator !== undefined)
+    return ` USING ${patternOperator} NULLS ${(nullsFirst ?? isDescending) ? 'FIRST' : 'LAST'}`
   const nulls = (nullsFirst ?? isDescending) === isDescending ? '' : ` NULLS ${nullsFirst ? 'FIRST' : 'LAST'}`
   return `${isDescending ? ' DESC' : ''}${nulls}`
 }

@@ -104,6 +104,25 @@ function withElement([given, index, value = null]: ValueList): ValueList {
   return items
 }
 
+/** An omitted bound is that of the array. Assigning NULL changes nothing. */
+function withSlice([given = null, from, to, source, hasFrom, hasTo]: ValueList): Value {
+  if (from === null || to === null)
+    throw new SqlFailure('NULL_NOT_ALLOWED', ['array subscript in assignment'])
+  if (source === null) return given ?? []
+  const [items, values] = [given ?? [], source] as [ValueList, ValueList]
+  const invalid = (reason: string): SqlFailure => new SqlFailure('ARRAY_SUBSCRIPT', [reason])
+  if (items.length === 0 && !(hasFrom && hasTo))
+    throw invalid('array slice subscript must provide both boundaries')
+  const start = hasFrom ? (from as number) - 1 : 0
+  const end = hasTo ? (to as number) : items.length
+  if (end <= start) throw invalid('upper bound cannot be less than lower bound')
+  if (values.length < end - start) throw invalid('source array too small')
+  if (start < 0 || (start > 0 && items.length === 0)) throw otherLowerBound()
+  checkElements(end)
+  const gap = new Array<Value>(Math.max(start - items.length, 0)).fill(null)
+  return items.slice(0, start).concat(gap, values.slice(0, end - start), items.slice(end))
+}
+
 function form(number: number, name: string, compile: CompileCall, steps = {}): SqlFunction {
   return define(number, name, [], compile, { ...specialForm, steps })
 }
@@ -137,6 +156,10 @@ export const containerForms: readonly SqlFunction[] = [
     ),
   ),
   form(CONTAINER.withElement, 'array_set_element', nonStrict(withElement)),
+  define(CONTAINER.withSlice, 'array_set_slice', [], nonStrict(withSlice), {
+    ...specialForm,
+    isFrozen: false,
+  }),
   form(CONTAINER.inArray, 'any', inArray, HASHING),
   form(CONTAINER.quantified, 'any', quantified, { call: 1_000, character: 16 }),
   define(CONTAINER.quantifiedAtGateway, 'any', [], quantified, {

@@ -20,4 +20,6 @@ export const CONTAINER = {
   withKeys: 1215,
   arrayOfJson: 1216,
   styledIntervals: 3300,
+  withSlice: 1217,
+  withJsonbElement: 1218,
 } as const

@@ -3,9 +3,11 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import { unquote } from '../../types/json-tree.ts'
 import { Jsonb, nestedJsonb } from '../../types/jsonb.ts'
+import { checkElements } from '../../types/postgres/array-text.ts'
 import { shortened, type Value } from '../../types/value.ts'
-import { define, nonStrict, type SqlFunction, strict } from '../function.ts'
+import { define, nonStrict, type SqlFunction, specialForm, strict } from '../function.ts'
 import { type JsonSpan, jsonKind, membersOf, rootSpan, spanAtPath } from '../json-text.ts'
+import { CONTAINER } from './container-numbers.ts'
 import { canonicalArray, canonicalObject, invalidArgument } from './json-values.ts'
 
 /** The elements or members of a container, as canonical texts. */
@@ -56,9 +58,13 @@ function removeElement({ text }: Jsonb, index: number): Jsonb {
 
 const INDEX = /^\s*[+-]?\d{1,10}$/
 
+function isIndex(step: string): boolean {
+  return INDEX.test(step) && Number(step) === (Number(step) | 0)
+}
+
 /** `at` is the position of `step` in its path. */
 function indexOf(step: string, at: number): number {
-  if (INDEX.test(step) && Number(step) === (Number(step) | 0)) return Number(step)
+  if (isIndex(step)) return Number(step)
   throw new SqlFailure('BAD_PATH_ELEMENT', [`${at + 1}`, shortened(step)])
 }
 
@@ -156,6 +162,42 @@ function setLax([
   )
 }
 
+/**
+ * SET document[a][b] = value. Unlike jsonb_set(), it creates the missing containers, and pads arrays with nulls.
+ * `isArray` says which container a NULL document becomes.
+ */
+function withElement([given, value, isArray, ...steps]: readonly Value[]): Jsonb {
+  if (steps.includes(null)) throw new SqlFailure('NULL_NOT_ALLOWED', ['jsonb subscript in assignment'])
+  const path = steps as string[]
+  const text = (given as Jsonb | null)?.text ?? (isArray ? '[]' : '{}')
+  const { part, depth } = deepest(text, path)
+  const contents = contentsOf(text, part)
+  if (contents === null) throw invalidArgument('cannot replace existing key')
+  let padding = 0
+  const nulls = (count: number): string => {
+    if (count <= 0) return ''
+    padding += count
+    checkElements(padding)
+    return 'null, '.repeat(count)
+  }
+  const added = path
+    .slice(depth + 1)
+    .reduceRight(
+      (inner, step) =>
+        isIndex(step) ? `[${nulls(Number(step))}${inner}]` : `{${JSON.stringify(step)}: ${inner}}`,
+      (value as Jsonb | null)?.text ?? 'null',
+    )
+  const step = stepAt(path, depth)
+  if (contents instanceof Map) contents.set(step, added)
+  else {
+    const index = indexOf(step, depth)
+    if (index < -contents.length)
+      throw invalidArgument(`path element at position ${depth + 1} is out of range: ${index}`)
+    contents.splice(index, 1, nulls(index - contents.length) + added)
+  }
+  return nestedJsonb(text.slice(0, part.start) + textOfContents(contents) + text.slice(part.end))
+}
+
 const changing = { steps: { call: 5_000, character: 60 } }
 
 export const jsonbChanges: readonly SqlFunction[] = [
@@ -173,4 +215,9 @@ export const jsonbChanges: readonly SqlFunction[] = [
   define(1365, 'jsonb_set', 'jsonb text[] jsonb [boolean] -> jsonb', strict(set), changing),
   define(1366, 'jsonb_insert', 'jsonb text[] jsonb [boolean] -> jsonb', strict(insert), changing),
   define(1367, 'jsonb_set_lax', 'jsonb text[] jsonb [boolean] [text] -> jsonb', nonStrict(setLax), changing),
+  define(CONTAINER.withJsonbElement, 'jsonb_set_element', [], nonStrict(withElement), {
+    ...specialForm,
+    ...changing,
+    isFrozen: false,
+  }),
 ]

@@ -1,0 +1,77 @@
+-- Stars, ordering operators, the scope of names, and other details of the clauses of a query.
+CREATE TABLE t (id int PRIMARY KEY, s text);
+INSERT INTO t VALUES (1, 'b'), (2, 'B'), (3, NULL);
+--> INSERT 0 3
+SELECT id FROM t ORDER BY s USING ~>~;
+--> id integer
+--> 3
+--> 1
+--> 2
+SELECT id FROM t ORDER BY s USING OPERATOR(pg_catalog.<) NULLS FIRST;
+--> id integer
+--> 3
+--> 2
+--> 1
+SELECT array_agg(id ORDER BY id USING >), percentile_disc(0) WITHIN GROUP (ORDER BY s USING ~>~) FROM t;
+--> array_agg integer[] | percentile_disc text
+--> {3,2,1} | b
+SELECT id, rank() OVER (ORDER BY s USING ~<~) FROM t ORDER BY 1 USING >;
+--> id integer | rank bigint
+--> 3 | 3
+--> 2 | 1
+--> 1 | 2
+SELECT id FROM t ORDER BY id USING <=;
+--> error 42809
+SELECT id FROM t ORDER BY id USING ~<~;
+--> error 42883
+CREATE VIEW sorted AS SELECT id FROM t ORDER BY s USING ~>~, id USING >;
+SELECT pg_get_viewdef('sorted');
+--> pg_get_viewdef text
+--> ' SELECT t.id\n   FROM t\n  ORDER BY t.s USING ~>~ NULLS FIRST, t.id DESC;'
+SELECT (SELECT to_json(r) FROM (SELECT o.*) r) FROM t o (n) WHERE n = 1;
+--> to_json json
+--> {"n":1,"s":"b"}
+SELECT x.* FROM t, LATERAL (SELECT t.*, u.id FROM t u WHERE u.id = t.id + 2) x;
+--> id integer | s text | id integer
+--> 1 | b | 3
+SELECT x.* FROM t, LATERAL (VALUES (t.*), (0, 'z')) x WHERE id = 1;
+--> column1 integer | column2 text
+--> 0 | z
+--> 1 | b
+SELECT x.* FROM t, LATERAL (VALUES (t.*), (0)) x;
+--> error 42601
+SELECT x.* FROM t, (SELECT t.*) x;
+--> error 42P01
+SELECT id FROM t WHERE ROW(t.*) IN (SELECT 2, 'B');
+--> id integer
+--> 2
+SELECT (SELECT count(*) FROM (SELECT t.*) r) FROM t GROUP BY s;
+--> error 42803
+SELECT count(*) FROM t a, (t a JOIN t b USING (id)) j;
+--> count bigint
+--> 9
+SELECT count(*) FROM t a, (t a JOIN t b USING (id));
+--> error 42712
+SELECT count(*) FROM t a, (t a CROSS JOIN LATERAL (SELECT a.id) b) j;
+--> error 42P09
+SELECT s AS a, s AS b FROM t WHERE id = 1 GROUP BY a, ROLLUP (b);
+--> a text | b text
+--> b | NULL
+--> b | b
+SELECT s, s AS b, s AS c, grouping(s) FROM t WHERE id = 1 GROUP BY GROUPING SETS (s, b, 3);
+--> s text | b text | c text | grouping integer
+--> NULL | NULL | b | 1
+--> NULL | b | NULL | 1
+--> b | NULL | NULL | 0
+SELECT id + 1, id + 1 FROM t WHERE id = 1 GROUP BY CUBE (1, 2);
+--> ?column? integer | ?column? integer
+--> 2 | 2
+--> 2 | NULL
+--> NULL | 2
+--> NULL | NULL
+SELECT s AS a, s AS b FROM t WHERE id = 1 GROUP BY ROLLUP (b);
+--> a text | b text
+--> NULL | NULL
+--> b | b
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT 2 LIMIT (SELECT n FROM r)) SELECT n FROM r;
+--> error 0A000
