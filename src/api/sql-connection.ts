@@ -6,6 +6,7 @@
 import type { OutputColumn } from '../sql/binder/bound-query.ts'
 import type { CopyFormat } from '../sql/copy/copy-format.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
+import type { SessionSocket } from '../sql/expression/gateway-state.ts'
 import type { TypedValue } from '../sql/expression-binder/inputs.ts'
 import type { ErrorReport } from '../sql/printer/error-report.ts'
 import type { TextSettings } from '../sql/types/postgres/text-settings.ts'
@@ -24,6 +25,7 @@ export interface SqlConnectionOptions {
   readonly settings: ReadonlyMap<string, string>
   /** The client's address without the port. */
   readonly address: string
+  readonly socket?: SessionSocket
   readonly isRootOpen: boolean
   readonly isSecure: boolean
   /** For pg_backend_pid(). */

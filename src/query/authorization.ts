@@ -195,8 +195,9 @@ const readsShared = foldViews(
 
 /** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
 export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailure {
-  const isHidden = role === 'user' && failure.code === 'TABLE_NOT_FOUND'
-  return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
+  if (role !== 'user') return failure
+  if (failure.code === 'ROW_TYPE') return new SqlFailure('TYPE_NOT_FOUND', failure.values, failure.at)
+  return failure.code === 'TABLE_NOT_FOUND' ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 
 /** Authorizes a bound query or write. `start` is its source position. Throws SqlFailure. */

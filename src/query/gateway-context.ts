@@ -77,6 +77,10 @@ export class GatewayContext implements StatementContext {
     return { micros: this.nowMicros, timeZone: this.gateway?.environment.timeZone ?? 'UTC' }
   }
 
+  get startedMicros(): number {
+    return this.#host.hosts.startedMs * 1000
+  }
+
   get version(): string {
     return this.#host.status().version
   }

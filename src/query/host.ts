@@ -87,12 +87,15 @@ export class GroupHosts {
   readonly tables: CatalogView
   readonly statistics: StatisticsCache
   readonly estimates: EstimateSource
+  /** When this node started, by its wall clock. */
+  readonly startedMs: number
   readonly #all: QueryHost[]
   /** A statement asks for the shard of its owner several times. */
   #last: { readonly owner: string; readonly host: QueryHost } | null = null
 
   constructor(meta: Omit<QueryHost, 'hosts'>) {
     this.meta = { ...meta, hosts: this }
+    this.startedMs = Math.floor(meta.clock.wallMs())
     this.#all = [this.meta]
     this.tables = new ClusterTables(meta.group, this.#all)
     this.statistics = new StatisticsCache(meta)

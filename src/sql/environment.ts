@@ -86,6 +86,9 @@ export const JSON_PATH_LEVEL = 17
 /** The cluster version that adds the corrected to_char() of numbers and to_timestamp(). */
 export const TEMPLATES_LEVEL = 17
 
+/** The cluster version from which every node knows the type regprocedure. */
+export const REGPROCEDURE_LEVEL = 17
+
 /** The cluster version that adds topics. */
 export const TOPICS_LEVEL = 16
 

@@ -156,6 +156,11 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       database,
       settings,
       address: hostOf(this.peer),
+      socket: {
+        client: this.peer,
+        server: localOf(this.#socket),
+        maxConnections: () => this.#frontend.tuning.maxClients,
+      },
       isRootOpen: !hasPassword,
       isSecure: 'encrypted' in this.#socket,
       processId: this.#key.processId,

@@ -1,12 +1,15 @@
 /** What PostgreSQL's catalogs show to whom. postgres-scripts/catalogs.sql compares their contents with PostgreSQL's. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { REGPROCEDURE_LEVEL } from '../../sql/environment.ts'
 import {
   CATALOG_KEYS,
   INFORMATION_SCHEMA_COLUMNS,
   PG_CATALOG_COLUMNS,
 } from '../../sql/schema/catalog-columns.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const CATALOGS = [
   ...Object.keys(PG_CATALOG_COLUMNS),
@@ -54,6 +57,15 @@ test('P25, Q12: the catalogs and their functions show a user only what that user
   assert.match(JSON.stringify(await rowsOf(root, probes)), /secret!/)
   assert.doesNotMatch(JSON.stringify(await rowsOf(ann, probes)), /secret/)
   assert.deepEqual(await ann.query("SELECT 'secret'::regclass"), await ann.query("SELECT 'absent'::regclass"))
+  for (const text of [
+    'SELECT NULL::secret',
+    "SELECT 'secret'::regtype",
+    'DO $$ DECLARE r secret; BEGIN END $$',
+    'PREPARE p (secret) AS SELECT 1',
+  ]) {
+    const absent = JSON.stringify(await ann.query(text.replace('secret', 'absent')))
+    assert.equal(JSON.stringify(await ann.query(text)), absent.replace('absent', 'secret'))
+  }
   const serial = (table: string) => ann.query(`SELECT pg_get_serial_sequence('${table}', 'secret_id')`)
   assert.deepEqual(await serial('secret'), await serial('absent'))
   const oid = (await rowsOf(root, "SELECT 'secret_secret_id_seq'::regclass::oid"))[0]?.[0]
@@ -232,4 +244,28 @@ test('P26: what is not supported is refused by name', async () => {
     assert.ok('error' in answer && answer.error.C === '0A000', `${text}: ${JSON.stringify(answer)}`)
     assert.match(answer.error.M ?? '', name)
   }
+})
+
+test('an account is a member of its own role only, and cannot count the connections of others', async () => {
+  const { node } = await withSecrets()
+  const ann = new LocalSession(node, { principal: await node.principalOf('ann') })
+  const text = `SET ROLE ann; SELECT current_setting('role'), pg_has_role('ann', 'MEMBER'), pg_has_role('root', 'MEMBER'),
+    max(numbackends) FROM pg_stat_database`
+  assert.deepEqual(await rowsOf(ann, text), [['ann', 't', 'f', null]])
+  assert.match(JSON.stringify(await ann.query('SET ROLE root')), /0A000/)
+})
+
+test('only a session with a socket has addresses, a port and a connection limit', async () => {
+  const socket = { client: '[::1]:40000', server: '[::ffff:127.0.0.1]:5433', maxConnections: () => 7 }
+  const session = new LocalSession(undefined, { socket })
+  const text = `SELECT inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port(),
+    string_agg(setting, ' ' ORDER BY name) FROM pg_settings WHERE name IN ('max_connections', 'port')`
+  assert.deepEqual(await rowsOf(session, text), [['::1', '40000', '127.0.0.1', '5433', '7 5433']])
+  assert.deepEqual(await rowsOf(new LocalSession(session.node), text), [[null, null, null, null, null]])
+})
+
+test('regprocedure is refused while a node may not know it', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: REGPROCEDURE_LEVEL - 1 }))
+  for (const text of ['CREATE TABLE t (p regprocedure[])', 'CREATE TABLE t AS SELECT regprocedure(750) AS p'])
+    assert.match(JSON.stringify(await session.query(text)), /0A000.*regprocedure/)
 })

@@ -12,6 +12,7 @@ import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, cached, ROOT_OID } from './objects.ts'
 
 export const UUID_FUNCTION = 'uuid_generate_v4'
+const VERSIONS = { pg_stat_statements: '1.10', plpgsql: '1.0', 'uuid-ossp': '1.1', vector: VECTOR_VERSION }
 const PLPGSQL_OID = 13_559
 /** pg_dump skips an extension with the OID of a built-in object. This one is the last that an object could get. */
 const UUID_OSSP_OID = LAST_OID
@@ -22,15 +23,26 @@ export function extensionNamespace({ reader }: CatalogObjects): string {
 }
 
 export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
-  const row = (oid: number, extname: string, namespace: string, extversion: string): SystemRow => {
-    return { oid, extname, extowner: ROOT_OID, extnamespace: objects.namespaceOid(namespace), extversion }
+  const row = (oid: number, extname: keyof typeof VERSIONS, namespace: string): SystemRow => {
+    return {
+      oid,
+      extname,
+      extowner: ROOT_OID,
+      extnamespace: objects.namespaceOid(namespace),
+      extversion: VERSIONS[extname],
+    }
   }
-  yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG, '1.0')
+  yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG)
   const vector = vectorExtension(objects.reader.definitions, objects.reader.environment.database)
-  if (vector !== null)
-    yield { ...row(vector.oid, vector.name, vector.namespace, VECTOR_VERSION), extrelocatable: true }
+  if (vector !== null) yield { ...row(vector.oid, 'vector', vector.namespace), extrelocatable: true }
   if ([...objects.members()].some(callsUuidFunction))
-    yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects), '1.1'), extrelocatable: true }
+    yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects)), extrelocatable: true }
+}
+
+export function* availableExtensionRows(objects: CatalogObjects): Generator<SystemRow> {
+  const installed = new Set(Array.from(extensionRows(objects), ({ extname }) => extname))
+  for (const [name, version] of Object.entries(VERSIONS))
+    yield { name, default_version: version, installed_version: installed.has(name) ? version : null }
 }
 
 const callsUuidFunction = cached((member: NamespaceMember): boolean => {

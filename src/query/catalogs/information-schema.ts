@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { builtinOf, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
@@ -20,9 +21,18 @@ import {
   hasDefault,
 } from './objects.ts'
 import type { CatalogRows, RowParts } from './pg-catalog.ts'
+import { COLLATIONS } from './type-rows.ts'
 
-export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
+export const informationSchemaRows: Readonly<
+  Record<Exclude<keyof typeof INFORMATION_SCHEMA_COLUMNS, EmptyCatalogName>, CatalogRows>
+> = {
+  character_sets: () => [{ character_set_name: 'UTF8', character_repertoire: 'UCS', form_of_use: 'UTF8' }],
   check_constraints: checks,
+  collations: (objects) =>
+    Object.keys(COLLATIONS).map((name) => [
+      named(objects, 'collation', PG_CATALOG, name),
+      { pad_attribute: 'NO PAD' },
+    ]),
   columns,
   constraint_column_usage: usedColumns,
   constraint_table_usage: constraintTables,
@@ -32,7 +42,7 @@ export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCH
   sequences,
   table_constraints: constraints,
   tables,
-  triggers: () => [],
+  view_table_usage: viewInputs,
   views,
 }
 
@@ -54,7 +64,7 @@ const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
 const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK', f: 'FOREIGN KEY' } as const
 
 const NAME_COLUMNS = new Map(
-  ['table', 'udt', 'sequence', 'constraint', 'unique_constraint'].map((prefix) => [
+  ['table', 'view', 'collation', 'udt', 'sequence', 'constraint', 'unique_constraint'].map((prefix) => [
     prefix,
     [`${prefix}_catalog`, `${prefix}_schema`, `${prefix}_name`] as const,
   ]),
@@ -101,6 +111,18 @@ function* views(objects: CatalogObjects): Generator<RowParts> {
         view_definition: lookup.viewText(oid, false),
         ...fixed,
       }
+}
+
+function* viewInputs(objects: CatalogObjects): Generator<RowParts> {
+  for (const view of objects.members()) {
+    if (view.kind !== 'view') continue
+    for (const input of new Set(view.dependsOn.map(({ oid }) => objects.relation(oid))))
+      if (input?.kind === 'r' || input?.kind === 'v')
+        yield [
+          named(objects, 'view', view.namespace, view.name),
+          named(objects, 'table', input.namespace, input.name),
+        ]
+  }
 }
 
 function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow[] {

@@ -34,7 +34,10 @@ import {
   typeOfOid,
   withModifier,
 } from '../../sql/types/postgres/builtin-types.ts'
+import { missingTypeOid, missingTypeText } from '../../sql/types/postgres/missing-types.ts'
+import { catalogName } from '../../sql/types/postgres/type-names.ts'
 import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
+import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
 import { direction } from './deparse/calls.ts'
 import { printStored } from './deparse/stored-text.ts'
 import { printView, type ViewStyle } from './deparse/view-text.ts'
@@ -42,8 +45,9 @@ import { descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, type CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
+import { roleOid } from './roles.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
-import { BIT_TYPE, procedureName, procedureOid } from './type-rows.ts'
+import { PROCEDURES } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
 
@@ -66,6 +70,7 @@ export class SchemaLookup implements CatalogLookup {
     const objects = this.#objects
     const { reader } = objects
     if (variant === 'regtype') return this.#typeNamed(text)
+    if (variant === 'regproc' || variant === 'regprocedure') return this.#procedureNamed(variant, text)
     const name = parseObjectName(text)
     if (variant === 'regclass') {
       const oid =
@@ -82,22 +87,55 @@ export class SchemaLookup implements CatalogLookup {
         return objects.namespaceOid(found.name)
       throw new SqlFailure('SCHEMA_NOT_FOUND', [name.name])
     }
-    const oid = variant === 'regproc' ? procedureOid(name.name) : name.name === 'root' ? ROOT_OID : undefined
+    const oid = this.#roles().find((role) => role.name === name.name)?.oid
     if (oid !== undefined) return oid
     throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name.name)}`, ''])
   }
 
+  /** The other accounts are in the store, which an expression cannot wait for. */
+  #roles(): readonly { readonly oid: number; readonly name: string }[] {
+    const { user } = this.#objects.reader.actor
+    return [{ oid: ROOT_OID, name: 'root' }, DATABASE_OWNER, { oid: roleOid(user), name: user }]
+  }
+
+  #procedureNamed(variant: 'regproc' | 'regprocedure', text: string): number {
+    const [, written = text, list = ''] =
+      (variant === 'regprocedure' && /^([^(]*)\(([^)]*)\)\s*$/.exec(text)) || []
+    const { name } = parseObjectName(written)
+    const found = PROCEDURES.find((procedure) => procedure.name === name)
+    if (found === undefined)
+      throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name)}`, ''])
+    if (variant === 'regproc') return found.oid
+    const types = list.trim() === '' ? [] : list.split(',', found.parameters.length + 1)
+    if (types.map((type) => this.#typeNamed(type)).join() === found.parameters.join()) return found.oid
+    throw new SqlFailure('UNKNOWN_FUNCTION', [`"${name}(${types.join()})"`, ''])
+  }
+
   #typeNamed(text: string): number {
-    if (text === BIT_TYPE.name) return BIT_TYPE.oid
+    let syntax: TypeSyntax | undefined
     try {
-      return oidOfType(namedType(parseTypeName(text), this.#objects.reader))
+      syntax = parseTypeName(text)
+      return oidOfType(namedType(syntax, this.#objects.reader))
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      // Drivers probe for the types of extensions. Like any type that we refuse, they are not in pg_type.
-      if (error.code === 'NOT_SUPPORTED') throw new SqlFailure('TYPE_NOT_FOUND', [text])
+      if (error.code === 'ROW_TYPE' && syntax !== undefined) return this.#rowTypeNamed(syntax, error)
+      if (error.code === 'NOT_SUPPORTED') {
+        const oid = syntax && missingTypeOid(`${syntax.isArray ? '_' : ''}${catalogName(syntax)}`)
+        if (oid) return oid
+        // Drivers probe for the types of extensions, which must look as if they were not installed.
+        throw new SqlFailure('TYPE_NOT_FOUND', [text])
+      }
       // Its position is in the name, not in the statement.
       throw new SqlFailure(error.code, error.values)
     }
+  }
+
+  /** Only tables have row types in pg_type, and those have no arrays. */
+  #rowTypeNamed({ namespace = '', name, isArray }: TypeSyntax, { values }: SqlFailure): number {
+    const table = lookUpRelation(this.#objects.reader, { namespace, name, at: -1 })
+    const oid = (table?.oid ?? 0) + TABLE_OIDS.rowType
+    if (isArray || this.#typeOwner(oid) !== table) throw new SqlFailure('TYPE_NOT_FOUND', values)
+    return oid
   }
 
   #primaryKeyNamed(name: QualifiedName): number | undefined {
@@ -119,9 +157,13 @@ export class SchemaLookup implements CatalogLookup {
         return found === undefined ? null : quoteIdentifier(objects.schemaName(found))
       }
       case 'regproc':
-        return procedureName(oid) ?? null
+      case 'regprocedure': {
+        const found = PROCEDURES.find((procedure) => procedure.oid === oid)
+        if (found === undefined || variant === 'regproc') return found?.name ?? null
+        return `${found.name}(${found.parameters.map((type) => this.typeText(type, null)).join()})`
+      }
       default:
-        return oid === ROOT_OID ? 'root' : oid === DATABASE_OWNER.oid ? DATABASE_OWNER.name : null
+        return this.#roles().find((role) => role.oid === oid)?.name ?? null
     }
   }
 
@@ -138,7 +180,6 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   typeText(oid: number, modifier: number | null): string | null {
-    if (oid === BIT_TYPE.oid) return BIT_TYPE.name
     const builtin = typeOfOid(oid)
     if (builtin !== null) {
       const text = postgresTypeText(withModifier(builtin, modifier ?? -1))
@@ -150,7 +191,7 @@ export class SchemaLookup implements CatalogLookup {
       return modifier === -1 ? text.replace(/^character(?! varying)/, 'bpchar') : text
     }
     const owner = this.#typeOwner(oid)
-    if (owner === null) return null
+    if (owner === null) return missingTypeText(oid)
     return `${this.#qualified(owner)}${owner.kind === 'enum' && oid !== owner.oid ? '[]' : ''}`
   }
 
@@ -163,7 +204,7 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null {
-    const isBuiltin = oid === BIT_TYPE.oid || (typeOfOid(oid) !== null && !isVectorOid(oid))
+    const isBuiltin = missingTypeText(oid) !== null || (typeOfOid(oid) !== null && !isVectorOid(oid))
     if (variant === 'regtype' && isBuiltin) return true
     const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
     return found === undefined || found === null ? null : this.#isOnPath(found)

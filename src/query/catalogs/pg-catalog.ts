@@ -13,7 +13,7 @@ import type { SystemRow } from '../system/system-row.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
 import { dependencyRows } from './dependencies.ts'
 import { descriptionsOf, type ObjectDescription, schemaDescriptions } from './descriptions.ts'
-import { extensionRows } from './extensions.ts'
+import { availableExtensionRows, extensionRows } from './extensions.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
@@ -52,10 +52,13 @@ export const pgCatalogRows: Readonly<
       keyof typeof PG_CATALOG_COLUMNS,
       | 'pg_locks'
       | 'pg_stat_activity'
+      | 'pg_stat_bgwriter'
+      | 'pg_stat_database'
       | 'pg_stat_progress_copy'
       | 'pg_stat_statements'
       | 'pg_roles'
       | 'pg_authid'
+      | 'pg_shadow'
       | 'pg_user'
       | keyof typeof EMPTY_CATALOG_COLUMNS
     >,
@@ -69,6 +72,7 @@ export const pgCatalogRows: Readonly<
   ],
   pg_attrdef: defaults,
   pg_attribute: attributes,
+  pg_available_extensions: availableExtensionRows,
   pg_class: classes,
   pg_collation: collations,
   pg_constraint: constraints,
@@ -97,9 +101,18 @@ export const pgCatalogRows: Readonly<
   pg_sequence: sequences,
   pg_sequences: sequenceView,
   pg_settings: settings,
+  pg_shdescription: databaseComments,
+  pg_stat_all_indexes: indexStatistics,
+  pg_stat_all_tables: tableStatistics,
+  // The log archive has no WAL files to count, so every column is NULL.
+  pg_stat_archiver: () => [{}],
+  pg_stat_database_conflicts: recoveryConflicts,
   pg_stat_user_indexes: indexStatistics,
   pg_stat_user_tables: tableStatistics,
+  pg_statio_all_indexes: indexStatistics,
   pg_statio_all_tables: tableStatistics,
+  pg_statio_user_indexes: indexStatistics,
+  pg_statio_user_tables: tableStatistics,
   pg_stats: columnStatisticsRows,
   pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
@@ -125,6 +138,24 @@ function* databases({ reader }: CatalogObjects): Generator<SystemRow> {
   const rest = { datdba: ROOT_OID, datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
   for (const { oid, name } of databasesOf(reader))
     yield { oid, datname: name, datistemplate: oid === TEMPLATE_DATABASE_OID, ...locale, ...rest }
+}
+
+function* databaseComments({ reader }: CatalogObjects): Generator<SystemRow> {
+  for (const object of reader.definitions.objects)
+    if (object.kind === 'database' && object.comment !== undefined)
+      yield { objoid: object.oid, classoid: CATALOG_OIDS.pg_database, description: object.comment }
+}
+
+/** Only a standby server has these conflicts, and no node is one. */
+function* recoveryConflicts({ reader }: CatalogObjects): Generator<SystemRow> {
+  const none = {
+    confl_tablespace: 0,
+    confl_lock: 0,
+    confl_snapshot: 0,
+    confl_bufferpin: 0,
+    confl_deadlock: 0,
+  }
+  for (const { oid, name } of databasesOf(reader)) yield { datid: oid, datname: name, ...none }
 }
 
 function* classes(objects: CatalogObjects): Generator<SystemRow> {

@@ -7,6 +7,7 @@ import type { CatalogLookup, PrivilegeKind, PrivilegeQuestion } from '../../sql/
 import { isOwned, isTable } from '../../sql/schema/definition.ts'
 import { DEFAULT_DATABASE_OID, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { type CatalogObjects, columnsOf } from './objects.ts'
+import { roleOid } from './roles.ts'
 
 /** The lowest role that has each privilege on an object that it can see. */
 type Holders = Readonly<Record<string, AccountRole>>
@@ -19,9 +20,10 @@ const HOLDERS: Readonly<Record<PrivilegeKind, Holders>> = {
   sequence: { USAGE: 'service', SELECT: 'service', UPDATE: 'service' },
   schema: { USAGE: 'user', CREATE: 'service' },
   database: { CONNECT: 'user', CREATE: 'dba', TEMPORARY: 'user', TEMP: 'user' },
+  role: { MEMBER: 'dba', USAGE: 'dba' },
 }
-/** In USER and STREAM tables, every account has these for its own rows. */
-const ON_OWN_ROWS = ['INSERT', 'UPDATE', 'DELETE']
+/** In USER and STREAM tables, every account has these for its own rows. It is also a member of its own role. */
+const ON_OWN = ['INSERT', 'UPDATE', 'DELETE', 'MEMBER', 'USAGE']
 const GRANT_OPTION = ' WITH GRANT OPTION'
 
 export function hasPrivilege(
@@ -40,7 +42,7 @@ export function hasPrivilege(
     const holder = HOLDERS[kind][name]
     if (holder === undefined)
       throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized privilege type: "${written.trim()}"`])
-    return name !== text ? 'dba' : found === 'owned' && ON_OWN_ROWS.includes(name) ? 'user' : holder
+    return name !== text ? 'dba' : found === 'owned' && ON_OWN.includes(name) ? 'user' : holder
   })
   return found === null ? null : required.some((role) => isAtLeast(actor.role, role))
 }
@@ -51,7 +53,12 @@ function findObject(
   objects: CatalogObjects,
   lookup: CatalogLookup,
 ): 'owned' | 'shared' | null {
-  const { definitions } = objects.reader
+  const { definitions, actor } = objects.reader
+  if (kind === 'role') {
+    const oid =
+      typeof object === 'number' ? object : lookup.oidNamed('regrole', `"${object.replaceAll('"', '""')}"`)
+    return oid === roleOid(actor.user) ? 'owned' : 'shared'
+  }
   if (kind === 'database') {
     if (typeof object === 'number')
       return object === DEFAULT_DATABASE_OID ||

@@ -1,5 +1,5 @@
 /**
- * The rows of pg_roles, pg_authid and pg_user. An account that is not an administrator sees only itself
+ * The rows of pg_roles, pg_authid, pg_user and pg_shadow. An account that is not an administrator sees only itself
  * and root, who owns every object.
  */
 
@@ -48,11 +48,17 @@ function userRow(usesysid: number, usename: string, role: AccountRole): SystemRo
   return { usename, usesysid, usecreatedb: isAdmin, usesuper: isAdmin, passwd: '********' }
 }
 
+function shadowRow(...user: Parameters<typeof userRow>): SystemRow {
+  return { ...userRow(...user), passwd: null }
+}
+
 /** Returns undefined for the other tables of pg_catalog. */
 export function rolesTable(reader: Actor, table: string): StoredSystemTable | undefined {
-  const rowOf = { pg_roles: roleRow, pg_authid: authidRow, pg_user: userRow }[table as 'pg_roles']
+  const rowOf = { pg_roles: roleRow, pg_authid: authidRow, pg_user: userRow, pg_shadow: shadowRow }[
+    table as 'pg_roles'
+  ]
   if (rowOf === undefined) return undefined
-  const isOfLogins = table === 'pg_user'
+  const isOfLogins = table === 'pg_user' || table === 'pg_shadow'
   return {
     ranges: () => [ACCOUNTS_RANGE],
     first: () => [

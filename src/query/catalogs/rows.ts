@@ -23,7 +23,7 @@ import { CatalogCache } from './row-cache.ts'
 /** One for the process, like the caches of parsed statements. */
 const cache = new CatalogCache(32 * 1024 * 1024)
 /** These have counters, which change without the schema. */
-const UNCACHED = ['pg_sequences', 'pg_stat_user_tables', 'pg_stats']
+const UNCACHED = ['pg_sequences', 'pg_stat_all_tables', 'pg_stat_user_tables', 'pg_stats']
 
 export function readCatalog(
   table: TableDefinition,

@@ -5,17 +5,18 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { builtinOf, builtinTypes, oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
 import { isPreferred } from '../../sql/types/postgres/cast-rules.ts'
+import { missingTypes } from '../../sql/types/postgres/missing-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
 export const COLLATIONS = { default: 100, C: 950, POSIX: 951 } as const
 /** The input functions by which clients recognize kinds of types. */
-const PROCEDURES = new Map([
-  ['array_in', 750],
-  ['record_in', 2290],
-  ['enum_in', 3506],
-])
+export const PROCEDURES = [
+  { name: 'array_in', oid: 750, parameters: [2275, 26, 23], result: 2277 },
+  { name: 'record_in', oid: 2290, parameters: [2275, 26, 23], result: 2249 },
+  { name: 'enum_in', oid: 3506, parameters: [2275, 26], result: 3500 },
+]
 const ENUM_LENGTH = 4
 const CHAR_OID = 18
 /** By length. */
@@ -28,12 +29,8 @@ const ALIGNMENTS = new Map([
 
 const STORAGES: Readonly<Partial<Record<SqlType['kind'], string>>> = { numeric: 'm', inet: 'm', vector: 'e' }
 
-export function procedureOid(name: string): number | undefined {
-  return PROCEDURES.get(name)
-}
-
-export function procedureName(oid: number): string | undefined {
-  return [...PROCEDURES].find((procedure) => procedure[1] === oid)?.[0]
+function procedureOid(name: string): number | undefined {
+  return PROCEDURES.find((procedure) => procedure.name === name)?.oid
 }
 
 /** Built-in functions have no OIDs, so pg_proc lists only those that pg_type refers to. */
@@ -44,7 +41,10 @@ export function* procedureRows(objects: CatalogObjects): Generator<SystemRow> {
     prolang: 12,
     prokind: 'f',
   }
-  for (const [proname, oid] of PROCEDURES) yield { ...common, oid, proname, prosrc: proname }
+  for (const { name, oid, parameters, result } of PROCEDURES) {
+    const types = { pronargs: parameters.length, proargtypes: parameters, prorettype: result }
+    yield { ...common, ...types, oid, proname: name, prosrc: name }
+  }
 }
 
 export function collationOf(type: SqlType): number {
@@ -103,20 +103,14 @@ function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
   ]
 }
 
-/** No value can have the type `bit`, but pgvector's adapter for psycopg fails unless the catalog lists it. */
-export const BIT_TYPE = { oid: 1560, name: 'bit' } as const
-
 export function* typeRows(objects: CatalogObjects): Generator<SystemRow[]> {
-  yield* withArray(
-    { kind: 'bytes' },
-    {
-      oid: BIT_TYPE.oid,
-      typname: BIT_TYPE.name,
-      typnamespace: objects.namespaceOid(PG_CATALOG),
-      typtype: 'b',
-      typcategory: 'V',
-    },
-  )
+  for (const { oid, name, isPseudo } of missingTypes) {
+    const named = { oid, typname: name, typnamespace: objects.namespaceOid(PG_CATALOG) }
+    if (isPseudo) yield [commonColumns({ kind: 'void' }), named, { typtype: 'p', typcategory: 'P' }]
+    // Drivers probe pg_type for the types that they may use. But pgvector's adapter for psycopg fails without `bit`.
+    else if (name === 'bit')
+      yield [commonColumns({ kind: 'bytes' }), named, { typtype: 'b', typcategory: 'V' }]
+  }
   for (const { oid, arrayOid, name, category, type } of builtinTypes) {
     yield* withArray(type, {
       oid,

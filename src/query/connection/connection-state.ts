@@ -86,6 +86,7 @@ export class ConnectionState {
     this.statements = new PreparedStatements(prepared, client.principal)
     const session = new SessionState(client.principal, host.backends.statements, {
       processId: client.processId,
+      socket: client.socket,
       terminate: client.terminate,
       onLockWait: client.onLockWait,
       deallocate: (name) => this.statements.remove(name),

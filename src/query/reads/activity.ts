@@ -1,6 +1,6 @@
 /**
- * The rows of pg_locks, pg_stat_activity, pg_stat_progress_copy and pg_stat_statements, and the functions that go with
- * them. All cover the whole cluster. An account that is not an administrator sees only what is its own, and no row
+ * The rows of pg_locks, pg_stat_activity and the other views of what is running, and the functions that go with them.
+ * All cover the whole cluster. An account that is not an administrator sees only what is its own, and no row
  * shows a key (P13). The locks of shards are shown as this node has applied them, so that they need no quorum there.
  */
 
@@ -19,6 +19,7 @@ import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { readInet } from '../../sql/types/inet.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { StatementCall } from '../call.ts'
+import { databasesOf } from '../catalogs/objects.ts'
 import { roleOid } from '../catalogs/roles.ts'
 import { catalogTuple } from '../catalogs/rows.ts'
 import type { QueryHost } from '../host.ts'
@@ -46,9 +47,13 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
 }
 
 /** The counters of PostgreSQL's buffers, temporary files and compiler, and those that it tracks only on request. */
-const ZERO_COUNTERS: SystemRow = Object.fromEntries(
-  (PG_CATALOG_COLUMNS.pg_stat_statements.match(/\w*(?:plan|blk|jit)\w*/g) ?? []).map((name) => [name, 0]),
-)
+const ZERO_COUNTERS = zeros(PG_CATALOG_COLUMNS.pg_stat_statements, /\w*(?:plan|blk|jit)\w*/g)
+/** There are no shared buffers, and so nothing that writes them. */
+const NO_BUFFER_WRITES = zeros(PG_CATALOG_COLUMNS.pg_stat_bgwriter, /(?:checkpoint|buffers|maxwritten)\w*/g)
+
+function zeros(columns: string, pattern: RegExp): SystemRow {
+  return Object.fromEntries((columns.match(pattern) ?? []).map((name) => [name, 0]))
+}
 
 type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options' | 'control'>
 
@@ -81,6 +86,8 @@ export function activitySource(
   const views: Readonly<Record<string, () => Iterable<SystemRow>>> = {
     pg_locks: () => lockRows(host, call),
     pg_stat_activity: () => activity().rows(),
+    pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(host.hosts.startedMs) }],
+    pg_stat_database: () => activity().databaseRows(databasesOf(call)),
     pg_stat_progress_copy: () => activity().copyRows(),
     pg_stat_statements: () => activity().statementRows(),
   }
@@ -231,6 +238,20 @@ export class ClusterActivity implements BackendAccess {
         lock_wait_time: counters.lockWaitMs,
         interrupted_calls: counters.interrupted,
       }
+    }
+  }
+
+  /** What we do not count is NULL. So is the number of connections, for an account that cannot see them all. */
+  *databaseRows(databases: ReturnType<typeof databasesOf>): Generator<SystemRow> {
+    const { actor, definitions } = this.#reader
+    const counts = new Map<number | null, number>()
+    for (const { database } of this.#backends.values()) {
+      const oid = databaseOid(definitions, database)
+      counts.set(oid, (counts.get(oid) ?? 0) + 1)
+    }
+    for (const { oid, name } of databases) {
+      const numbackends = isAtLeast(actor.role, 'dba') ? (counts.get(oid) ?? 0) : null
+      yield { datid: oid, datname: name, numbackends, conflicts: 0, temp_files: 0, temp_bytes: 0 }
     }
   }
 

@@ -23,8 +23,7 @@ export function setOffset(
 }
 
 export const showParameter: RunnerOf<'show parameter'> = (_host, call, { name }, done) => {
-  const value = call.session.setting(name)
-  if (value === null) throw new SqlFailure('UNKNOWN_SETTING', [name])
+  const value = call.session.show(name)
   done(answerOf(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]]))
 }
 

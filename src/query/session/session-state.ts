@@ -6,6 +6,7 @@
 import { type Actor, actorOf } from '../../api/actor.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { splitHostPort } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   type Dialect,
@@ -14,13 +15,15 @@ import {
   type SqlEnvironment,
 } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway-state.ts'
+import type { GatewaySession, ListedSetting, SessionSocket } from '../../sql/expression/gateway-state.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
+import { missingSetting } from './missing-settings.ts'
 import type { NamedPortal } from './portals.ts'
+import type { SettingSpec } from './setting-kinds.ts'
 import {
   DEFAULT_PATH,
   IDLE_IN_TRANSACTION_MS,
@@ -28,7 +31,6 @@ import {
   LOG_MIN_DURATION,
   readSetting,
   SETTINGS,
-  type SettingSpec,
 } from './setting-table.ts'
 import { quantityText, readNameList } from './setting-values.ts'
 
@@ -38,6 +40,7 @@ type SettingValues = ReadonlyMap<string, string>
 /** What a session has only if it belongs to a connection. */
 export interface SessionConnection {
   readonly processId: number
+  readonly socket?: SessionSocket | undefined
   readonly terminate: (reason: string) => void
   readonly onLockWait: () => void
   /** Null stands for all statements. Returns false if there is no such statement. */
@@ -232,11 +235,19 @@ export class SessionState implements GatewaySession {
     const spec = SETTINGS.get(key)
     if (spec === undefined) return this.#values.get(key) ?? null
     const value = this.#valueOf(key, spec)
+    if (value === '' && spec.type === 'integer') return null
     return spec.unit === undefined ? value : quantityText(Number(value), spec.unit)
   }
 
+  show(name: string): string {
+    const value = this.setting(name)
+    if (value === null) throw missingSetting(name)
+    return value
+  }
+
   listSettings(): ListedSetting[] {
-    return [...SETTINGS].map(([key, spec]) => ({
+    const present = [...SETTINGS].filter(([key]) => this.setting(key) !== null)
+    return present.map(([key, spec]) => ({
       name: spec.name,
       shown: this.setting(key) ?? '',
       value: this.#valueOf(key, spec),
@@ -256,13 +267,14 @@ export class SessionState implements GatewaySession {
       ])
     const key = name.toLowerCase()
     const spec = SETTINGS.get(key)
-    if (spec === undefined && !isCustomSetting(key)) throw new SqlFailure('UNKNOWN_SETTING', [name])
+    if (spec === undefined && !isCustomSetting(key)) throw missingSetting(name)
     if (spec !== undefined && spec.read === undefined) throw new SqlFailure('FIXED_SETTING', [spec.name])
     if (key === LOG_MIN_DURATION && this.setting('is_superuser') !== 'on')
       throw new SqlFailure('NOT_PERMITTED', [`set parameter "${key}"`])
     checkLength(value?.length ?? 0)
     let canonical: string | undefined
     if (value === null) canonical = this.#afterReset.get(key) ?? (spec === undefined ? '' : undefined)
+    else if (key === 'role' && value === actorOf(this.principal)?.user) canonical = value
     else canonical = spec === undefined ? value : readSetting(spec, value, this.#valueOf(key, spec))
     if (spec !== undefined && isTransactionMode(key))
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
@@ -348,6 +360,9 @@ export class SessionState implements GatewaySession {
 
   #defaultOf(key: string, { initial }: SettingSpec): string {
     if (key === LOG_MIN_DURATION) return `${this.#node.logFromMs}`
+    const { socket } = this.connection
+    if (key === 'port' && socket !== undefined) return `${splitHostPort(socket.server).port}`
+    if (key === 'max_connections' && socket !== undefined) return `${socket.maxConnections()}`
     if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
     if (key === 'is_superuser')
       return isAtLeast(actorOf(this.principal)?.role ?? 'user', 'dba') ? 'on' : 'off'

@@ -4,78 +4,29 @@
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { type ListedSetting, SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
+import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
-import { readNameList, readQuantity, type UNITS } from './setting-values.ts'
-
-export interface SettingSpec {
-  /** As SHOW and ParameterStatus spell it. */
-  readonly name: string
-  readonly description: string
-  readonly type: ListedSetting['type']
-  readonly initial: string
-  readonly unit?: keyof typeof UNITS
-  /** Returns the canonical form of a value, or null if it is invalid. A setting without this cannot be changed. */
-  readonly read?: (value: string) => string | null
-  /** The valid values, for the hint. */
-  readonly choices?: readonly string[]
-  /** The only values that we can honor. */
-  readonly supported?: readonly string[]
-  /** The client is told of every change. */
-  readonly isReported?: boolean
-}
-
-type Kind = Omit<SettingSpec, 'name' | 'description'>
+import { IGNORED_SETTINGS } from './ignored-settings.ts'
+import {
+  fixed,
+  flag,
+  INT_MAX,
+  integer,
+  oneOf,
+  only,
+  reported,
+  type SettingKind,
+  type SettingSpec,
+  text,
+} from './setting-kinds.ts'
+import { readNameList } from './setting-values.ts'
 
 export const DEFAULT_PATH = '"$user", public'
 export const WIDE_STATEMENTS = 'wide_statements'
 export const LOG_MIN_DURATION = 'log_min_duration_statement'
 export const IDLE_IN_TRANSACTION_MS = 600_000
-const INT_MAX = 0x7fff_ffff
-const BOOLEANS: ReadonlyMap<string, string> = new Map([
-  ...['on', 't', 'tr', 'tru', 'true', 'y', 'ye', 'yes', '1'].map((word) => [word, 'on'] as const),
-  ...['of', 'off', 'f', 'fa', 'fal', 'fals', 'false', 'n', 'no', '0'].map((word) => [word, 'off'] as const),
-])
 const ISOLATION = ['read committed', 'read uncommitted', 'repeatable read', 'serializable']
 const MESSAGE_LEVELS = 'notice debug5 debug4 debug3 debug2 debug1 debug log info warning error'.split(' ')
-const PLANNER_SWITCHES = 'bitmapscan hashagg hashjoin indexonlyscan indexscan mergejoin nestloop seqscan sort'
-
-function fixed(initial: string, type: Kind['type'] = 'string'): Kind {
-  return { type, initial }
-}
-
-function text(initial: string, read: Kind['read'] = (value) => value): Kind {
-  return { type: 'string', initial, read }
-}
-
-function flag(initial: 'on' | 'off'): Kind {
-  return { type: 'bool', initial, read: (value) => BOOLEANS.get(value.toLowerCase()) ?? null }
-}
-
-/** The first choice is the default. */
-function oneOf(...choices: readonly string[]): Kind {
-  const read = (value: string): string | null => {
-    const word = value.toLowerCase()
-    return choices.find((choice) => choice === word || choice === BOOLEANS.get(word)) ?? null
-  }
-  return { type: 'enum', initial: choices[0] ?? '', choices, read }
-}
-
-function integer(initial: number, min: number, max: number, unit?: Kind['unit']): Kind {
-  const read = (value: string): string | null => {
-    const number = readQuantity(value, unit)
-    return number !== null && number >= min && number <= max ? `${number}` : null
-  }
-  return { type: 'integer', initial: `${initial}`, read, ...(unit && { unit }) }
-}
-
-function only(kind: Kind, ...others: readonly string[]): Kind {
-  return { ...kind, supported: [kind.initial, ...others] }
-}
-
-function reported(kind: Kind): Kind {
-  return { ...kind, isReported: true }
-}
 
 function readEncoding(value: string): string {
   const name = value.toUpperCase().replace(/[^A-Z0-9]/g, '')
@@ -105,24 +56,17 @@ const timeout = integer(0, 0, INT_MAX, 'ms')
 const locale = only(text('C'), 'POSIX', 'C.UTF-8', 'C.utf8')
 const NO_EFFECT = 'Accepted without effect.'
 
-const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[] = [
+const ROWS: readonly (readonly [name: string, kind: SettingKind, description: string])[] = [
   ['application_name', reported(text('', readApplicationName)), 'The name of the client application.'],
   ['array_nulls', only(flag('on')), 'Whether NULL in the text of an array is a null element.'],
   ['backslash_quote', oneOf('safe_encoding', 'on'), "Whether \\' is allowed in an escape string."],
   ['block_size', fixed('8192', 'integer'), "The size of PostgreSQL's disk blocks."],
   ['bytea_output', only(oneOf('hex', 'escape')), 'The output format of bytea.'],
-  ['check_function_bodies', flag('on'), NO_EFFECT],
   ['client_encoding', reported(only(text('UTF8', readEncoding), 'SQL_ASCII')), "The client's character set."],
   ['client_min_messages', oneOf(...MESSAGE_LEVELS), 'The lowest level of the messages that the client gets.'],
   ['DateStyle', reported(only(text('ISO, MDY', readDateStyle))), 'The format of dates and times.'],
-  ['default_table_access_method', only(text('heap')), NO_EFFECT],
-  ['default_tablespace', only(text(''), 'pg_default'), NO_EFFECT],
-  ['default_transaction_deferrable', flag('off'), NO_EFFECT],
   ['default_transaction_isolation', oneOf(...ISOLATION), 'The isolation level of new transactions.'],
   ['default_transaction_read_only', reported(flag('off')), 'Whether new transactions are read-only.'],
-  ['default_with_oids', only(flag('off')), NO_EFFECT],
-  ...PLANNER_SWITCHES.split(' ').map((name) => [`enable_${name}`, flag('on'), NO_EFFECT] as const),
-  ['escape_string_warning', flag('on'), NO_EFFECT],
   ['extra_float_digits', only(integer(1, -15, 3), '2', '3'), 'Above 0, floats are printed exactly.'],
   [
     'idle_in_transaction_session_timeout',
@@ -138,7 +82,6 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
     'The format of intervals.',
   ],
   ['is_superuser', reported(fixed('off', 'bool')), 'Whether the user has the role dba or system.'],
-  ['jit', flag('off'), NO_EFFECT],
   ['lc_collate', fixed('C'), 'Strings are sorted by their bytes.'],
   ['lc_ctype', fixed('C'), 'The locale for classifying characters.'],
   ['lc_messages', only(text('C'), 'POSIX', 'en_US.UTF-8'), 'The language of messages.'],
@@ -151,15 +94,14 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
     integer(-1, -1, INT_MAX, 'ms'),
     'Statements that take this long are logged; -1 means none.',
   ],
-  ['maintenance_work_mem', integer(65_536, 1024, INT_MAX, 'kB'), NO_EFFECT],
+  ['max_connections', fixed('', 'integer'), 'The most clients that this node accepts, in all protocols.'],
   ['max_identifier_length', fixed('63', 'integer'), 'The longest name, in bytes.'],
   ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],
-  ['max_parallel_workers_per_gather', integer(0, 0, 1024), NO_EFFECT],
   ['max_prepared_transactions', fixed('0', 'integer'), 'Two-phase commit is not supported.'],
   ['password_encryption', only(oneOf('scram-sha-256', 'md5')), 'How passwords are stored.'],
-  ['plan_cache_mode', oneOf('auto', 'force_generic_plan', 'force_custom_plan'), NO_EFFECT],
+  ['port', fixed('', 'integer'), 'The port of this connection on the server.'],
   ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
-  ['role', only(text('none')), 'The current role.'],
+  ['role', only(text('none')), 'The current role, which can only be that of the user.'],
   ['row_security', flag('on'), 'If off, queries on USER and STREAM tables fail.'],
   [
     'search_path',
@@ -170,14 +112,12 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['server_version', reported(fixed(SERVER_VERSION)), 'The version of PostgreSQL whose dialect this is.'],
   ['server_version_num', fixed(SERVER_VERSION.replace('.', '00'), 'integer'), 'The same as a number.'],
   ['session_authorization', reported(only(text(''))), 'The user who logged in.'],
-  ['session_replication_role', only(oneOf('origin', 'replica', 'local')), NO_EFFECT],
   [
     'standard_conforming_strings',
     reported(only(flag('on'))),
     'A backslash in a string is an ordinary character.',
   ],
   ['statement_timeout', timeout, 'The longest that a statement may run; 0 means no limit.'],
-  ['synchronize_seqscans', flag('on'), NO_EFFECT],
   [
     'synchronous_commit',
     oneOf('on', 'off', 'local', 'remote_write', 'remote_apply'),
@@ -188,18 +128,17 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
     reported(text('UTC', canonicalTimeZone)),
     'The time zone in which times are read and printed.',
   ],
-  ['transaction_deferrable', flag('off'), NO_EFFECT],
   ['transaction_isolation', oneOf(...ISOLATION), 'The isolation level of the current transaction.'],
   ['transaction_read_only', flag('off'), 'Whether the current transaction is read-only.'],
   ['transaction_timeout', only(timeout), 'A setting of PostgreSQL 17, which its dumps turn off.'],
   [WIDE_STATEMENTS, oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],
-  ['work_mem', integer(65_536, 64, INT_MAX, 'kB'), NO_EFFECT],
-  ['xmloption', oneOf('content', 'document'), NO_EFFECT],
 ]
 
 /** By name in lower case, in that order. */
 export const SETTINGS: ReadonlyMap<string, SettingSpec> = new Map(
-  ROWS.map(([name, kind, description]) => [name.toLowerCase(), { name, description, ...kind }]),
+  [...ROWS, ...Object.entries(IGNORED_SETTINGS).map(([name, kind]) => [name, kind, NO_EFFECT] as const)]
+    .map(([name, kind, description]) => [name.toLowerCase(), { name, description, ...kind }] as const)
+    .sort(([a], [b]) => (a < b ? -1 : 1)),
 )
 
 /** Applications may define settings of their own, whose names have a dot. */

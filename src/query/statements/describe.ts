@@ -9,6 +9,7 @@ import { enumTypeOf } from '../../sql/ddl/enums.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
+import { checkTypeVersion } from '../../sql/expression-binder/named-type.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { CacheAdmission } from '../../sql/parser/parse-cache.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
@@ -145,6 +146,7 @@ function declaredTypes(
     const oid = oids[at] ?? 0
     if (oid === 0 || oid === UNKNOWN_OID) return null
     const type = typeOfOid(oid) ?? enumOfOid(definitions, oid)
+    if (type !== null) checkTypeVersion(type, environment)
     // Without the extension, the cluster version may not have the type yet.
     if (
       type !== null &&

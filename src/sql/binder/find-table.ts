@@ -20,6 +20,7 @@ import {
   schemasOf,
   searchedName,
 } from '../schema/resolver.ts'
+import { refuseMissingCatalog } from './missing-catalogs.ts'
 
 /** The most names that an unknown name is compared with. Each comparison takes a few microseconds. */
 const COMPARED = 500
@@ -35,6 +36,7 @@ export function findRelation(
 ): NamespaceMember {
   const found = lookUpRelation(resolution, name)
   if (found !== null) return found
+  refuseMissingCatalog(resolution, name)
   const searched = searchedName(resolution, name)
   const near = nearestTable(resolution, searched, name.name)
   const isHinted = columns.length > 0 && resolution.environment.dialect === 'classic'

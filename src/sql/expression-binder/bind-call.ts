@@ -30,6 +30,7 @@ import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce, condition } from './coerce.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { comparable, withText } from './json-operands.ts'
+import { checkTypeVersion } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
 import type { Binder, CallSyntax } from './scope.ts'
@@ -130,6 +131,7 @@ function castByName(
 ): Expression | null {
   if (inputs.environment.dialect !== 'postgres' || arg === undefined || other !== undefined) return null
   const type = builtinNamed({ name, isExact: true, parameters: [], isArray: false, at })
+  if (type !== null) checkTypeVersion(type, inputs.environment, at)
   return type !== null && canCast(arg.type, type, 'explicit')
     ? coerce(arg, type, 'explicit', at, inputs)
     : null

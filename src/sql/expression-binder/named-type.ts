@@ -1,16 +1,18 @@
 /** Type name resolution, in either dialect. */
 
 import { enumTypeOf } from '../ddl/enums.ts'
-import { JSON_PATH_LEVEL, type SqlEnvironment } from '../environment.ts'
+import { JSON_PATH_LEVEL, REGPROCEDURE_LEVEL, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { isTypeObject } from '../schema/objects.ts'
-import { lookUp } from '../schema/resolver.ts'
+import { lookUp, lookUpRelation } from '../schema/resolver.ts'
 import { classicType } from '../types/classic-type.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
 import { builtinNamed, missingType, vectorType } from '../types/postgres/type-names.ts'
-import { isJsonPath, type SqlType } from '../types/sql-type.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
+
+const TYPE_LEVELS: Readonly<Record<string, number>> = { jsonpath: JSON_PATH_LEVEL, regprocedure: REGPROCEDURE_LEVEL }
 
 export interface TypeScope {
   readonly environment: SqlEnvironment
@@ -21,17 +23,19 @@ export interface TypeScope {
 export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
   if (syntax.resolved !== undefined) return syntax.resolved
   if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
-  const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
-  if (isJsonPath(type) && scope.environment.clusterVersion < JSON_PATH_LEVEL)
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['the type jsonpath', 'finish the upgrade of the cluster'],
-      syntax.at,
-    )
+  const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax, scope)
+  checkTypeVersion(type, scope.environment, syntax.at)
   if (!syntax.isArray || (type.kind === 'array' && type.variant === undefined)) return type
   if (type.kind === 'enum' || (builtinOf(type)?.arrayOid && type.kind !== 'array' && type.kind !== 'file'))
     return { kind: 'array', element: type }
   throw new SqlFailure('NOT_SUPPORTED', [`the type ${syntax.name}[]`, ''], syntax.at)
+}
+
+/** Any type can end up in a definition or a write plan, so every node must know it. Throws SqlFailure. */
+export function checkTypeVersion(type: SqlType, { clusterVersion }: SqlEnvironment, at = -1): void {
+  const name = builtinOf(type.kind === 'array' ? type.element : type)?.name ?? ''
+  if (clusterVersion >= (TYPE_LEVELS[name] ?? 0)) return
+  throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
 }
 
 /** The enum or the extension's type of that name, or null. */
@@ -43,7 +47,10 @@ function userType(syntax: TypeSyntax, { definitions, environment }: TypeScope): 
 }
 
 /** The classic types that PostgreSQL has nothing like. */
-function ownType(syntax: TypeSyntax): SqlType {
-  if (syntax.name !== 'embedding' && syntax.name !== 'file') throw missingType(syntax)
-  return classicType({ ...syntax, isArray: false })
+function ownType(syntax: TypeSyntax, { definitions, environment }: TypeScope): SqlType {
+  const { namespace = '', name, at } = syntax
+  if (name === 'embedding' || name === 'file') return classicType({ ...syntax, isArray: false })
+  const failure = missingType(syntax)
+  const relation = definitions && lookUpRelation({ definitions, environment }, { namespace, name, at })
+  throw relation && failure.code === 'TYPE_NOT_FOUND' ? new SqlFailure('ROW_TYPE', failure.values, at) : failure
 }

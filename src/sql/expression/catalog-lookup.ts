@@ -31,7 +31,7 @@ export interface CatalogLookup {
 /** A relation itself, its indexes, or both. */
 export type SizePart = 'own' | 'indexes' | 'total'
 
-export type PrivilegeKind = 'table' | 'sequence' | 'any_column' | 'column' | 'schema' | 'database'
+export type PrivilegeKind = 'table' | 'sequence' | 'any_column' | 'column' | 'schema' | 'database' | 'role'
 
 /** The arguments of has_table_privilege() and its kin. A number is an OID, or the id of a column. */
 export interface PrivilegeQuestion {

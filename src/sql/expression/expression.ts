@@ -55,6 +55,8 @@ export interface StatementContext {
   readonly clockMicros?: number
   /** The time of the client's message, likewise. */
   readonly statementMicros?: number
+  /** When the node started, likewise. */
+  readonly startedMicros?: number
   /** For 'now' and 'today' as input. Present only on the gateway node. */
   readonly clock?: SessionClock | undefined
   /** The acting user, for CURRENT_USER. */

@@ -23,15 +23,25 @@ export interface GatewayState {
 export interface GatewaySession {
   /** 0 for a request. */
   readonly processId: number
-  readonly connection: { channels(): readonly string[] }
+  readonly connection: { readonly socket?: SessionSocket | undefined; channels(): readonly string[] }
   /** For currval() and lastval(): the last value of each sequence by OID, with the most recently drawn one last. */
   readonly sequenceValues: Map<number, Integer>
   /** Null if there is no such setting. */
   setting(name: string): string | null
+  /** Like setting(), but throws SqlFailure instead. */
+  show(name: string): string
   /** Null resets the setting. Throws SqlFailure. */
   set(name: string, value: string | null, isLocal: boolean): void
   /** For pg_settings and SHOW ALL, in name order. */
   listSettings(): readonly ListedSetting[]
+}
+
+/** The TCP connection of a session. Its ends are written as host:port. */
+export interface SessionSocket {
+  readonly client: string
+  readonly server: string
+  /** The most clients that the node accepts. */
+  readonly maxConnections: () => number
 }
 
 export interface ListedSetting {
@@ -42,7 +52,7 @@ export interface ListedSetting {
   readonly value: string
   readonly resetValue: string
   readonly unit: string | null
-  readonly type: 'bool' | 'integer' | 'enum' | 'string'
+  readonly type: 'bool' | 'integer' | 'real' | 'enum' | 'string'
   readonly description: string
   readonly isReadOnly: boolean
 }

@@ -22,6 +22,7 @@ import { jsonSet } from './postgres/json.ts'
 import { advisorySet, backendSet } from './postgres/locks.ts'
 import { numberSet } from './postgres/numbers.ts'
 import { sequenceSet } from './postgres/sequences.ts'
+import { serverSet } from './postgres/server.ts'
 import { sessionSet } from './postgres/session.ts'
 import { stringSet } from './postgres/strings.ts'
 import { timeSet } from './postgres/times.ts'
@@ -62,6 +63,7 @@ export const postgresSets: readonly FunctionSet[] = [
   arraySet,
   sessionSet,
   connectionSet,
+  serverSet,
   advisorySet,
   backendSet,
   sequenceSet,

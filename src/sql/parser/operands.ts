@@ -148,6 +148,7 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     name = reader.anyName('a column name').text
     if (reader.is('(') && reader.dialect === 'postgres') {
       if (table === 'pg_temp') throw misplacedFunction(at)
+      if (table === 'information_schema') reader.unsupported(`the function ${table}.${name}`, '', at)
       // The functions of uuid-ossp, pgcrypto and vector are built in, but are written with their extension's schema.
       if (!name.startsWith('uuid_') && name !== 'gen_random_uuid' && !isVectorName(name))
         throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${table}.${name}`], at)

@@ -8,7 +8,7 @@ import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { CatalogName } from '../schema/catalog-columns.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
-import { EMPTY_CATALOG_COLUMNS } from '../schema/empty-catalogs.ts'
+import { EMPTY_CATALOG_OIDS } from '../schema/empty-catalogs.ts'
 import { type EstimatedRanges, type Estimator, selectivityOf } from './selectivity.ts'
 import { Distribution } from './statistics.ts'
 
@@ -31,7 +31,7 @@ const OF_COLUMN = /(name|num|subid|position|typid)$/
 const CONSTANT = /(namespace|schema|schemaname|catalog|owner)$/
 
 export function systemRowCount({ name, indexes, oid }: TableDefinition, definitions: Definitions): number {
-  if (oid !== undefined && name in EMPTY_CATALOG_COLUMNS) return 1
+  if (oid !== undefined && name in EMPTY_CATALOG_OIDS) return 1
   // Nearly all objects are usually in one schema.
   if (name === 'pg_namespace') return 2
   if (indexes.length === 0) return SYSTEM_ROWS

@@ -96,6 +96,8 @@ interface SystemNamespace {
 /** PostgreSQL's OID for pg_catalog, and the one that information_schema has in its version 15. */
 const [PG_CATALOG_OID, INFORMATION_SCHEMA_OID] = [11, 13_207]
 
+const TYPES_BY_NAME = new Map(builtinTypes.map(({ name, type }) => [name, type]))
+
 export const systemNamespaces: ReadonlyMap<string, SystemNamespace> = new Map([
   ...Object.entries(COLUMNS).map(([name, tables]) => systemNamespace(name, tables, systemColumn)),
   systemNamespace(PG_CATALOG, PG_CATALOG_COLUMNS, (text) => catalogColumn(text, 'oid'), PG_CATALOG_OID),
@@ -174,8 +176,8 @@ function catalogColumn(text: string, defaultType: string): DeclaredColumn {
   const [name = '', written = defaultType] = text.split(' ')
   if (written === 'yes_or_no')
     return { name, type: { kind: 'text', variant: 'varchar', modifiers: [3] }, isNullable: true }
-  const { type } = must(
-    builtinTypes.find((each) => each.name === written.replace(/^_/, '')),
+  const type = must(
+    TYPES_BY_NAME.get(written.startsWith('_') ? written.slice(1) : written),
     'type of a column',
   )
   return { name, type: written.startsWith('_') ? { kind: 'array', element: type } : type, isNullable: true }

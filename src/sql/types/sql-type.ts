@@ -41,6 +41,7 @@ export type TypeVariant =
   | 'regtype'
   | 'regnamespace'
   | 'regproc'
+  | 'regprocedure'
   | 'regrole'
 
 export interface PlainType {

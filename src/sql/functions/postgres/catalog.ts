@@ -5,6 +5,7 @@ import {
   type CatalogLookup,
   objectNames,
   type PrivilegeKind,
+  type PrivilegeQuestion,
   type SizePart,
 } from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
@@ -85,23 +86,33 @@ function hasPrivilege(number: number, kind: PrivilegeKind): SqlFunction {
       columns.map((column) => `${user} ${object} ${column} text -> boolean`),
     ),
   )
-  const count = kind === 'column' ? 3 : 2
   return catalogFunction<(string | number)[]>(
     number,
     `has_${kind}_privilege`,
     signatures.join().replace(/ +/g, ' '),
-    (lookup, args) => {
-      const [object = 0, column = 0] = args.slice(-count, -1)
-      const user = args.length > count ? `${args[0]}` : null
-      return lookup.hasPrivilege({ kind, user, object, column, privileges: `${args.at(-1)}` })
-    },
+    (lookup, args) => lookup.hasPrivilege(privilegeQuestion(kind, args)),
   )
+}
+
+function privilegeQuestion(kind: PrivilegeKind, args: readonly (string | number)[]): PrivilegeQuestion {
+  const count = kind === 'column' ? 3 : 2
+  const [object = 0, column = 0] = args.slice(-count, -1)
+  const user = args.length > count ? `${args[0]}` : null
+  return { kind, user, object, column, privileges: `${args.at(-1)}` }
 }
 
 function sizeFunction(number: number, names: string, part: SizePart): SqlFunction {
   return catalogFunction<[number]>(number, names, 'regclass -> bigint', (lookup, [oid]) =>
     lookup.size(oid, part),
   )
+}
+
+/** Only the main fork has data, because there are no maps of free space or visibility. */
+function forkSize(lookup: CatalogLookup, [oid, fork]: [number, string]): number | null {
+  if (!['main', 'fsm', 'vm', 'init'].includes(fork))
+    throw new SqlFailure('INVALID_ARGUMENT', ['invalid fork name'])
+  const size = lookup.size(oid, 'own')
+  return size === null || fork === 'main' ? size : 0
 }
 
 const SIZE_UNITS = ['kB', 'MB', 'GB', 'TB', 'PB']
@@ -281,8 +292,15 @@ export const catalogSet: FunctionSet = {
       isFrozen: false,
     }),
     sizeFunction(2214, 'pg_table_size,pg_relation_size', 'own'),
+    catalogFunction(3400, 'pg_relation_size', 'regclass text -> bigint', forkSize),
     sizeFunction(2215, 'pg_indexes_size', 'indexes'),
     sizeFunction(2216, 'pg_total_relation_size', 'total'),
+    catalogFunction<(string | number)[]>(
+      3401,
+      'pg_has_role',
+      'name text -> boolean, oid text -> boolean, name name text -> boolean, name oid text -> boolean',
+      (lookup, args) => lookup.hasPrivilege(privilegeQuestion('role', args)),
+    ),
     hasPrivilege(2208, 'table'),
     hasPrivilege(2209, 'sequence'),
     hasPrivilege(2210, 'any_column'),

@@ -41,9 +41,7 @@ function schemasOnPath(gateway: GatewayState, withImplicit: boolean): string[] {
 
 const currentSetting: Evaluation = ({ session }, [name, isOptional = false]) => {
   if (name === null || isOptional === null) return null
-  const value = session.setting(name as string)
-  if (value === null && isOptional === false) throw new SqlFailure('UNKNOWN_SETTING', [name as string])
-  return value
+  return isOptional ? session.setting(name as string) : session.show(name as string)
 }
 
 /** current_setting() after a set_config() in the same statement, where it cannot be computed in advance. */

@@ -1,5 +1,6 @@
 /** Type name resolution in the `postgres` dialect. */
 
+import { missingTypeOid } from './missing-types.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { PlainType, SqlType } from '../sql-type.ts'
@@ -41,14 +42,7 @@ const builtins: ReadonlyMap<string, SqlType> = new Map(
   }),
 )
 
-const UNSUPPORTED: ReadonlySet<string> = new Set(
-  `timetz money cidr macaddr macaddr8 bit varbit xml tsvector tsquery point line lseg box path polygon circle
-  int4range int8range numrange tsrange tstzrange daterange int4multirange int8multirange nummultirange tsmultirange
-  tstzmultirange datemultirange pg_lsn pg_snapshot txid_snapshot xid xid8 cid tid aclitem refcursor regprocedure
-  regoper regoperator regconfig regdictionary regcollation citext hstore ltree halfvec sparsevec`.split(
-    /\s+/,
-  ),
-)
+const OF_EXTENSIONS = ['citext', 'hstore', 'ltree', 'halfvec', 'sparsevec']
 
 /** FLOAT(n) with more binary digits than this is a double precision. */
 const REAL_DIGITS = 24
@@ -124,7 +118,8 @@ export function checkParameter(what: string, value: number, min: number, max: nu
 /** P26: a type of PostgreSQL that we lack is refused by name. */
 export function missingType(syntax: TypeSyntax): SqlFailure {
   const { name, namespace, at } = syntax
-  if (UNSUPPORTED.has(catalogName(syntax)))
+  const isOfCatalog = namespace === 'information_schema' || /^_?pg_/.test(name)
+  if (missingTypeOid(catalogName(syntax)) !== 0 || OF_EXTENSIONS.includes(name) || isOfCatalog)
     return new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, ''], at)
   return new SqlFailure('TYPE_NOT_FOUND', [namespace === undefined ? name : `${namespace}.${name}`], at)
 }

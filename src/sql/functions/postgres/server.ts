@@ -1,0 +1,82 @@
+/** Functions of the `postgres` dialect that describe the server, for monitoring and administration tools. */
+
+import { plainHost, splitHostPort } from '../../../lib/host-port.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { readInet } from '../../types/inet.ts'
+import type { Value } from '../../types/value.ts'
+import { define, type SqlFunction, strict } from '../function.ts'
+import { columnSize } from './column-size.ts'
+import type { FunctionSet } from './function-set.ts'
+import { onGateway } from './session.ts'
+
+function constant(number: number, names: string, signatures: string, value: Value): SqlFunction {
+  return define(
+    number,
+    names,
+    signatures,
+    strict(() => value),
+    { isFrozen: false, stability: 'statement' },
+  )
+}
+
+/** An HTTP request gets NULL, as a connection through a Unix socket does in PostgreSQL. */
+function socketFunction(number: number, end: 'client' | 'server', part: 'addr' | 'port'): SqlFunction {
+  const signature = part === 'addr' ? '-> inet' : '-> int'
+  return onGateway(number, `inet_${end}_${part}`, signature, 'statement', ({ session }) => {
+    const address = session.connection.socket?.[end]
+    if (address === undefined) return null
+    const { host, port } = splitHostPort(address)
+    return part === 'addr' ? readInet(plainHost(host)) : Number(port)
+  })
+}
+
+export function noWalPositions(at = -1): SqlFailure {
+  return new SqlFailure(
+    'NOT_SUPPORTED',
+    ['a WAL position (pg_lsn)', 'system.cluster shows the replication lag'],
+    at,
+  )
+}
+
+/** Monitoring tools call these for each replication slot or standby. There are none, so only evaluating one fails. */
+function walFunction(number: number, names: string, signatures: string): SqlFunction {
+  return onGateway(number, names, signatures, 'never', () => {
+    throw noWalPositions()
+  })
+}
+
+/** These return text in place of pg_lsn. */
+export const WAL_POSITIONS: readonly SqlFunction[] = [
+  walFunction(3410, 'pg_current_wal_lsn', '-> text'),
+  walFunction(3411, 'pg_lsn', 'any -> text'),
+  constant(3412, 'pg_last_wal_receive_lsn,pg_last_wal_replay_lsn', '-> text', null),
+]
+
+export const serverSet: FunctionSet = {
+  title: 'Server',
+  hides: [],
+  functions: [
+    onGateway(
+      3402,
+      'pg_postmaster_start_time',
+      '-> datetime',
+      'statement',
+      (_gateway, _args, context) => context.startedMicros ?? null,
+    ),
+    socketFunction(3403, 'client', 'addr'),
+    socketFunction(3404, 'client', 'port'),
+    socketFunction(3405, 'server', 'addr'),
+    socketFunction(3406, 'server', 'port'),
+    constant(3407, 'getdatabaseencoding', '-> name', 'UTF8'),
+    columnSize,
+    ...WAL_POSITIONS,
+    walFunction(3413, 'pg_wal_lsn_diff', 'text text -> numeric'),
+    // No node is a standby, and there are no temporary tables and no compiler.
+    constant(3414, 'pg_last_xact_replay_timestamp', '-> datetime', null),
+    constant(3415, 'pg_my_temp_schema', '-> oid', 0),
+    constant(3416, 'pg_is_other_temp_schema', 'oid -> boolean', false),
+    constant(3417, 'pg_jit_available', '-> boolean', false),
+    // Every statement reads the statistics again.
+    constant(3418, 'pg_stat_clear_snapshot', '-> void', ''),
+  ],
+}

@@ -1,0 +1,52 @@
+/** The types of PostgreSQL 15 that no value can have here. They are refused by name (P26), but `regtype` knows them. */
+
+/** Each has its name, its OID, and that of its array type if it has one. */
+const DATA_TYPES = `aclitem 1033 1034, bit 1560 1561, box 603 1020, cid 29 1012, cidr 650 651, circle 718 719,
+  datemultirange 4535 6155, daterange 3912 3913, gtsvector 3642 3644, int4multirange 4451 6150, int4range 3904 3905,
+  int8multirange 4536 6157, int8range 3926 3927, line 628 629, lseg 601 1018, macaddr 829 1040,
+  macaddr8 774 775, money 790 791, nummultirange 4532 6151, numrange 3906 3907, path 602 1019,
+  pg_brin_bloom_summary 4600, pg_brin_minmax_multi_summary 4601, pg_dependencies 3402, pg_lsn 3220 3221,
+  pg_mcv_list 5017, pg_ndistinct 3361, pg_snapshot 5038 5039, point 600 1017, polygon 604 1027, refcursor 1790 2201,
+  regcollation 4191 4192, regconfig 3734 3735, regdictionary 3769 3770, regoper 2203 2208, regoperator 2204 2209,
+  tid 27 1010, timetz 1266 1270, tsmultirange 4533 6152, tsquery 3615 3645, tsrange 3908 3909,
+  tstzmultirange 4534 6153, tstzrange 3910 3911, tsvector 3614 3643, txid_snapshot 2970 2949, varbit 1562 1563,
+  xid 28 1011, xid8 5069 271, xml 142 143`
+const PSEUDO_TYPES = `any 2276, anyarray 2277, anycompatible 5077, anycompatiblearray 5078,
+  anycompatiblemultirange 4538, anycompatiblenonarray 5079, anycompatiblerange 5080, anyelement 2283, anyenum 3500,
+  anymultirange 4537, anynonarray 2776, anyrange 3831, cstring 2275 1263, event_trigger 3838, fdw_handler 3115,
+  index_am_handler 325, internal 2281, language_handler 2280, pg_ddl_command 32, table_am_handler 269, trigger 2279,
+  tsm_handler 3310`
+const SQL_NAMES: Readonly<Record<string, string>> = {
+  any: '"any"',
+  timetz: 'time with time zone',
+  varbit: 'bit varying',
+}
+
+export interface MissingType {
+  readonly name: string
+  /** As format_type() prints it. */
+  readonly sqlName: string
+  readonly oid: number
+  readonly arrayOid: number
+  readonly isPseudo: boolean
+}
+
+export const missingTypes: readonly MissingType[] = [DATA_TYPES, PSEUDO_TYPES].flatMap((list) =>
+  list.split(/,\s+/).map((entry) => {
+    const [name = '', oid, arrayOid = 0] = entry.split(' ')
+    const isPseudo = list === PSEUDO_TYPES
+    return { name, sqlName: SQL_NAMES[name] ?? name, oid: Number(oid), arrayOid: Number(arrayOid), isPseudo }
+  }),
+)
+
+/** `name` is that in pg_type, which starts with an underscore for an array. Returns 0 if it is none of these. */
+export function missingTypeOid(name: string): number {
+  const isArray = name.startsWith('_')
+  const element = isArray ? name.slice(1) : name
+  return missingTypes.find((type) => type.name === element)?.[isArray ? 'arrayOid' : 'oid'] ?? 0
+}
+
+export function missingTypeText(oid: number): string | null {
+  const found = missingTypes.find((type) => type.oid === oid || type.arrayOid === oid)
+  return found === undefined || oid === 0 ? null : `${found.sqlName}${found.oid === oid ? '' : '[]'}`
+}
