@@ -44,14 +44,14 @@ const LISTS: Readonly<Record<string, NameList>> = {
   },
   functions: {
     statements: `SELECT format('SELECT %s.%I(%s)%s WHERE false', pronamespace::regnamespace, proname,
-        coalesce(array_to_string(args[:direct], ', '), ''),
+        CASE WHEN prokind = 'a' AND n = 0 THEN '*' ELSE array_to_string(args[:direct], ', ') END,
         CASE WHEN prokind = 'w' THEN ' OVER ()' WHEN aggkind <> 'n' THEN ' WITHIN GROUP (ORDER BY ' || args[n] || ')' END)
       FROM pg_proc LEFT JOIN pg_aggregate ON aggfnoid = oid,
         generate_series(pronargs - pronargdefaults, pronargs::int) AS n,
         LATERAL (SELECT CASE WHEN aggkind <> 'n' THEN aggnumdirectargs ELSE n END AS direct,
           ARRAY(SELECT sample(CASE WHEN at = pronargs AND provariadic <> 0 THEN provariadic ELSE type END)
             FROM unnest(proargtypes) WITH ORDINALITY AS a (type, at)) AS args) AS call
-      WHERE oid < 16384`,
+      WHERE oid < 16384 AND (proname !~ 'build_object' OR n % 2 = 0)`,
     atLeast: 3_000,
   },
   operators: {

@@ -27,6 +27,7 @@ import {
   searchedFor,
 } from '../../sql/schema/resolver.ts'
 import {
+  builtinTypes,
   isVectorOid,
   modifierOf,
   oidOfType,
@@ -120,7 +121,7 @@ export class SchemaLookup implements CatalogLookup {
       if (!(error instanceof SqlFailure)) throw error
       if (error.code === 'ROW_TYPE' && syntax !== undefined) return this.#rowTypeNamed(syntax, error)
       if (error.code === 'NOT_SUPPORTED') {
-        const oid = syntax && missingTypeOid(`${syntax.isArray ? '_' : ''}${catalogName(syntax)}`)
+        const oid = syntax && refusedTypeOid(syntax)
         if (oid) return oid
         // Drivers probe for the types of extensions, which must look as if they were not installed.
         throw new SqlFailure('TYPE_NOT_FOUND', [text])
@@ -341,6 +342,13 @@ export class SchemaLookup implements CatalogLookup {
   size(oid: number, part: SizePart): number | null {
     return estimatedSize(this.#objects, oid, part)
   }
+}
+
+/** That of a built-in type, or of an array of one, that no value can have here. Otherwise 0. */
+function refusedTypeOid(syntax: TypeSyntax): number {
+  const name = catalogName(syntax)
+  if (!syntax.isArray) return missingTypeOid(name)
+  return builtinTypes.find((type) => type.name === name)?.arrayOid ?? missingTypeOid(`_${name}`)
 }
 
 /** `columns` are those of the index: its keys, and then the included ones. */

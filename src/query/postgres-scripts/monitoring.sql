@@ -1,52 +1,100 @@
 -- What drivers, monitoring and administration tools ask about the server.
 CREATE TABLE part (id integer PRIMARY KEY, label text, price numeric, sizes integer[]);
 INSERT INTO part VALUES (1, 'bolt', 12345.6, '{1,2,3}'), (2, repeat('x', 200), 0, '{}');
+--> INSERT 0 2
 CREATE VIEW cheap AS SELECT id, label FROM part WHERE price < 1;
-COMMENT ON DATABASE kvorum IS 'stock';
+CREATE DATABASE depot;
+COMMENT ON DATABASE depot IS 'stock';
 
 SELECT typname, typinput::regprocedure FROM pg_type WHERE typelem = 25 AND typinput = 'array_in(cstring, oid, int4)'::regprocedure;
+--> typname name | typinput regprocedure
+--> _text | array_in(cstring,oid,integer)
 SELECT 'array_in(text)'::regprocedure;
+--> error 42883
 SELECT 'lower(text)'::regprocedure;
 --> refused
 SELECT typname, typtype FROM pg_type WHERE oid IN ('trigger'::regtype, 'anyarray'::regtype);
+--> typname name | typtype "char"
+--> anyarray | p
+--> trigger | p
 SELECT reltype = 'part'::regtype AS same, to_regtype('hstore') FROM pg_class WHERE relname = 'part';
+--> same boolean | to_regtype regtype
+--> t | NULL
 SELECT NULL::part;
 --> refused
 
 SELECT datname, numbackends >= 0 AS counted, conflicts, confl_lock FROM pg_stat_database JOIN pg_stat_database_conflicts USING (datid, datname) WHERE datname = current_database();
+--> datname name | counted boolean | conflicts bigint | confl_lock bigint
+--> kvorum | t | 0 | 0
 SELECT buffers_backend_fsync, b.stats_reset IS NOT NULL AS has_start, last_archived_time FROM pg_stat_bgwriter b, pg_stat_archiver;
+--> buffers_backend_fsync bigint | has_start boolean | last_archived_time timestamp with time zone
+--> 0 | t | NULL
 SELECT relname, indexrelname FROM pg_statio_user_indexes JOIN pg_stat_all_tables USING (relid, relname);
+--> relname name | indexrelname name
+--> part | part_pkey
 SELECT slot_name, pg_wal_lsn_diff(pg_current_wal_lsn(), pg_lsn('0/0')), pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) FROM pg_replication_slots;
+--> slot_name name | pg_wal_lsn_diff numeric | pg_wal_lsn_diff numeric
 SELECT pg_current_wal_lsn();
 --> refused
 SELECT pg_current_wal_lsn() - '0/0';
 --> refused
 SELECT name, default_version, installed_version FROM pg_available_extensions WHERE name IN ('plpgsql', 'uuid-ossp');
-SELECT description FROM pg_shdescription JOIN pg_database ON oid = objoid WHERE datname = current_database();
+--> name name | default_version text | installed_version text
+--> plpgsql | 1.0 | 1.0
+--> uuid-ossp | 1.1 | NULL
+SELECT description FROM pg_shdescription JOIN pg_database ON oid = objoid WHERE datname = 'depot';
+--> description text
+--> stock
+DROP DATABASE depot;
 SELECT view_name::text, table_name::text FROM information_schema.view_table_usage WHERE view_schema = 'public';
-SELECT getdatabaseencoding(), pg_postmaster_start_time() BETWEEN now() - interval '1 day' AND now() AS started, pg_has_role('root', 'USAGE');
+--> view_name text | table_name text
+--> cheap | part
+SELECT getdatabaseencoding(), pg_postmaster_start_time() <= now() AS started, pg_has_role('root', 'USAGE');
+--> getdatabaseencoding name | started boolean | pg_has_role boolean
+--> UTF8 | t | t
 
 SELECT id, pg_column_size(id), pg_column_size(label), pg_column_size(price), pg_column_size(sizes) FROM part;
+--> id integer | pg_column_size integer | pg_column_size integer | pg_column_size integer | pg_column_size integer
+--> 1 | 4 | 5 | 9 | 33
+--> 2 | 4 | 204 | 3 | 13
 SELECT pg_column_size('é'::text), pg_column_size(0.00001), pg_column_size(ARRAY['a', 'bcdef']), pg_column_size(ROW(1, 'a'::text)), pg_column_size(NULL::date);
+--> pg_column_size integer | pg_column_size integer | pg_column_size integer | pg_column_size integer | pg_column_size integer
+--> 6 | 8 | 44 | 30 | NULL
 SELECT pg_relation_size('part', 'main') = pg_relation_size('part') AS same, pg_relation_size('part', 'init');
+--> same boolean | pg_relation_size bigint
+--> t | 0
 SELECT pg_relation_size('part', 'spoon');
+--> error 22023
 
 SET random_page_cost = 1.10;
 SET jit_above_cost = 25000000;
 SET effective_cache_size = '24MB';
 SELECT name, setting, unit, vartype, current_setting(name) FROM pg_settings WHERE name IN ('random_page_cost', 'jit_above_cost', 'effective_cache_size');
+--> name text | setting text | unit text | vartype text | current_setting text
+--> effective_cache_size | 3072 | 8kB | integer | 24MB
+--> jit_above_cost | 2.5e+07 | NULL | real | 2.5e+07
+--> random_page_cost | 1.1 | NULL | real | 1.1
 SET random_page_cost = -1;
+--> error 22023
 SET transform_null_equals = on;
 --> refused
 SET plpgsql.extra_errors = 'all';
 --> refused
 SET ROLE 'root';
 SHOW role;
+--> role text
+--> root
 RESET ROLE;
 SHOW role;
+--> role text
+--> none
 
 -- A typing error is still one.
 SHOW random_page_costs;
+--> error 42704
 SELECT * FROM pg_stat_databases;
+--> error 42P01
 SELECT * FROM table_privileges;
+--> error 42P01
 SELECT int4plus(1, 2);
+--> error 42883

@@ -3,10 +3,12 @@
  * Every expression is a SELECT, and a block with exception handlers is a savepoint.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { FunctionSource } from '../../sql/parser/session-syntax.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isCaught, SQLSTATE_FORM, STACKED_ITEMS, stateOfCondition } from '../../sql/plpgsql/conditions.ts'
@@ -25,11 +27,13 @@ import type {
   PlType,
 } from '../../sql/plpgsql/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { isTable } from '../../sql/schema/definition.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import { BOOLEAN, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
+import { mayRead, mayReadView } from '../authorization.ts'
 import { parseMessage } from '../parse-message.ts'
 import { bytesOfSettings } from '../session/transaction-block.ts'
 import {
@@ -90,7 +94,7 @@ export class Interpreter {
   *#type(type: PlType): Routine<SqlType | null> {
     if (type.kind === 'record') return null
     if (type.kind === 'named') {
-      const isRow = lookUpRelation(this.#run.executor.resolution, type.name) !== null
+      const isRow = this.#isRowType(type.name)
       return yield* this.#type(
         isRow ? { kind: 'row', query: type.row } : { kind: 'column', query: type.column },
       )
@@ -100,6 +104,17 @@ export class Interpreter {
       type,
     }))
     return type.kind === 'row' ? { kind: 'record', fields } : (fields[0]?.type ?? TEXT)
+  }
+
+  /** Q12: the name of a hidden table must fail like any unknown type. */
+  #isRowType(name: QualifiedName): boolean {
+    const { resolution, session } = this.#run.executor
+    const found = lookUpRelation(resolution, name)
+    const role = actorOf(session.principal)?.role ?? 'user'
+    if (found === null || role !== 'user') return found !== null
+    return isTable(found)
+      ? mayRead(role, found)
+      : found.kind === 'view' && mayReadView(role, resolution.definitions, found)
   }
 
   *#statements(statements: readonly PlStatement[]): Routine<Flow> {

@@ -43,6 +43,7 @@ import { numberFor } from './function-choice.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
+import { isMissingOverload } from './missing-functions.ts'
 import { isExactly, resolve } from './overloads.ts'
 import { comparedOperands } from './postgres-comparison.ts'
 import { asElapsedTime, withZone } from './session-zone.ts'
@@ -124,7 +125,20 @@ function refuseOperator(
     throw noWalPositions(at)
   const [left = '', right] = typeNames(args, inputs)
   const shown = right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
+  refuseMissingOverload(name, args, `the operator ${shown}`, at, inputs)
   throw new SqlFailure('NO_OPERATOR', [shown], at)
+}
+
+function refuseMissingOverload(
+  name: string,
+  args: readonly Expression[],
+  shown: string,
+  at: number,
+  inputs?: StatementInputs,
+): void {
+  const types = args.map(({ type }) => type)
+  if (inputs?.environment.dialect === 'postgres' && isMissingOverload(name, types))
+    throw new SqlFailure('NOT_SUPPORTED', [shown, ''], at)
 }
 
 /** Throws an error with the argument types, and the valid signatures or a similar name as a hint. */
@@ -135,6 +149,7 @@ export function refuseCall(
   inputs?: StatementInputs,
 ): never {
   const shown = `${name}(${typeNames(args, inputs).join(', ')})`
+  refuseMissingOverload(name, args, shown, at, inputs)
   const dialect = dialectOf(args, inputs)
   const named = [
     ...functionsNamed(name, dialect),

@@ -12,7 +12,10 @@ import { builtinNamed, missingType, vectorType } from '../types/postgres/type-na
 import type { SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
-const TYPE_LEVELS: Readonly<Record<string, number>> = { jsonpath: JSON_PATH_LEVEL, regprocedure: REGPROCEDURE_LEVEL }
+const TYPE_LEVELS: Readonly<Record<string, number>> = {
+  jsonpath: JSON_PATH_LEVEL,
+  regprocedure: REGPROCEDURE_LEVEL,
+}
 
 export interface TypeScope {
   readonly environment: SqlEnvironment
@@ -52,5 +55,7 @@ function ownType(syntax: TypeSyntax, { definitions, environment }: TypeScope): S
   if (name === 'embedding' || name === 'file') return classicType({ ...syntax, isArray: false })
   const failure = missingType(syntax)
   const relation = definitions && lookUpRelation({ definitions, environment }, { namespace, name, at })
-  throw relation && failure.code === 'TYPE_NOT_FOUND' ? new SqlFailure('ROW_TYPE', failure.values, at) : failure
+  throw relation && failure.code === 'TYPE_NOT_FOUND'
+    ? new SqlFailure('ROW_TYPE', failure.values, at)
+    : failure
 }

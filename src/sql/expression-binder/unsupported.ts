@@ -3,6 +3,7 @@
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { isMissingFunction } from './missing-functions.ts'
 
 const names: Readonly<Partial<Record<ExpressionSyntax['kind'], readonly [what: string, hint: string]>>> = {
   row: ['a row as a value', 'rows can only be compared, as in (a, b) = (1, 2)'],
@@ -43,21 +44,6 @@ const calls: ReadonlyMap<string, string> = new Map([
   ['vector_search', 'call it in FROM in the classic dialect, or use ORDER BY with a distance and LIMIT'],
 ])
 
-/** The families of PostgreSQL's functions that are missing, apart from those above. */
-const POSTGRES_FAMILIES = [
-  // Administration and privileges.
-  /^(pg_|txid_|lo_|has_\w+_privilege$|inet_(client|server)_|(current_query|shobj_description|row_security_active)$)/,
-  // Full-text search.
-  /^ts_|(^|_|^phrase|^plain)to_ts(vector|query)$|^(setweight|strip|numnode|querytree|tsquery_phrase)$/,
-  // Ranges.
-  /^(int4|int8|num|date|ts|tstz)(multi)?range$|^range_(agg|intersect_agg|merge)$|^(isempty|(lower|upper)_in[cf])$/,
-  // XML, JSON paths, networks and geometry.
-  /^(xml|xpath|jsonb_path_)|_to_xml|^(inet_merge|point|line|lseg|box|path|polygon|circle|area|center|radius)$/,
-  // The functions behind pgvector's operators and casts.
-  /^vector_(add|sub|mul|concat|cmp|eq|ne|[lg][te]|send|out|to_\w+|\w+_(distance|product))$/,
-  /^array_to_(vector|halfvec|sparsevec)$/,
-]
-
 /** Throws if `name` is a known but unsupported function. */
 export function refuseUnsupportedFunction(name: string, at: number, dialect: Dialect = 'classic'): void {
   // The placeholders of an upload never reach the binder.
@@ -67,7 +53,7 @@ export function refuseUnsupportedFunction(name: string, at: number, dialect: Dia
       ['FILE("part") requires an INSERT or UPDATE that is sent as multipart/form-data'],
       at,
     )
-  const isMissing = dialect === 'postgres' && POSTGRES_FAMILIES.some((family) => family.test(name))
+  const isMissing = dialect === 'postgres' && isMissingFunction(name)
   const hint = calls.get(name) ?? (isMissing ? '' : undefined)
   if (hint !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()}(…)`, hint], at)
 }

@@ -1,12 +1,12 @@
 /** Type name resolution in the `postgres` dialect. */
 
-import { missingTypeOid } from './missing-types.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { PlainType, SqlType } from '../sql-type.ts'
 import type { TypeSyntax } from '../type-syntax.ts'
 import { NUMERIC_DIGITS } from '../value.ts'
 import { builtinTypes } from './builtin-types.ts'
+import { missingTypeOid } from './missing-types.ts'
 import { VECTOR_DIMENSIONS_MAX } from './vector.ts'
 
 /** The spellings that are key words, and so cannot be quoted or qualified, by their names in pg_type. */
