@@ -9,7 +9,7 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { type NamespaceMember, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
-import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
+import { withNamesForOids } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { SystemRow } from '../system/system-row.ts'
@@ -120,12 +120,9 @@ export function withObjectNames(
   columns: readonly ResultColumn[],
   reader: CatalogReader,
 ): Pick<RowSink, 'add'> {
-  if (columns.every(({ type }) => regVariant(type) === null)) return sink
-  const variants = columns.map(({ type }) => regVariant(type))
+  if (columns.every(({ type }) => withNamesForOids(type) === type)) return sink
   const lookup = new SchemaLookup(new CatalogObjects(reader))
-  const named = (value: Value, at: number): Value => {
-    const variant = variants[at] ?? null
-    return variant === null ? value : objectNames(lookup, variant, value)
-  }
+  const named = (value: Value, at: number): Value =>
+    objectNames(lookup, (columns[at] as ResultColumn).type, value)
   return { add: (row) => sink.add(row.map(named)) }
 }

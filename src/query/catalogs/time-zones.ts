@@ -18,7 +18,7 @@ import { DAYLIGHT_ABBREVIATIONS, ZONE_NAMES } from './zone-names.ts'
 const ZONE_COST = 300_000
 const QUARTER_SECONDS = (91 * DAY) / SECOND
 /** Their standard time is an hour east of UTC, and their daylight-saving time is UTC. */
-const NEGATIVE_SAVING = /Dublin|Eire|Casablanca|El_Aaiun/
+const NEGATIVE_SAVING = /Dublin|^Eire|Casablanca|El_Aaiun/
 
 const wordsOf = (text: string): string[] => text.match(/\S+/g) ?? []
 

@@ -56,6 +56,8 @@ SELECT row_to_json(span), to_jsonb(ARRAY[i]), json_build_object(i, i), json_agg(
 SELECT jsonb_agg(i), json_object_agg(id, i) FROM span WHERE id = 2;
 --> jsonb_agg jsonb | json_object_agg json
 --> ["P-1Y-2M"] | { "2" : "P-1Y-2M" }
+SELECT json_agg(DISTINCT n * interval '1 hour') FROM generate_series(9, 10) n;
+SELECT CASE WHEN id = 2 THEN ROW(i, 'a'::varchar) ELSE ROW(i, t) END FROM span WHERE id IN (2, 3);
 INSERT INTO span (id) VALUES (6) RETURNING i, i::text, t;
 --> i interval | i text | t text
 --> PT26H | PT26H | PT0S

@@ -78,3 +78,7 @@ ALTER TABLE cart ADD CHECK (j @@ '$.a like_regex "b"');
 --> refused
 SELECT jsonb_path_query('"2026-01-01"', '$.datetime()');
 --> refused
+SELECT jsonb_path_exists('1', 'strict $.a', silent => true), jsonb_path_query('1', vars => '{"n": 2}', path => '$ + $n');
+--> jsonb_path_exists boolean | jsonb_path_query jsonb
+--> NULL | 3
+INSERT INTO cart (id, p) SELECT 9, '$.x' FROM cart RETURNING 'at ' || p;

@@ -58,3 +58,11 @@ SELECT json_each('{"a":1}'), (jsonb_each_text('{"b":2}')).*;
 UPDATE pets SET "Name" = 'Tom' WHERE id = 2 RETURNING to_jsonb(pets), row_to_json(pets.*);
 --> to_jsonb jsonb | row_to_json json
 --> {"id": 2, "Name": "Tom"} | {"id":2,"Name":"Tom"}
+SELECT r, r::text, row_to_json(r), to_jsonb(ARRAY[r]), concat(r) FROM (SELECT 'pg_type'::regclass AS c, 23 AS n) r;
+--> r record | r text | row_to_json json | to_jsonb jsonb | concat text
+--> (pg_type,23) | (pg_type,23) | {"c":"pg_type","n":23} | [{"c": "pg_type", "n": 23}] | (pg_type,23)
+CREATE VIEW named AS SELECT row_to_json(ROW(23::regtype)) AS j;
+DO $$ BEGIN EXECUTE 'CREATE VIEW named_again AS ' || pg_get_viewdef('named'); END $$;
+TABLE named_again;
+--> j json
+--> {"f1":"integer"}

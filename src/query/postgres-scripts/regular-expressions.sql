@@ -74,3 +74,6 @@ SELECT 'aa' ~ '(a)\1';
 --> refused
 SELECT 'ab' ~ 'a(?=b)';
 --> refused
+SELECT regexp_match('xxyz', '^(x*){1,1}?(.*)$'), substring('xxyz' SIMILAR 'x+!"%!"z' ESCAPE '!');
+--> regexp_match text[] | substring text
+--> {"",xxyz} | xy

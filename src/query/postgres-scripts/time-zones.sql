@@ -120,11 +120,11 @@ ALTER TABLE stamped ALTER a SET DEFAULT 'now'::text::timestamptz;
 
 -- Abbreviations whose offsets have changed, and the lists of names.
 SET TIME ZONE 'UTC';
-SELECT t::timestamptz FROM unnest(ARRAY['2024-05-06 12:00 SGT', '1975-05-06 12:00 SGT', '2005-07-01 12:00 MSK', '2012-07-01 12:00 msk']) t;
+SELECT t::timestamptz FROM unnest(ARRAY['2024-05-06 12:00 SGT', '1975-05-06 12:00 SGT', '2005-07-01 12:00 MSK', '2011-03-27 02:30 msk']) t;
 --> t timestamp with time zone
 --> 1975-05-06 04:30:00+00
 --> 2005-07-01 09:00:00+00
---> 2012-07-01 08:00:00+00
+--> 2011-03-26 22:30:00+00
 --> 2024-05-06 04:00:00+00
 SELECT * FROM pg_timezone_names WHERE name IN ('Asia/Kolkata', 'Asia/Kathmandu', 'Etc/GMT+5', 'Japan', 'UTC');
 --> name text | abbrev text | utc_offset interval | is_dst boolean

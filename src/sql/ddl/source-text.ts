@@ -32,7 +32,7 @@ import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
 import type { SessionClock, TextSettings } from '../types/postgres/text-settings.ts'
 import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
 import { isTemporal } from '../types/postgres/time-values.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { elementOf, type SqlType } from '../types/sql-type.ts'
 
 /** `bound` is what the binder has made of the text. A default has no table. */
 export function sourceOf(
@@ -213,10 +213,6 @@ function replaced(text: string, replacement: (at: number, tokens: SqlTokens) => 
     from = tokens.ends[at] as number
   }
   return (result + text.slice(from)).trim()
-}
-
-function elementOf(type: SqlType): SqlType {
-  return type.kind === 'array' ? type.element : type
 }
 
 function withElement(type: SqlType, element: SqlType): SqlType {

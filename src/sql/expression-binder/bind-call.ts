@@ -29,6 +29,7 @@ import {
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce, condition } from './coerce.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
+import { unstyled } from './interval-style.ts'
 import { comparable, withText } from './json-operands.ts'
 import { checkTypeVersion } from './named-type.ts'
 import { resolve } from './overloads.ts'
@@ -83,7 +84,10 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     }
     return coerce(call, nullIfType(must(bound[0], 'argument').type, type), 'explicit', at, inputs)
   }
+  // As a cast, date('today') is fixed when a definition is created.
+  const isDateLiteral = name === 'date' && args[0]?.kind === 'literal'
   const call =
+    (isDateLiteral ? castByName(name, bound, at, inputs) : null) ??
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
@@ -230,7 +234,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
         : binder.inner({ ...scope, window: undefined }).condition(syntax.filter, 'FILTER'),
     order:
       isOrderedSet || (isSorted && found.callee.dependsOnOrder)
-        ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
+        ? [orderBy(unstyled(must(cast[0], 'argument')), isWithinGroup ? syntax.order[0] : undefined)]
         : syntax.order.map((key) => orderBy(comparable(inner.bind(key.expression), scope.inputs), key)),
   }
   const value = scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)

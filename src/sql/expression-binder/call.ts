@@ -24,10 +24,10 @@ import { targetTypes } from '../functions/postgres/resolve.ts'
 import { noWalPositions, WAL_POSITIONS } from '../functions/postgres/server.ts'
 import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
-import { asPostgresType, postgresTypeText, regVariant } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { typeText } from '../types/print.ts'
-import { type SqlType, TEXT, type TypeKind } from '../types/sql-type.ts'
+import { isJsonPath, type SqlType, TEXT, type TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
 import {
@@ -38,10 +38,11 @@ import {
   decimalType,
   dialectFor,
   resolveUnknown,
+  withObjectNames,
 } from './coerce.ts'
 import { numberFor } from './function-choice.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
-import { styledArguments } from './interval-style.ts'
+import { PRINTING, styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
 import { isMissingOverload } from './missing-functions.ts'
 import { isExactly, resolve } from './overloads.ts'
@@ -51,10 +52,6 @@ import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const REAL: readonly TypeKind[] = ['decimal', 'float', 'double']
 const TEMPORAL: readonly TypeKind[] = ['date', 'time', 'timestamp', 'datetime']
-
-/** These use the text form of their arguments, as || does. That of a reg type is a name, which only its cast knows. */
-const PRINTING =
-  /^(concat|concat_ws|format|array_to_(string|json)|to_jsonb?|jsonb?_(build_\w+|agg|object_agg))$/
 
 export function callNumber(
   number: number,
@@ -83,6 +80,7 @@ export function callOperator(
   if (
     known !== undefined &&
     !isPadded &&
+    !isJsonPath(known.type) &&
     args.length === 2 &&
     args.some(({ type }) => type.kind === 'unknown')
   ) {
@@ -239,14 +237,8 @@ export function castArguments(
     if (isSame[i]) return same[next++] as Expression
     const parameter = parameterAt(signature, i)
     const target = targets?.[i]
-    if (regVariant(arg.type) !== null && (parameter === 'anynonarray' || PRINTING.test(name)))
-      return coerce(
-        arg,
-        arg.type.kind === 'array' ? { kind: 'array', element: TEXT } : TEXT,
-        'explicit',
-        at,
-        inputs,
-      )
+    const named = withObjectNames(arg, at)
+    if (named !== arg && (parameter === 'anynonarray' || PRINTING.test(name))) return named
     if (target === undefined || parameter === 'any') return castArgument(arg, parameter, at, inputs)
     if (target.kind === 'unknown') throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
     return coerce(arg, target, parameter === 'shown' ? 'explicit' : 'implicit', at, inputs)

@@ -8,7 +8,12 @@ import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { isCastable } from '../types/cast.ts'
 import { isBinaryCoercible, isDeclared, isSameType, NUMERIC } from '../types/compatibility.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
-import { asPostgresType, postgresTypeText, regVariant } from '../types/postgres/builtin-types.ts'
+import {
+  asPostgresType,
+  postgresTypeText,
+  regVariant,
+  withNamesForOids,
+} from '../types/postgres/builtin-types.ts'
 import {
   type CastContext,
   canCast,
@@ -19,7 +24,15 @@ import {
 import { usesTimeZone } from '../types/postgres/cast-value.ts'
 import { sessionZone } from '../types/postgres/time-zone.ts'
 import { typeText } from '../types/print.ts'
-import { BOOLEAN, isJsonPath, type SqlType, TEXT, type TypeKind, UNKNOWN } from '../types/sql-type.ts'
+import {
+  BOOLEAN,
+  elementOf,
+  isJsonPath,
+  type SqlType,
+  TEXT,
+  type TypeKind,
+  UNKNOWN,
+} from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
 import { literalStyle, styledCast } from './interval-style.ts'
 import { OpenType } from './open-type.ts'
@@ -145,6 +158,10 @@ function castOfName(
   inputs?: CoercionInputs,
 ): Expression | null {
   const from = expression.type
+  if (elementOf(from).kind === 'record' && elementOf(type).kind === 'text') {
+    const named = withObjectNames(expression, at)
+    if (named !== expression) return coerceInPostgres(named, type, how, at, inputs)
+  }
   const toReg = regVariant(type) !== null
   if (toReg === (regVariant(from) !== null) || !canCast(from, type, how)) return null
   const other = toReg ? from : type
@@ -154,6 +171,12 @@ function castOfName(
   return toReg
     ? castTo(coerceInPostgres(expression, texts, 'explicit', at, inputs), type, at, FUNCTION.nameToOid)
     : coerceInPostgres(castTo(expression, texts, at, FUNCTION.oidToName), type, how, at, inputs)
+}
+
+/** Prepares a value for being printed. The text form of a reg type is a name, which only its cast knows. */
+export function withObjectNames(expression: Expression, at: number): Expression {
+  const type = withNamesForOids(expression.type)
+  return type === expression.type ? expression : castTo(expression, type, at, FUNCTION.oidToName)
 }
 
 /** Gives an explicit or assignment cast the session's zone. It is frozen unless the zone is a named one (P5). */

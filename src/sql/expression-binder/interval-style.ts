@@ -9,9 +9,10 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { withTextParts } from '../functions/postgres/printed-parts.ts'
-import { hasKind, TEXT } from '../types/sql-type.ts'
+import { elementOf, hasKind, TEXT } from '../types/sql-type.ts'
 
-const PRINTING =
+/** These use the text form of their arguments, as || does. */
+export const PRINTING =
   /^(?:concat(?:_ws)?|format|array_to_string|\w*to_jsonb?|jsonb?_(?:build_\w+|agg|object_agg))$/
 const GATEWAY_CASTS: ReadonlyMap<number, number> = new Map([
   [FUNCTION.explicitCast, FUNCTION.zonedCast],
@@ -50,7 +51,7 @@ export function styledArguments(
 /** Only sql_standard changes how text is read. */
 export function styledCast(cast: CallExpression, style: IntervalStyle): CallExpression {
   if (style === 'postgres') return cast
-  if (hasKind(cast.type, 'text') && !hasKind(cast.type, 'record'))
+  if (elementOf(cast.type).kind === 'text')
     return { ...cast, args: cast.args.map((arg) => printed(arg, style)) }
   const operand = cast.args[0] as Expression
   const number = GATEWAY_CASTS.get(cast.function)

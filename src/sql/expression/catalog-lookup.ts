@@ -1,6 +1,7 @@
 /** CatalogLookup: what the catalog functions ask about the schema. It knows only what the caller may see. */
 
-import type { TypeVariant } from '../types/sql-type.ts'
+import { regVariant } from '../types/postgres/builtin-types.ts'
+import type { ArrayType, SqlType, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
 /** The methods that take an OID return null if there is no such object. */
@@ -46,8 +47,16 @@ export interface PrivilegeQuestion {
 }
 
 /** Prints a value of a reg type, or the elements of an array of them. */
-export function objectNames(lookup: CatalogLookup, variant: TypeVariant, value: Value): Value {
-  if (Array.isArray(value)) return value.map((item) => objectNames(lookup, variant, item))
-  if (typeof value !== 'number') return value
+export function objectNames(lookup: CatalogLookup, type: SqlType, value: Value): Value {
+  if (Array.isArray(value))
+    return value.map((item, at) =>
+      objectNames(
+        lookup,
+        (type.kind === 'record' ? type.fields[at]?.type : (type as ArrayType).element) as SqlType,
+        item,
+      ),
+    )
+  const variant = regVariant(type)
+  if (typeof value !== 'number' || variant === null) return value
   return lookup.nameOf(variant, value) ?? (value === 0 ? '-' : `${value}`)
 }

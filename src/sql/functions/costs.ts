@@ -189,9 +189,13 @@ const COMPARISONS: ReadonlySet<number> = new Set([
 const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 80 }
 const PARSED_PATH: LengthSurcharge = { cost: 2_000, bytes: 200 }
 
+function evaluatesPath(number: number): boolean {
+  return functionOf(number).signatures[0]?.parameters[1] === 'jsonpath'
+}
+
 function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
   const from = must(args[at], 'argument').type
-  if (JSON_PARSERS.has(number) || functionOf(number).signatures[0]?.parameters[1] === 'jsonpath') return true
+  if (JSON_PARSERS.has(number) || evaluatesPath(number)) return true
   if (hasKind(from, 'jsonb')) return COMPARISONS.has(number)
   return hasKind(type, 'jsonb') && (hasKind(from, 'json') || CASTS.has(number))
 }
@@ -207,7 +211,7 @@ export interface LengthSurcharge {
 /** For the long argument `at` of a call, beyond lengthSteps(). */
 export function lengthSurcharge(call: CallExpression, at: number): LengthSurcharge | null {
   const { function: number, args } = call
-  if (CASTS.has(number) && isJsonPath(call.type)) return PARSED_PATH
+  if (CASTS.has(number) ? isJsonPath(call.type) : at === 1 && evaluatesPath(number)) return PARSED_PATH
   if (parsesJson(call, at)) return PARSED_JSON
   if (PRINTING.has(number) && args[at]?.type.kind === 'embedding') return { cost: PRINTED_NUMBER, bytes: 0 }
   if (args[at]?.type.kind === 'vector' && printsVector(call)) return { cost: PRINTED_NUMBER, bytes: 0 }

@@ -141,7 +141,8 @@ class RegexTranslator {
         preference = 'longest'
         continue
       }
-      const part = this.#constraint() ? SINGLE : this.#quantified(this.#atom(depth))
+      const start = this.#out.length
+      const part = this.#constraint() ? SINGLE : this.#quantified(this.#atom(depth), start)
       size += part.size
       preference ??= part.preference
       if (size > MAX_REGEX_SIZE) throw invalidRegex('regular expression is too complex')
@@ -182,7 +183,8 @@ class RegexTranslator {
     return { size: inner.size + 1, preference: isLookbehind ? null : inner.preference }
   }
 
-  #quantified(atom: Measure): Measure {
+  /** `start` is where the atom begins in the output. */
+  #quantified(atom: Measure, start: number): Measure {
     this.#skipIgnored()
     const [found, least, most, lazy] = this.#match(QUANTIFIER) ?? []
     if (found === undefined) {
@@ -191,6 +193,9 @@ class RegexTranslator {
     }
     const count = Number(most || least || 1)
     if (count > MAX_COUNT || count < Number(least ?? 0)) throw invalidRegex('invalid repetition count(s)')
+    // This quantifier repeats nothing, and only makes its atom match as little as it can.
+    if (found === '{1,1}?')
+      this.#out = this.#out.slice(0, start) + this.#out.slice(start).replaceAll(GREEDY, '?')
     this.#out += found.replace(/\b0+\B/g, '') + (lazy === '' ? GREEDY : '')
     const own = lazy === '' ? 'longest' : 'shortest'
     const isExact = least !== undefined && most === undefined

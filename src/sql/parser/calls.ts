@@ -2,7 +2,14 @@
 
 import { typeWords } from '../names/keywords.ts'
 import { QUOTED_NAME, TEXT, WORD } from './lexer.ts'
-import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowFrame, WindowSyntax } from './query-syntax.ts'
+import type {
+  ExpressionSyntax,
+  FrameBound,
+  Literal,
+  OrderSyntax,
+  WindowFrame,
+  WindowSyntax,
+} from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Builds a call without aggregate or window clauses. */
@@ -88,7 +95,12 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
   }
   const name = reader.anyName().text
   reader.expect('(')
-  const given = name === 'make_interval' ? parseIntervalFields(reader) : parseArguments(reader)
+  const given =
+    name === 'make_interval'
+      ? parseNamedArguments(reader, INTERVAL_PARAMETERS)
+      : reader.dialect === 'postgres' && name.startsWith('jsonb_path_')
+        ? parseNamedArguments(reader, PATH_PARAMETERS)
+        : parseArguments(reader)
   const { isDistinct } = given
   // PostgreSQL's function "position" takes the operands of POSITION(part IN text) in the other order.
   const args = name === 'position' && reader.dialect === 'postgres' ? given.args.toReversed() : given.args
@@ -143,22 +155,44 @@ function parseArguments(reader: TokenReader): {
   return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
 }
 
-const INTERVAL_FIELDS = ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs']
+/** The parameters of a function in their order, with their defaults. */
+type NamedParameters = Readonly<Record<string, Literal | null>>
 
-/** The arguments of make_interval, which is usually called with names, as in make_interval(days => 10). */
-function parseIntervalFields(reader: TokenReader): ReturnType<typeof parseArguments> {
+const INTERVAL_PARAMETERS: NamedParameters = Object.fromEntries(
+  ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs'].map((name) => [
+    name,
+    { kind: 'integer', text: '0' },
+  ]),
+)
+const PATH_PARAMETERS: NamedParameters = {
+  target: null,
+  path: null,
+  vars: { kind: 'text', text: '{}' },
+  silent: { kind: 'boolean', value: false },
+}
+
+/** The arguments of the functions that are often called with names, as in make_interval(days => 10). */
+function parseNamedArguments(
+  reader: TokenReader,
+  parameters: NamedParameters,
+): ReturnType<typeof parseArguments> {
+  const names = Object.keys(parameters)
   const given = new Map<string, ExpressionSyntax>()
   let hasNames = false
   while (reader.word !== ')' && (given.size === 0 || reader.take(','))) {
     const isNamed = reader.peek() === '=>' || reader.peek() === ':='
-    const name = isNamed ? reader.expectOne(INTERVAL_FIELDS) : INTERVAL_FIELDS[given.size]
+    const name = isNamed ? reader.expectOne(names) : names[given.size]
     if (name === undefined || given.has(name) || (hasNames && !isNamed)) reader.fail()
     if (isNamed) reader.advance()
     hasNames = isNamed
     given.set(name, reader.expression())
   }
-  const zero = (): ExpressionSyntax => reader.constant({ kind: 'integer', text: '0' }, reader.at)
-  return { args: INTERVAL_FIELDS.map((name) => given.get(name) ?? zero()), isDistinct: false, order: [] }
+  // Stored indexes have the path functions without their defaults.
+  const passed = hasNames || parameters === INTERVAL_PARAMETERS ? names : [...given.keys()]
+  const args = passed.map(
+    (name) => given.get(name) ?? reader.constant(parameters[name] ?? reader.fail(), reader.at),
+  )
+  return { args, isDistinct: false, order: [] }
 }
 
 function parseOver(reader: TokenReader): WindowSyntax | null {

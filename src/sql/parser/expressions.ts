@@ -273,8 +273,7 @@ function parseIs(reader: TokenReader, operand: ExpressionSyntax, isRestricted: b
     return { kind: 'distinct', left: operand, right, isNegated, at }
   }
   const { word } = reader
-  if (word === 'document' || word === 'json' || word === 'normalized')
-    reader.unsupported(`IS ${word.toUpperCase()}`)
+  if (/^(?:document|json|normalized|nfk?[cd])$/.test(word)) reader.unsupported(`IS ${word.toUpperCase()}`)
   const what = reader.expectOne(['null', 'true', 'false', 'unknown', 'distinct'])
   return { kind: 'is', operand, what: what as 'null' | 'true' | 'false' | 'unknown', isNegated, at }
 }

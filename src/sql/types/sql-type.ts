@@ -109,6 +109,11 @@ export function hasKind(type: SqlType, kind: TypeKind): boolean {
   return type.kind === 'array' ? hasKind(type.element, kind) : type.kind === kind
 }
 
+/** The type of the elements of an array, and any other type itself. */
+export function elementOf(type: SqlType): SqlType {
+  return type.kind === 'array' ? type.element : type
+}
+
 /** Whether it is jsonpath, or an array of it. Its values are strings, but it is not a string type. */
 export function isJsonPath(type: SqlType): boolean {
   return type.kind === 'array'

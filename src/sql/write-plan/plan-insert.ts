@@ -18,6 +18,7 @@ import type { TableQuery } from '../planner/plan.ts'
 import { planBound } from '../planner/plan-statement.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import { isCastable } from '../types/cast.ts'
+import { categoryOf } from '../types/postgres/cast-rules.ts'
 import { type SqlType, TEXT, UNKNOWN } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { ColumnAssignment, ReadBasis, WriteTarget, WriteTemplate } from '../write-format/write-plan.ts'
@@ -173,7 +174,7 @@ export function planSelectedRows(
   const needsType = columns.some(
     ({ type }, i) =>
       items[i]?.inputType &&
-      (statement.dialect === 'postgres' ? type.kind !== 'text' : !isCastable(TEXT, type, 'assignment')),
+      (statement.dialect === 'postgres' ? categoryOf(type) !== 'S' : !isCastable(TEXT, type, 'assignment')),
   )
   const needsDefault = defaults.some(({ column }) => !columns.some(({ id }) => id === column))
   if (copy === null || !isCopy(copy) || needsType || needsDefault) return computed()

@@ -190,8 +190,7 @@ export const catalogSet: FunctionSet = {
       FUNCTION.oidToName,
       'cast',
       'any -> text',
-      (lookup, [value], { args: [arg] }) =>
-        objectNames(lookup, regVariant((arg as CallExpression).type) as TypeVariant, value),
+      (lookup, [value], { args: [arg] }) => objectNames(lookup, (arg as CallExpression).type, value),
       true,
     ),
     toReg(1952, 'regclass'),

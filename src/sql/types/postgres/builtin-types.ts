@@ -196,3 +196,14 @@ export function regVariant(type: SqlType): TypeVariant | null {
   if (type.kind === 'array') return regVariant(type.element)
   return type.kind === 'oid' ? (type.variant ?? null) : null
 }
+
+/** The type in which each part of a reg type is text, also within records. It is `type` itself if there is none. */
+export function withNamesForOids(type: SqlType): SqlType {
+  if (type.kind === 'array') {
+    const element = withNamesForOids(type.element)
+    return element === type.element ? type : { kind: 'array', element }
+  }
+  if (type.kind !== 'record') return regVariant(type) === null ? type : plain('text')
+  const fields = type.fields.map((field) => ({ ...field, type: withNamesForOids(field.type) }))
+  return fields.every((field, at) => field.type === type.fields[at]?.type) ? type : { ...type, fields }
+}

@@ -2,10 +2,19 @@
 
 import { dateOf, daysOf } from '../../../lib/calendar.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { isDate, LAST_DAY } from '../calendar.ts'
+import { FIRST_DAY, isDate, LAST_DAY } from '../calendar.ts'
 import { roundHalfEven } from '../double.ts'
 import type { SqlType } from '../sql-type.ts'
-import { DATE_INFINITY, DATE_MINUS_INFINITY, DAY, HOUR, MINUTE, SECOND, splitMicros } from '../times.ts'
+import {
+  DATE_INFINITY,
+  DATE_MINUS_INFINITY,
+  DAY,
+  dateText,
+  HOUR,
+  MINUTE,
+  SECOND,
+  splitMicros,
+} from '../times.ts'
 import { LONGEST_SHORT_TEXT, shortened, type Value } from '../value.ts'
 import { postgresTypeText } from './builtin-types.ts'
 import { readPostgresInterval } from './interval-input.ts'
@@ -131,14 +140,16 @@ class TimeFields {
     if (this.#dayOfYear !== undefined) return checkedDate(daysOf(year, 1, 1) + this.#dayOfYear - 1)
     if (!isDate(year, this.#month ?? 1, this.#day ?? 1)) this.#overflow()
     if (this.#month === undefined || this.#day === undefined) this.#fail()
-    const days = daysOf(year, this.#month, this.#day)
+    return this.#checked(daysOf(year, this.#month, this.#day))
+  }
+
+  /** A date that only PostgreSQL can hold is no error of the user. */
+  #checked(days: number): number {
+    if ((days >= FIRST_DAY && days <= LAST_DAY) || this.#settings.isReplicated) return checkedDate(days)
     const lastYear = POSTGRES_LAST_YEAR[this.#type.kind === 'date' ? 'date' : 'timestamp']
-    if (days > LAST_DAY && year <= lastYear && !this.#settings.isReplicated)
-      throw new SqlFailure('NOT_SUPPORTED', [
-        `a date after the year ${dateOf(LAST_DAY).year}`,
-        "use 'infinity'",
-      ])
-    return checkedDate(days)
+    if (!(days >= -JULIAN_1970 && days <= daysOf(lastYear, 12, 31))) return checkedDate(days)
+    const what = `a date before ${dateText(FIRST_DAY)} or after ${dateText(LAST_DAY)}`
+    throw new SqlFailure('NOT_SUPPORTED', [what, "use '-infinity' or 'infinity'"])
   }
 
   micros(): number {
@@ -266,7 +277,7 @@ class TimeFields {
 
   #setDate(days: number): void {
     if (this.#hasDatePart()) this.#fail()
-    const { year, month, day } = dateOf(checkedDate(days))
+    const { year, month, day } = dateOf(this.#checked(days))
     this.#year = year > 0 ? year : 1 - year
     this.#era = year > 0 ? 'ad' : 'bc'
     this.#month = month

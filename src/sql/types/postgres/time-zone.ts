@@ -291,6 +291,8 @@ function refuseZone(name: string): never {
  * time that it repeats gets the one after it.
  */
 export function offsetOfLocal(zone: TimeZone, local: number): number {
+  // An abbreviation has the meaning that it had at the resulting instant, also for a skipped time.
+  if (zone === MOSCOW_STANDARD && local < MSK_AHEAD + DAY_SECONDS) return zone.offsetAt(local - 3 * 3600)
   const after = zone.offsetAt(local + DAY_SECONDS)
   return zone.offsetAt(local - after) === after ? after : zone.offsetAt(local - DAY_SECONDS)
 }

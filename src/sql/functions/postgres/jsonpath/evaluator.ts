@@ -25,6 +25,10 @@ import { calculate, compareItems, itemType, numericMethod, PathFault, stringOf }
 
 /** Steps (costs.ts) for visiting a node or item, computing an item, and a character of a string or number. */
 const [VISIT_STEPS, COMPUTE_STEPS, CHARACTER_STEPS, DIGIT_STEPS] = [50, 1_500, 8, 20]
+const SEARCH_STEPS = 500
+
+/** The cost meter must cover the slowest paths, which take this many times as long as usual ones. */
+const METERED_FACTOR = 2
 
 /** Null continues with the next item, and anything else ends the search. */
 type Outcome = PathFault | 'found' | null
@@ -69,7 +73,9 @@ export class PathEvaluator {
     const texts: string[] = []
     const outcome = this.#evaluate(this.#path.root, this.#scope, (item) => {
       if (texts.length >= most) return null
-      const text = treeText(item)
+      // The parts of a concatenated text would take many times its memory.
+      const text = typeof item === 'string' ? item : Buffer.from(treeText(item)).toString()
+      if (text !== item) this.#spend(text.length * VISIT_STEPS)
       this.#charge(text.length * DIGIT_STEPS)
       texts.push(text)
       return null
@@ -80,7 +86,7 @@ export class PathEvaluator {
 
   readonly #charge: Spend = (steps) => {
     this.#steps += steps
-    this.#spend(steps)
+    this.#spend(METERED_FACTOR * steps)
     if (this.#steps > limits.sqlCallSteps)
       throw new SqlFailure('JSON_PATH_LIMIT', [`${limits.sqlCallSteps} steps`, 'sqlCallSteps'])
   }
@@ -353,6 +359,7 @@ export class PathEvaluator {
         this.#charge(COMPUTE_STEPS + CHARACTER_STEPS * node.pattern.length)
         const regex = regexOf(node.pattern, regexOptions(node.flags), this.#charge)
         return this.#any(this.#collect(node.operand, scope), (item) => {
+          this.#charge(SEARCH_STEPS)
           const text = stringOf(this.#charged(item))
           return text === null ? null : regex.test(text, this.#charge)
         })

@@ -71,7 +71,7 @@ function definePath(
     const path = tryJsonPath(text)
     if (path === null) return number + 1
     if (ofAccessors !== undefined && argumentCount === 2 && accessorsOf(path) !== null) return ofAccessors
-    return clusterVersion >= JSON_PATH_LEVEL && !parseJsonPath(path).hasRegex ? number : number + 1
+    return clusterVersion >= JSON_PATH_LEVEL && !parseJsonPath(path).needsGateway ? number : number + 1
   }
   const signature = `${isOperator ? 'jsonb jsonpath' : PARAMETERS} -> ${result}`
   return [

@@ -50,7 +50,7 @@ class PathParser {
   #depth = 0
   #openFilters = 0
   #openSubscripts = 0
-  #hasRegex = false
+  #needsGateway = false
 
   constructor(tokens: readonly PathToken[]) {
     this.#tokens = tokens
@@ -60,7 +60,7 @@ class PathParser {
     const isStrict = !this.#take('lax') && this.#take('strict')
     const root = this.#expression()
     this.#read('end')
-    return { isStrict, root, hasRegex: this.#hasRegex }
+    return { isStrict, root, needsGateway: this.#needsGateway }
   }
 
   /** Reads operators of at least this priority. */
@@ -103,7 +103,7 @@ class PathParser {
     if ([...given].some((flag) => !REGEX_FLAGS.includes(flag))) throw pathSyntaxError(given)
     if (given.includes('x') && !given.includes('q'))
       throw new SqlFailure('NOT_SUPPORTED', ['the flag "x" of like_regex', ''])
-    this.#hasRegex = true
+    this.#needsGateway = true
     return {
       kind: 'like_regex',
       operand,
@@ -175,6 +175,7 @@ class PathParser {
     const method = this.#peek()
     const name = this.#read(this.#next.kind === 'string' ? 'string' : 'word')
     if (!METHODS.includes(method) || !this.#take('(')) return { kind: 'key', name }
+    this.#needsGateway ||= method === 'datetime'
     const template = method === 'datetime' && this.#next.kind === 'string' ? this.#read('string') : null
     return this.#closed({ kind: 'method', name: method, template }, ')')
   }

@@ -3,8 +3,8 @@
 export interface SqlJsonPath {
   readonly isStrict: boolean
   readonly root: PathNode
-  /** It has like_regex, which only the gateway node may evaluate (P5). */
-  readonly hasRegex: boolean
+  /** It has like_regex or .datetime(), which replicas may not evaluate (P5). */
+  readonly needsGateway: boolean
 }
 
 export type PathNode =
