@@ -57,7 +57,12 @@ SELECT jsonb_agg(i), json_object_agg(id, i) FROM span WHERE id = 2;
 --> jsonb_agg jsonb | json_object_agg json
 --> ["P-1Y-2M"] | { "2" : "P-1Y-2M" }
 SELECT json_agg(DISTINCT n * interval '1 hour') FROM generate_series(9, 10) n;
+--> json_agg json
+--> ["PT9H", "PT10H"]
 SELECT CASE WHEN id = 2 THEN ROW(i, 'a'::varchar) ELSE ROW(i, t) END FROM span WHERE id IN (2, 3);
+--> row record
+--> (P-1DT-1S,00:00:00)
+--> (P-1Y-2M,a)
 INSERT INTO span (id) VALUES (6) RETURNING i, i::text, t;
 --> i interval | i text | t text
 --> PT26H | PT26H | PT0S

@@ -82,3 +82,5 @@ SELECT jsonb_path_exists('1', 'strict $.a', silent => true), jsonb_path_query('1
 --> jsonb_path_exists boolean | jsonb_path_query jsonb
 --> NULL | 3
 INSERT INTO cart (id, p) SELECT 9, '$.x' FROM cart RETURNING 'at ' || p;
+--> ?column? text
+--> at $."x"
