@@ -89,6 +89,9 @@ export const TEMPLATES_LEVEL = 17
 /** The cluster version from which every node knows the type regprocedure. */
 export const REGPROCEDURE_LEVEL = 17
 
+/** The cluster version from which the whole rows in a new view follow the columns of their tables. */
+export const VIEW_ROWS_LEVEL = 17
+
 /** The cluster version that adds topics. */
 export const TOPICS_LEVEL = 16
 

@@ -1,5 +1,6 @@
 /** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
+import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expression/catalog-lookup.ts'
 import { namedType } from '../../sql/expression-binder/named-type.ts'
@@ -44,7 +45,7 @@ import { printStored } from './deparse/stored-text.ts'
 import { printView, type ViewStyle } from './deparse/view-text.ts'
 import { descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
-import { type CatalogIndex, type CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
+import { type CatalogIndex, CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
 import { roleOid } from './roles.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
@@ -253,7 +254,8 @@ export class SchemaLookup implements CatalogLookup {
       isPretty,
       type: (type) => this.typeText(oidOfType(type), modifierOf(type)) ?? postgresTypeText(type),
       relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
-      input: (input) => this.#qualified(input),
+      object: (name, type, environment) => this.#objectName(name, type, environment) ?? name,
+      input: (input, isHidden) => this.#qualified(input, isHidden),
       function: (name, type) =>
         name === UUID_FUNCTION
           ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
@@ -262,6 +264,19 @@ export class SchemaLookup implements CatalogLookup {
         const qualifier = this.#vectorQualifier(symbol, type)
         return qualifier === '' ? symbol : `OPERATOR(${qualifier}${symbol})`
       },
+    }
+  }
+
+  /** Null if the name means nothing in `environment`, or needs no schema anywhere. */
+  #objectName(name: string, type: SqlType, environment: SqlEnvironment): string | null {
+    if (type.kind !== 'oid' || (type.variant !== 'regclass' && type.variant !== 'regtype')) return null
+    const { reader, meter } = this.#objects
+    const there = new SchemaLookup(new CatalogObjects({ ...reader, environment }, meter))
+    try {
+      return this.nameOf(type.variant, there.oidNamed(type.variant, name))
+    } catch (error) {
+      if (error instanceof SqlFailure) return null
+      throw error
     }
   }
 
@@ -332,7 +347,8 @@ export class SchemaLookup implements CatalogLookup {
 
   viewText(oid: number, isPretty: boolean): string | null {
     const view = this.#objects.owner(oid)
-    return view?.kind === 'view' ? printView(view, this.#objects, this.#style(isPretty)) : null
+    const { reader, meter } = this.#objects
+    return view?.kind === 'view' ? `${printView(view, reader, meter, this.#style(isPretty))};` : null
   }
 
   databaseSize(database: string | number): number | null {

@@ -6,6 +6,7 @@ import { viewText } from '../../sql/binder/view-inputs.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { exportedQuery } from '../catalogs/deparse/exported-view.ts'
 
 async function withItems(): Promise<SqlNode> {
   const node = new SqlNode()
@@ -62,6 +63,23 @@ test('the text of a view follows its tables, and creates the same view again', a
   )
   for (const view of ['v', 'w'])
     assert.deepEqual(await node.rows(`SELECT * FROM ${view} WHERE name = 'b'`), [[2, 'b', 2]])
+})
+
+test('a whole row keeps its columns in `classic` and follows its table in `postgres`, also in an export', async () => {
+  const node = await withItems()
+  const session = new LocalSession(node)
+  const query = 'SELECT to_json(item)::text AS j FROM item WHERE id = 1'
+  await node.rows(`CREATE VIEW kept AS ${query}`)
+  await session.query(`CREATE VIEW followed AS ${query}`)
+  await node.rows('ALTER TABLE item ADD COLUMN more INT; ALTER TABLE item RENAME name TO label')
+  const rows = [['{"id":1,"Name":"a"}', '{"id":1,"label":"a","more":null}']]
+  assert.deepEqual(await node.rows('SELECT * FROM kept, followed'), rows)
+  const { definitions } = node.executor.engine.tables
+  const exported = exportedQuery(definitions, definitions.member('default', 'followed') as ViewDefinition)
+  await session.query(
+    `CREATE VIEW b AS ${exported}; DO $$ BEGIN EXECUTE 'CREATE VIEW a AS ' || pg_get_viewdef('kept'); END $$`,
+  )
+  assert.deepEqual(await node.rows('SELECT * FROM a, b'), rows)
 })
 
 test('Q12: a view shows its reader only their own rows, and no table that they may not read', async () => {

@@ -78,7 +78,7 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
 }
 
 /** A row has no system columns. The row of a join exists if that of any of its relations does. */
-function wholeRow(table: SourceNames, { markers, context }: StatementBinding): WholeRow {
+function wholeRow(table: SourceNames, { markers, rowTypes, context }: StatementBinding): WholeRow {
   const columns = table.columns().filter(({ isSystem }) => !isSystem)
   const relations = new Set<number>()
   for (const { expression } of columns) {
@@ -87,7 +87,10 @@ function wholeRow(table: SourceNames, { markers, context }: StatementBinding): W
   }
   const args = [...relations].flatMap((relation) => markers.get(relation) ?? [])
   const [first = null, second] = args.length < relations.size ? [] : args
+  const type = rowTypes.get(table)
+  chargeNodes(context.inputs, type?.fields?.length ?? 0)
   return {
+    type,
     fields: columns.map(({ shown, expression, declaredName = shown.name }) => ({
       name: relations.size === 1 ? declaredName : shown.name,
       expression,

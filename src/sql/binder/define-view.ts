@@ -3,7 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
 import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
-import type { SqlEnvironment } from '../environment.ts'
+import { type SqlEnvironment, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
 import { localName } from '../names/name-match.ts'
@@ -44,8 +44,8 @@ export function defineView(
       ['characters in a view', `${limits.sqlViewLength}`, 'sqlViewLength'],
       textAt,
     )
-  const typed = new Map<number, TypedLiteral>()
-  const { columns, sources, dependsOn } = bindText(statement, context, typed)
+  const bound = bindText(statement, context, false)
+  const { columns, sources, dependsOn, typed } = withCurrentRows(bound, statement, context) ?? bound
   const named = withNames(columns, statement, context.environment)
   checkNesting(context.definitions, sources, replaced, statement.view.at)
   return {
@@ -59,12 +59,42 @@ export function defineView(
   }
 }
 
+interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
+  readonly hasRecords: boolean
+  readonly typed: ReadonlyMap<number, TypedLiteral>
+}
+
+/**
+ * Lets the whole rows in a view follow their tables, if no change of a table could break the view through them. That is
+ * so if it also binds with opaque rows, which then shows the columns that it really needs. Otherwise returns null.
+ */
+function withCurrentRows(
+  bound: BoundViewText,
+  statement: CreateViewSyntax,
+  context: ViewContext,
+): BoundViewText | null {
+  const { dialect, clusterVersion } = context.environment
+  if (!bound.hasRecords || dialect !== 'postgres' || clusterVersion < VIEW_ROWS_LEVEL) return null
+  const shape = ({ columns }: BoundViewText): string =>
+    JSON.stringify(columns.map(({ name, type }) => [name, declaredType(type)]))
+  try {
+    const opaque = bindText(statement, context, true)
+    const sources = opaque.sources.map((source) => ({ ...source, hasCurrentRow: true }))
+    return shape(opaque) === shape(bound) ? { ...opaque, sources } : null
+  } catch (error) {
+    if (error instanceof SqlFailure) return null
+    throw error
+  }
+}
+
 /** The text is parsed by itself, as it will be for every use, because sources are identified by token numbers. */
 function bindText(
   { text, textAt }: CreateViewSyntax,
   { definitions, environment, namespace }: ViewContext,
-  typed: Map<number, TypedLiteral>,
-): Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
+  hasOpaqueRows: boolean,
+): BoundViewText {
+  let hasRecords = false
+  const typed = new Map<number, TypedLiteral>()
   const sources = new Map<number, ViewSource>()
   const tables = new Map<number, number>()
   const dependencies = new Map<string, Dependency>()
@@ -72,6 +102,7 @@ function bindText(
     if (oid !== 0) dependencies.set(`${oid} ${column}`, { oid, column })
   }
   const observer: BindingObserver = {
+    hasOpaqueRows,
     source: ({ at }, input, relation) => {
       const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
       sources.set(at, {
@@ -85,6 +116,7 @@ function bindText(
       depend(oid, 0)
     },
     expression: (expression) => {
+      hasRecords ||= expression.type.kind === 'record'
       depend(typeDependency(expression.type), 0)
       if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
         depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
@@ -114,6 +146,8 @@ function bindText(
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
       sources: [...sources.values()].sort((a, b) => a.at - b.at),
       dependsOn: [...dependencies.values()],
+      hasRecords,
+      typed,
     }
   } catch (error) {
     if (!(error instanceof SqlFailure) || error.at < 0) throw error

@@ -22,6 +22,7 @@ import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
 import { findRelation } from './find-table.ts'
 import { bindFunction } from './function-source.ts'
+import { rowTypeOf, tableFields, viewFields } from './row-types.ts'
 import { outputColumns } from './select-list.ts'
 import { sequenceQuery } from './sequence-source.ts'
 import {
@@ -135,11 +136,12 @@ class FromBinder {
     context.observer?.source(syntax.table, table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
     const source = { kind: 'table', relation, table, isDeleted: false } as const
-    return this.#labeled(
-      source,
-      alias,
-      tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns),
+    const names = tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns)
+    statement.rowTypes.set(
+      names,
+      rowTypeOf(syntax.table, relation, () => tableFields(table, relation), this.#environment),
     )
+    return this.#labeled(source, alias, names)
   }
 
   /**
@@ -174,6 +176,10 @@ class FromBinder {
       }
     })
     const names = referencedNames(view, this.#reference(view, syntax), renamed(columns, syntax))
+    statement.rowTypes.set(
+      names,
+      rowTypeOf(syntax.table, relation, () => viewFields(view, all), this.#environment),
+    )
     return this.#labeled({ kind: 'query', relation, query }, syntax.alias || syntax.table.name, names)
   }
 

@@ -76,10 +76,11 @@ export function combine(
 }
 
 export function unifyOperands(
-  { operator, at }: SetSyntax,
+  syntax: SetSyntax,
   operands: readonly BoundSelect[],
   { context }: StatementBinding,
 ): readonly BoundQuery[] {
+  const { operator, at } = syntax
   const what = operator.toUpperCase()
   const { items: first } = operands[0] as BoundSelect
   if (operands.some(({ items }) => items.length !== first.length))
@@ -91,6 +92,10 @@ export function unifyOperands(
       at,
       context.inputs,
     ),
+  )
+  context.onSetOperation?.(
+    syntax,
+    columns.map(([item]) => (item as Expression).type),
   )
   return operands.map(({ query }, i) =>
     withItems(

@@ -6,13 +6,14 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
-import type { NameScope } from '../expression-binder/scope.ts'
+import type { NameScope, RelationRowType } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import type { QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { EstimateSource } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
 import type { ViewSource } from '../schema/objects.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import {
   type BoundQuery,
   leavesOf,
@@ -41,12 +42,16 @@ export interface PlanContext extends EstimateSource {
   readonly observer?: BindingObserver
   /** Is told the names that each part of a FROM clause provides. */
   readonly onSource?: (syntax: SourceSyntax, names: SourceNames) => void
+  /** Is told the types of the columns of each UNION, INTERSECT and EXCEPT. */
+  readonly onSetOperation?: (syntax: QueryBody, types: readonly SqlType[]) => void
   /** Is told of a table with a column that needs no GROUP BY only because its primary key is there. */
   readonly onGroupedByKey?: (table: TableDefinition) => void
 }
 
 /** Learns what a query uses, for the dependencies of a view. It is not told what the views in that query use. */
 export interface BindingObserver {
+  /** The whole rows of tables and views are bound without their columns. Such a query cannot be planned. */
+  readonly hasOpaqueRows: boolean
   source(name: QualifiedName, input: ViewInput, relation: number): void
   expression(expression: Expression): void
 }
@@ -100,6 +105,7 @@ export class StatementBinding {
   readonly labels = new Map<number, RelationLabel>()
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
   readonly markers = new Map<number, ColumnExpression>()
+  readonly rowTypes = new Map<SourceNames, RelationRowType>()
   /** The number of relations so far. */
   relations = 0
   /** How often a recursive query was bound again with wider types. */

@@ -12,6 +12,7 @@ import { multidimensional } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { BOOLEAN, type RowType, type SqlType, TEXT } from '../types/sql-type.ts'
+import { builtinNamed } from '../types/postgres/type-names.ts'
 import { unifyTypes } from './call.ts'
 import { coerce, condition, resolveUnknown } from './coerce.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -95,9 +96,16 @@ export function tableRow(scope: NameScope, syntax: Of<'star'>): WholeRow {
   return row
 }
 
+/** Whether it casts a whole row to the type that it has. Dumps write t.*::t where t.* would be expanded. */
+export function isOwnRowCast(scope: NameScope, { operand, type }: Of<'cast'>): boolean {
+  if (operand.kind !== 'star' || type.isArray || scope.inputs.environment.dialect !== 'postgres') return false
+  if (type.name === 'record') return true
+  return type.name === tableRow(scope, operand).type?.name && builtinNamed(type) === null
+}
+
 /** A whole row as a value. It is NULL where an outer join has no row. */
-export function recordOfRow({ fields, marker }: WholeRow, at: number): Expression {
-  const record = recordOf(fields, at)
+export function recordOfRow({ fields, marker, type: own }: WholeRow, at: number): Expression {
+  const record = recordOf(own?.fields ?? fields, at)
   if (marker === null) return record
   const { type } = record
   const args = [
@@ -146,8 +154,11 @@ export function bindField(binder: Binder, { operand, name, at }: Of<'field'>): E
   return fieldAt(record, index)
 }
 
+/** The only field of a record that must not be taken apart. No column has this name. */
+export const OPAQUE_FIELD = '\0'
+
 function fieldsOf({ type }: Expression, name: string, at: number): RowType['fields'] {
-  if (type.kind === 'record') return type.fields
+  if (type.kind === 'record' && type.fields[0]?.name !== OPAQUE_FIELD) return type.fields
   throw new SqlFailure('NOT_A_RECORD', [name, postgresTypeText(type)], at)
 }
 

@@ -32,6 +32,7 @@ import {
   bindRow,
   bindSubscript,
   chargeFields,
+  isOwnRowCast,
   recordOfRow,
   tableRow,
 } from './bind-containers.ts'
@@ -116,7 +117,7 @@ class ExpressionBinder implements Binder {
       case 'call':
         return bindCall(this, syntax)
       case 'cast':
-        return this.#cast(syntax)
+        return isOwnRowCast(this.scope, syntax) ? this.bind(syntax.operand) : this.#cast(syntax)
       case 'in':
         return bindIn(this, syntax)
       case 'quantified':

@@ -54,6 +54,15 @@ export interface WholeRow {
   readonly marker: Expression | null
   /** The name is that of a function in FROM with one value for each row, and stands for that value. */
   readonly isScalar: boolean
+  /** Only the row of a table or view has one. */
+  readonly type?: RelationRowType | undefined
+}
+
+export interface RelationRowType {
+  /** The name of the table or view, as the query writes it. */
+  readonly name: string
+  /** Those of the row as one value, if they may differ from what `t.*` expands to in a list. */
+  readonly fields?: WholeRow['fields']
 }
 
 export type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>

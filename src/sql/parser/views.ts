@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import type { NameStatementSyntax, ViewChange } from './name-syntax.ts'
 import { parseOptions } from './options.ts'
-import { parseCascade } from './tables.ts'
+import { parseCascade, selectInto } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Returns null if another statement follows. */
@@ -46,6 +46,7 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): N
   reader.expect('as')
   const textAt = reader.at
   const query = reader.grammar.query(reader)
+  if (selectInto(query) !== null) reader.unsupported('SELECT … INTO in a view', '', textAt)
   if (reader.is('with')) reader.unsupported('WITH CHECK OPTION', 'views are read-only')
   if (reader.parameters > 0) throw new SqlFailure('VIEW_PARAMETER', [], textAt)
   // The literals are part of the text, so statements that differ in them must not share this tree.

@@ -4,7 +4,7 @@
  */
 
 import { must } from '../../lib/assert.ts'
-import { isIntact, viewText } from '../binder/view-inputs.ts'
+import { isIntact } from '../binder/view-inputs.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
@@ -28,6 +28,7 @@ import type {
   ViewDefinition,
 } from '../schema/objects.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
+import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
@@ -305,7 +306,7 @@ export class SchemaDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
-    const create = `CREATE VIEW ${name} (${names}) AS ${viewText(this.#definitions, view)}`
+    const create = `CREATE VIEW ${name} (${names}) AS ${exportedQuery(this.#definitions, view)}`
     const statements = [
       this.#inSearchPath(view, create),
       ...commentOn(`VIEW ${name}`, comment),

@@ -50,6 +50,7 @@ const VIEW_SOURCE = recordOf<ViewSource>({
   namespace: [3, STRING],
   name: [4, STRING],
   columns: [5, listOf(recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] }))],
+  hasCurrentRow: [6, BOOLEAN],
 })
 const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
 const TOPIC_SOURCE = recordOf<TopicSource>({

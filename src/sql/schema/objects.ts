@@ -45,6 +45,8 @@ export interface ViewSource {
   readonly namespace: string
   readonly name: string
   readonly columns: readonly SourceColumn[]
+  /** Its whole row has the columns that it has now, instead of `columns`. */
+  readonly hasCurrentRow?: boolean
 }
 
 /** P10. */

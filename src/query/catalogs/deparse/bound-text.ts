@@ -37,6 +37,16 @@ export class BoundText {
     return this.find(syntax) ?? unprintable()
   }
 
+  /** The names that stand for whole rows somewhere in the text. */
+  rowNames(): Set<string> {
+    const names = new Set<string>()
+    for (const [syntax, { kind, type }] of this.#bound) {
+      if (syntax.kind === 'star') names.add(syntax.table)
+      if (syntax.kind === 'column' && kind === 'call' && type.kind === 'record') names.add(syntax.name)
+    }
+    return names
+  }
+
   /** The syntax tree does not tell some spellings apart, but PostgreSQL does. */
   word(at: number): string {
     return at < this.#tokens.count ? this.#tokens.slice(at).toLowerCase() : ''

@@ -10,11 +10,11 @@ import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../../../sql/parser/query-syntax.ts'
 import { canCast, withoutModifiers } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../../sql/types/postgres/text-form.ts'
-import { type ArrayType, BOOLEAN, type SqlType, TEXT } from '../../../sql/types/sql-type.ts'
+import { type ArrayType, BOOLEAN, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
 import { callTerm, type TermPrinter } from './calls.ts'
 import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'
-import type { PrintedTerm } from './term.ts'
+import type { NamedTerm, PrintedTerm } from './term.ts'
 import { list, type PrintStyle, TermBuilder } from './term-builder.ts'
 
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
@@ -22,11 +22,13 @@ type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { rea
 export interface PrintedQuery {
   readonly text: TextLayout
   readonly types: readonly SqlType[]
+  readonly names: readonly string[]
 }
 
 /** What depends on the table or query around the expression. */
 export interface PrintScope {
-  column(syntax: Of<'column' | 'star'>): string
+  column(syntax: Of<'column' | 'star'>): PrintedTerm
+  star(syntax: Of<'star'>): NamedTerm[]
   subquery(query: QuerySyntax): PrintedQuery
 }
 
@@ -47,6 +49,27 @@ export class ExpressionPrinter implements TermPrinter {
     return all.map((syntax) => this.term(syntax))
   }
 
+  /** What an item of a select list, of VALUES or of ROW stands for. `name` is for one that is not expanded. */
+  expanded(syntax: ExpressionSyntax, name = ''): NamedTerm[] {
+    if (syntax.kind === 'star') return this.#scope.star(syntax)
+    if (syntax.kind === 'field' && syntax.name === null) {
+      const [{ text }, record] = [this.term(syntax.operand), this.typeOf(syntax.operand)]
+      return (record.kind === 'record' ? record.fields : unprintable()).map(({ name, type }) => ({
+        name,
+        term: { kind: 'atom', type, text: ['(', text, ').', quoteIdentifier(name)] },
+      }))
+    }
+    const term = this.term(syntax)
+    // The cast keeps a whole row from being expanded.
+    return [
+      { name, term: term.rowType === undefined ? term : { ...term, text: [term.text, '::', term.rowType] } },
+    ]
+  }
+
+  fields(items: readonly ExpressionSyntax[]): PrintedTerm[] {
+    return items.flatMap((item) => this.expanded(item)).map(({ term }) => term)
+  }
+
   typed(syntax: ExpressionSyntax, type: SqlType = TEXT): PrintedTerm {
     return this.build.typed(this.term(syntax), type)
   }
@@ -63,12 +86,9 @@ export class ExpressionPrinter implements TermPrinter {
       case 'interval':
         return this.#interval(syntax)
       case 'column':
+        return this.#scope.column(syntax)
       case 'star':
-        return {
-          kind: 'column',
-          type: this.source.find(syntax)?.type ?? TEXT,
-          text: this.#scope.column(syntax),
-        }
+        return syntax.table === '' ? { kind: 'column', type: TEXT, text: '*' } : this.#scope.column(syntax)
       case 'unary':
         return this.#unary(syntax)
       case 'binary':
@@ -120,8 +140,8 @@ export class ExpressionPrinter implements TermPrinter {
       case 'row':
         return {
           kind: 'atom',
-          type: { kind: 'record', fields: [] },
-          text: ['ROW(', list(this.terms(syntax.items)), ')'],
+          type: this.source.find(syntax)?.type ?? { kind: 'record', fields: [] },
+          text: ['ROW(', list(this.fields(syntax.items)), ')'],
         }
       case 'subscript':
       case 'field':
@@ -179,6 +199,8 @@ export class ExpressionPrinter implements TermPrinter {
     if (operator === 'and' || operator === 'or')
       return this.build.logic(operator, this.terms(this.#chain(syntax)))
     if (left.kind === 'row' && right.kind === 'row') return this.#rows(operator, left, right)
+    if (left.kind === 'row' && right.kind === 'subquery' && this.source.find(right) === undefined)
+      return this.#againstQuery(left, operator, '', right.query)
     return this.build.infix(operator, this.term(left), this.term(right), this.typeOf(syntax))
   }
 
@@ -197,9 +219,8 @@ export class ExpressionPrinter implements TermPrinter {
 
   #rows(symbol: string, left: Of<'array' | 'row'>, right: Of<'array' | 'row'>): PrintedTerm {
     const { build } = this
-    const pairs = left.items.map(
-      (item, at) => this.terms([item, right.items[at] ?? item]) as [PrintedTerm, PrintedTerm],
-    )
+    const others = this.fields(right.items)
+    const pairs = this.fields(left.items).map((term, at) => [term, others[at] ?? unprintable()] as const)
     if (symbol === '=' || symbol === '<>')
       return build.logic(
         symbol === '=' ? 'and' : 'or',
@@ -267,18 +288,19 @@ export class ExpressionPrinter implements TermPrinter {
   #againstQuery(
     left: ExpressionSyntax,
     symbol: string,
-    quantifier: 'any' | 'all',
+    quantifier: 'any' | 'all' | '',
     query: QuerySyntax,
   ): PrintedTerm {
     const { text, types } = this.#scope.subquery(query)
-    const values = this.terms(left.kind === 'row' ? left.items : [left]).map(
+    const values = (left.kind === 'row' ? this.fields(left.items) : [this.term(left)]).map(
       (value, at) =>
         this.build.operands(symbol, [
           value,
           { kind: 'column', type: types[at] ?? TEXT, text: '' },
         ])[0] as PrintedTerm,
     )
-    const words = symbol === '=' && quantifier === 'any' ? 'IN' : `${symbol} ${quantifier.toUpperCase()}`
+    const words =
+      symbol === '=' && quantifier === 'any' ? 'IN' : `${symbol} ${quantifier.toUpperCase()}`.trimEnd()
     const tested = values.length > 1 ? ['(', list(values), ')'] : list(values)
     return { kind: 'test', type: BOOLEAN, text: ['(', tested, ` ${words} (`, text, '))'] }
   }
@@ -330,6 +352,10 @@ export class ExpressionPrinter implements TermPrinter {
     const { operand } = syntax
     const type = this.typeOf(syntax)
     if (syntax.isTry) return unprintable()
+    if (type.kind === 'record') return this.term(operand)
+    // In PostgreSQL, a string in ROW(…) has no type until the field is cast.
+    if (operand.kind === 'field' && type.kind === 'text')
+      return build.cast({ ...this.term(operand), type: UNKNOWN }, type)
     if (operand.kind !== 'array' || type.kind !== 'array') return build.cast(this.term(operand), type)
     if (operand.items.length === 0) return build.cast(build.array([], withoutModifiers(type.element)), type)
     return build.array(

@@ -81,8 +81,9 @@ function print(
       column: (syntax) => {
         const bound = source.bound(syntax)
         const column = table.columns.find(({ id }) => bound.kind === 'column' && id === bound.column)
-        return quoteIdentifier((column ?? unprintable()).name)
+        return { kind: 'column', type: bound.type, text: quoteIdentifier((column ?? unprintable()).name) }
       },
+      star: unprintable,
       subquery: unprintable,
     })
     // When a column gets another type, its default keeps the old one under a cast.

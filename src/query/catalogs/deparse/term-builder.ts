@@ -1,5 +1,6 @@
 /** TermBuilder: makes the terms of constants, casts and operators, in the plain or the pretty style. */
 
+import type { SqlEnvironment } from '../../../sql/environment.ts'
 import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
 import { isSameType } from '../../../sql/types/compatibility.ts'
 import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
@@ -15,6 +16,8 @@ export interface PrintStyle {
   readonly isPretty: boolean
   type(type: SqlType): string
   relation(oid: number): string
+  /** The name in a constant of a type such as regclass, which was written in `environment`. */
+  object(name: string, type: SqlType, environment: SqlEnvironment): string
   /** `type` is that of the first operand, which tells whether the function or operator belongs to an extension. */
   function(name: string, type?: SqlType): string
   operator(symbol: string, type?: SqlType): string
@@ -67,8 +70,9 @@ export class TermBuilder {
   typed(term: PrintedTerm, type: SqlType = TEXT): PrintedTerm {
     const { literal } = term
     if (literal === undefined || type.kind === 'unknown') return term
-    const isVerbatim =
-      (type.kind === 'text' && type.variant !== 'jsonpath') || type.kind === 'enum' || type.kind === 'oid'
+    if (literal !== null && type.kind === 'oid')
+      return this.constant(this.style.object(literal, type, this.#inputs.environment), type)
+    const isVerbatim = (type.kind === 'text' && type.variant !== 'jsonpath') || type.kind === 'enum'
     if (literal === null || isVerbatim) return this.constant(literal, type)
     const { timeZone, literalZone = timeZone } = this.#inputs.environment
     const base = baseOf(type)
@@ -78,7 +82,7 @@ export class TermBuilder {
   /** An implicit cast. */
   coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
     const typed = this.typed(term, type)
-    if (isSameType(baseOf(typed.type), baseOf(type))) return typed
+    if (hasKind(typed.type, 'record') || isSameType(baseOf(typed.type), baseOf(type))) return typed
     return { ...this.cast(typed, baseOf(type)), isImplicit: true }
   }
 

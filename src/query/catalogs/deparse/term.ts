@@ -31,6 +31,10 @@ export interface PrintedTerm {
   readonly text: TextLayout
   /** Of an infix operator. */
   readonly symbol?: string
+  /** Of a column: the name that a select list gives it without AS. */
+  readonly columnName?: string
+  /** Of a whole row: the name of its type. */
+  readonly rowType?: string
   /** Of a cast. */
   readonly operand?: PrintedTerm
   readonly isImplicit?: boolean
@@ -38,6 +42,11 @@ export interface PrintedTerm {
   readonly bare?: string
   /** Of a string or NULL that has no type yet. */
   readonly literal?: string | null
+}
+
+export interface NamedTerm {
+  readonly term: PrintedTerm
+  readonly name: string
 }
 
 /** What a term is an operand of. */

@@ -1,0 +1,168 @@
+/** FromPrinter: prints the FROM clauses of a view, and the references to their columns and rows. */
+
+import type { ViewInput } from '../../../sql/binder/view-inputs.ts'
+import type { Expression } from '../../../sql/expression/expression.ts'
+import { isRowIndependent } from '../../../sql/expression-binder/call.ts'
+import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
+import type { ExpressionSyntax, QuerySyntax, SourceSyntax } from '../../../sql/parser/query-syntax.ts'
+import { BOOLEAN, type SqlType } from '../../../sql/types/sql-type.ts'
+import { unprintable } from './bound-text.ts'
+import { argumentsOf, type TermPrinter } from './calls.ts'
+import type { FromNames } from './from-names.ts'
+import { clause, HALF_STEP, separated, type TextLayout } from './layout.ts'
+import type { NamedTerm, PrintedTerm } from './term.ts'
+import { list } from './term-builder.ts'
+
+type Of<Kind extends SourceSyntax['kind']> = Extract<SourceSyntax, { readonly kind: Kind }>
+
+/** Prints what a FROM clause reads. */
+interface InputPrinter {
+  query(query: QuerySyntax): TextLayout
+  input(input: ViewInput): string
+}
+
+export class FromPrinter {
+  readonly #names: FromNames
+  readonly #printer: TermPrinter
+  readonly #inputs: InputPrinter
+
+  constructor(names: FromNames, printer: TermPrinter, inputs: InputPrinter) {
+    this.#names = names
+    this.#printer = printer
+    this.#inputs = inputs
+  }
+
+  /** A column, or a whole row. */
+  reference(syntax: Extract<ExpressionSyntax, { readonly kind: 'column' | 'star' }>): PrintedTerm {
+    const bound = this.#printer.source.bound(syntax)
+    const { type } = bound
+    if (syntax.kind === 'star') return this.#row(this.#names.sourceNamed(syntax) ?? unprintable(), type)
+    const column = this.#column(bound)
+    if (column !== null) return column
+    if (bound.kind !== 'column')
+      return this.#row(this.#names.sourceNamed({ table: syntax.name }) ?? unprintable(), type)
+    // It is a system column, or one of VALUES.
+    return this.#qualified(this.#names.sourceNamed(syntax), syntax.name, type)
+  }
+
+  star(source: SourceSyntax): NamedTerm[] {
+    return this.#names
+      .starOf(source)
+      .map(({ expression, shown: { name } }) => ({ name, term: this.#column(expression) ?? unprintable() }))
+  }
+
+  #column(bound: Expression): PrintedTerm | null {
+    const { type } = bound
+    const owner = this.#names.ownerOf(bound)
+    if (owner !== undefined) return this.#qualified(owner.source, owner.name, type)
+    const merged = this.#names.mergedAs(bound)
+    if (merged === undefined) return null
+    // No table can qualify a merged column, so its value is spelled out if the name could mean another.
+    if (!this.#names.isAmbiguous(merged.name)) return this.#qualified(undefined, merged.name, type)
+    const sides = merged.sides.map((side) =>
+      this.#printer.build.cast(this.#column(side) ?? unprintable(), type),
+    )
+    return sides.length === 1
+      ? (sides[0] as PrintedTerm)
+      : { kind: 'keyword', type, text: ['COALESCE(', list(sides), ')'] }
+  }
+
+  #qualified(source: SourceSyntax | undefined, name: string, type: SqlType): PrintedTerm {
+    const label = source === undefined ? '' : `${quoteIdentifier(this.#names.labelOf(source))}.`
+    return { kind: 'column', type, text: label + quoteIdentifier(name), columnName: name }
+  }
+
+  #row(source: SourceSyntax, type: SqlType): PrintedTerm {
+    const names = this.#names
+    const input = names.formerRowOf(source) === null ? names.inputOf(source) : null
+    // Only the row of a table or view keeps its field names under a list of aliases.
+    const fields = (type.kind === 'record' ? type.fields : []).map(({ name }) => name)
+    if (input === null && nameList(fields) !== nameList(names.columnsOf(source).map(({ name }) => name)))
+      return unprintable()
+    const rowType = input === null ? 'record' : this.#inputs.input(input)
+    return { kind: 'column', type, text: `${quoteIdentifier(names.labelOf(source))}.*`, rowType }
+  }
+
+  /** A lateral source can refer to those in `preceding`. */
+  text(source: SourceSyntax, preceding: readonly SourceSyntax[] = []): TextLayout {
+    const names = this.#names
+    if (source.kind === 'join' && source.alias === '') return this.#join(source, preceding)
+    const label = names.labelOf(source)
+    const columns = names.columnsOf(source)
+    const isRenamed =
+      columns.some(({ name, ownName }) => name !== ownName) ||
+      (source.columns.length > 0 && names.inputOf(source) === null)
+    const alias = [' ', quoteIdentifier(label), isRenamed ? nameList(columns.map(({ name }) => name)) : '']
+    switch (source.kind) {
+      case 'join':
+        return [this.#enclosed(this.#join(source, preceding)), alias]
+      case 'query': {
+        const text = names.seeing(source.isLateral ? preceding : [], () => this.#inputs.query(source.query))
+        return [source.isLateral ? 'LATERAL (' : '(', text, ')', alias]
+      }
+      case 'function':
+        return names.seeing(preceding, () => this.#function(source))
+      default:
+        return this.#table(source, alias, isRenamed || source.alias !== '')
+    }
+  }
+
+  #table(source: Of<'table' | 'vector search'>, alias: TextLayout, needsAlias: boolean): TextLayout {
+    const input = this.#names.inputOf(source)
+    const table = input === null ? quoteIdentifier(source.table.name) : this.#inputs.input(input)
+    const former = this.#names
+      .formerRowOf(source)
+      ?.map(({ name, ownName }) => `${quoteIdentifier(ownName)} AS ${quoteIdentifier(name)}`)
+    if (former !== undefined) return ['(SELECT ', separated(former), ' FROM ', table, ')', alias]
+    return [table, needsAlias || this.#names.labelOf(source) !== (input ?? source.table).name ? alias : '']
+  }
+
+  #function(source: Of<'function'>): TextLayout {
+    const { name, args, hasOrdinality, types, at } = source
+    const { source: text, build } = this.#printer
+    const terms = argumentsOf(this.#printer, source)
+    const isLateral =
+      text.word(at - 1) === 'lateral' || args.some((arg) => !isRowIndependent(text.bound(arg)))
+    const called =
+      name === 'unnest' && args.length > 1 ? 'UNNEST' : build.style.function(name, terms[0]?.type)
+    const columns = this.#names
+      .columnsOf(source)
+      .map(({ name, expression }) => [
+        quoteIdentifier(name),
+        types.length === 0 || expression === null ? '' : ` ${build.style.type(expression.type)}`,
+      ])
+    return [
+      [isLateral ? 'LATERAL ' : '', called, '(', list(terms), ')', hasOrdinality ? ' WITH ORDINALITY' : ''],
+      [' ', quoteIdentifier(this.#names.labelOf(source)), '(', separated(columns), ')'],
+    ]
+  }
+
+  #join(source: Of<'join'>, preceding: readonly SourceSyntax[]): TextLayout {
+    const { join, left, right, on } = source
+    const { build, source: text } = this.#printer
+    const [first, second] = [this.text(left, preceding), this.text(right, [...preceding, left])]
+    if (text.word(source.at) === ',') return [first, ',', clause(second, HALF_STEP)]
+    const using = this.#names.usingOf(source)
+    const isCross = on === null && using.length === 0
+    const word = join === 'inner' || join === 'cross' ? (isCross ? ' CROSS' : '') : ` ${join.toUpperCase()}`
+    const condition = on && this.#names.seeing([left, right], () => this.#printer.typed(on, BOOLEAN))
+    return build.enclosed([
+      first,
+      clause(
+        [`${word} JOIN `, right.kind === 'join' && right.alias === '' ? this.#enclosed(second) : second],
+        HALF_STEP,
+      ),
+      condition === null ? '' : [' ON ', build.enclosed(condition.text)],
+      using.length > 0 ? [' USING ', nameList(using)] : isCross && word !== ' CROSS' ? ' ON TRUE' : '',
+    ])
+  }
+
+  /** In the plain style, every join has its parentheses already. */
+  #enclosed(join: TextLayout): TextLayout {
+    return this.#printer.build.style.isPretty ? ['(', join, ')'] : join
+  }
+}
+
+export function nameList(names: readonly string[]): string {
+  return `(${names.map(quoteIdentifier).join(', ')})`
+}

@@ -1,0 +1,41 @@
+/**
+ * Row types of tables and views. A view knows the columns that its tables had when it was created (P10), but a whole
+ * row, as in to_jsonb(item), is one value of its table's type, and so it has the columns of today.
+ */
+
+import { OPAQUE_FIELD } from '../expression-binder/bind-containers.ts'
+import type { RelationRowType, WholeRow } from '../expression-binder/scope.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import { liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
+import { columnAt, columnNumber } from './column-numbers.ts'
+import type { NamedColumn } from './source-names.ts'
+import type { Environment } from './statement.ts'
+
+type Fields = WholeRow['fields']
+
+export function tableFields(table: TableDefinition, relation: number): Fields {
+  return liveColumns(table).map(({ id, name, type }) => ({
+    name,
+    expression: columnAt(type, columnNumber(relation, id)),
+  }))
+}
+
+export function viewFields(view: ViewDefinition, outputs: readonly NamedColumn[]): Fields {
+  return view.columns.map(({ name }, at) => ({ name, expression: (outputs[at] as NamedColumn).expression }))
+}
+
+/** `current` returns the fields that the relation has now. */
+export function rowTypeOf(
+  written: QualifiedName,
+  relation: number,
+  current: () => Fields,
+  { statement, viewSource }: Environment,
+): RelationRowType {
+  const { name } = written
+  if (statement.context.observer?.hasOpaqueRows === true) {
+    const expression = columnAt({ kind: 'bigint' }, columnNumber(relation, SEQ_COLUMN))
+    return { name, fields: [{ name: OPAQUE_FIELD, expression }] }
+  }
+  return viewSource?.(written).hasCurrentRow === true ? { name, fields: current() } : { name }
+}

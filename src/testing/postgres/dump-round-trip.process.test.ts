@@ -1,0 +1,31 @@
+/** A sample of the round trips of `npm run postgres:dumps`. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { must } from '../../lib/assert.ts'
+import { skipWithoutApplication } from '../programs/applications.ts'
+import { DRIVERS } from '../programs/postgres/drivers.ts'
+import { withPostgres } from '../programs/postgres/servers.ts'
+import { functionsCalled, GOLDEN_POSTGRES_CALLS, goldenCalls } from '../sql/golden-calls.ts'
+import { callSchema, generatedSchema, scriptSchema } from './dump-cases.ts'
+import { roundTrip } from './dump-round-trip.ts'
+
+const skip = skipWithoutApplication(
+  must(
+    DRIVERS.find(({ name }) => name === 'psql'),
+    'psql',
+  ),
+)
+
+test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL', { skip }, () =>
+  withPostgres(async (postgres) => {
+    const calls = new Map(
+      goldenCalls(GOLDEN_POSTGRES_CALLS).map(({ encoded, text }) => [functionsCalled(encoded)[0], text]),
+    )
+    const { relations, differences } = await roundTrip(
+      [...scriptSchema('view-changes.sql'), ...generatedSchema(1, 50), ...callSchema([...calls.values()], 10)],
+      postgres,
+    )
+    assert.deepEqual(differences, [])
+    assert.ok(relations > calls.size + 80, `only ${relations} tables and views were created`)
+  }),
+)
