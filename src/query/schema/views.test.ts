@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { viewText } from '../../sql/binder/view-inputs.ts'
+import { exportedQuery } from '../../sql/printer/deparse/exported-view.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { exportedQuery } from '../catalogs/deparse/exported-view.ts'
 
 async function withItems(): Promise<SqlNode> {
   const node = new SqlNode()

@@ -73,7 +73,7 @@ export function callSchema(calls: readonly string[], stride = 1): DumpStep[] {
       const isSame = `given IS NOT DISTINCT FROM (${call})::text`
       const insert = `INSERT INTO call${at} VALUES (1) RETURNING *`
       return [
-view,
+        view,
         {
           statement: `CREATE TABLE call${at} (id int, given text DEFAULT (${call})::text CHECK (${isSame}))`,
           probes: [insert],

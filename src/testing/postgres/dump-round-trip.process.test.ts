@@ -22,7 +22,11 @@ test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL'
       goldenCalls(GOLDEN_POSTGRES_CALLS).map(({ encoded, text }) => [functionsCalled(encoded)[0], text]),
     )
     const { relations, differences } = await roundTrip(
-      [...scriptSchema('view-changes.sql'), ...generatedSchema(1, 50), ...callSchema([...calls.values()], 10)],
+      [
+        ...scriptSchema('view-changes.sql'),
+        ...generatedSchema(1, 50),
+        ...callSchema([...calls.values()], 10),
+      ],
       postgres,
     )
     assert.deepEqual(differences, [])

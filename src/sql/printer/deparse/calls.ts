@@ -1,14 +1,9 @@
 /** Printing of calls as PostgreSQL does it: functions, their special spellings, aggregates and windows. */
 
-import type { CallSyntax } from '../../../sql/expression-binder/scope.ts'
-import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
-import type {
-  ExpressionSyntax,
-  FrameBound,
-  OrderSyntax,
-  WindowSyntax,
-} from '../../../sql/parser/query-syntax.ts'
-import { BOOLEAN, type SqlType } from '../../../sql/types/sql-type.ts'
+import type { CallSyntax } from '../../expression-binder/scope.ts'
+import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowSyntax } from '../../parser/query-syntax.ts'
+import { BOOLEAN, type SqlType } from '../../types/sql-type.ts'
 import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { argumentTypes } from './operand-types.ts'

@@ -1,10 +1,10 @@
 /** BoundText: the stored text of a definition, with its tokens and with what the binder has made of each expression. */
 
-import { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { Expression } from '../../../sql/expression/expression.ts'
-import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
-import { SqlTokens } from '../../../sql/parser/lexer.ts'
-import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import type { Expression } from '../../expression/expression.ts'
+import type { StatementInputs } from '../../expression-binder/inputs.ts'
+import { SqlTokens } from '../../parser/lexer.ts'
+import type { ExpressionSyntax } from '../../parser/query-syntax.ts'
 
 /** Units of the cost meter for parsing and printing one character. */
 const CHARACTER_COST = 600

@@ -1,11 +1,11 @@
 /** FromPrinter: prints the FROM clauses of a view, and the references to their columns and rows. */
 
-import type { ViewInput } from '../../../sql/binder/view-inputs.ts'
-import type { Expression } from '../../../sql/expression/expression.ts'
-import { isRowIndependent } from '../../../sql/expression-binder/call.ts'
-import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
-import type { ExpressionSyntax, QuerySyntax, SourceSyntax } from '../../../sql/parser/query-syntax.ts'
-import { BOOLEAN, type SqlType } from '../../../sql/types/sql-type.ts'
+import type { ViewInput } from '../../binder/view-inputs.ts'
+import type { Expression } from '../../expression/expression.ts'
+import { isRowIndependent } from '../../expression-binder/call.ts'
+import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import type { ExpressionSyntax, QuerySyntax, SourceSyntax } from '../../parser/query-syntax.ts'
+import { BOOLEAN, type SqlType } from '../../types/sql-type.ts'
 import { unprintable } from './bound-text.ts'
 import { argumentsOf, type TermPrinter } from './calls.ts'
 import type { FromNames } from './from-names.ts'

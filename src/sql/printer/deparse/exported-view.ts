@@ -1,13 +1,13 @@
 /** The query of a view in the statements that `kvorum export` and `restore --missing` create it with. */
 
-import { viewText } from '../../../sql/binder/view-inputs.ts'
-import { POSTGRES, VIEW_ROWS_LEVEL } from '../../../sql/environment.ts'
-import { QueryMeter } from '../../../sql/expression-binder/query-meter.ts'
-import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
-import { DdlPrinter } from '../../../sql/printer/expression-ddl.ts'
-import type { Definitions } from '../../../sql/schema/definition.ts'
-import { databaseOf } from '../../../sql/schema/namespace-names.ts'
-import type { ViewDefinition } from '../../../sql/schema/objects.ts'
+import { viewText } from '../../binder/view-inputs.ts'
+import { POSTGRES, VIEW_ROWS_LEVEL } from '../../environment.ts'
+import { QueryMeter } from '../../expression-binder/query-meter.ts'
+import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import type { Definitions } from '../../schema/definition.ts'
+import { databaseOf } from '../../schema/namespace-names.ts'
+import type { ViewDefinition } from '../../schema/objects.ts'
+import { DdlPrinter } from '../expression-ddl.ts'
 import { unprintable } from './bound-text.ts'
 import { printView } from './view-text.ts'
 

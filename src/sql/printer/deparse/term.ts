@@ -3,7 +3,7 @@
  * its own. In the pretty style an operand gets them, unless one of a few rules shows them to be needless.
  */
 
-import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { SqlType } from '../../types/sql-type.ts'
 import type { TextLayout } from './layout.ts'
 
 /**

@@ -3,14 +3,14 @@
  * columns, so a source gets column aliases where USING would otherwise miss a column or find two.
  */
 
-import type { NamedColumn, SourceNames } from '../../../sql/binder/source-names.ts'
-import { inputOf, sourceColumns, type ViewInput } from '../../../sql/binder/view-inputs.ts'
-import type { Expression } from '../../../sql/expression/expression.ts'
-import { fullNameOf } from '../../../sql/expression-binder/qualifier.ts'
-import { NAME_BYTES, truncateName } from '../../../sql/names/name-match.ts'
-import type { ColumnQualifier, SourceSyntax } from '../../../sql/parser/query-syntax.ts'
-import type { Definitions } from '../../../sql/schema/definition.ts'
-import type { ViewDefinition, ViewSource } from '../../../sql/schema/objects.ts'
+import type { NamedColumn, SourceNames } from '../../binder/source-names.ts'
+import { inputOf, sourceColumns, type ViewInput } from '../../binder/view-inputs.ts'
+import type { Expression } from '../../expression/expression.ts'
+import { fullNameOf } from '../../expression-binder/qualifier.ts'
+import { NAME_BYTES, truncateName } from '../../names/name-match.ts'
+import type { ColumnQualifier, SourceSyntax } from '../../parser/query-syntax.ts'
+import type { Definitions } from '../../schema/definition.ts'
+import type { ViewDefinition, ViewSource } from '../../schema/objects.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
 
 type Join = Extract<SourceSyntax, { readonly kind: 'join' }>

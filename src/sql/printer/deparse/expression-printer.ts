@@ -4,13 +4,13 @@
  * expressions are rewritten further than that, so the printer follows the syntax, and takes only types from them.
  */
 
-import { isRowIndependent } from '../../../sql/expression-binder/call.ts'
-import { commonType } from '../../../sql/expression-binder/coerce.ts'
-import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
-import type { ExpressionSyntax, QuerySyntax } from '../../../sql/parser/query-syntax.ts'
-import { canCast, withoutModifiers } from '../../../sql/types/postgres/cast-rules.ts'
-import { postgresText } from '../../../sql/types/postgres/text-form.ts'
-import { type ArrayType, BOOLEAN, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import { isRowIndependent } from '../../expression-binder/call.ts'
+import { commonType } from '../../expression-binder/coerce.ts'
+import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import type { ExpressionSyntax, QuerySyntax } from '../../parser/query-syntax.ts'
+import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import { postgresText } from '../../types/postgres/text-form.ts'
+import { type ArrayType, BOOLEAN, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
 import { callTerm, type TermPrinter } from './calls.ts'
 import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'

@@ -3,21 +3,17 @@
  * It has more operators for mixed types than our binder, and fewer for integers.
  */
 
-import { comparisonNumbers } from '../../../sql/expression-binder/bind-comparison.ts'
-import { callOperator } from '../../../sql/expression-binder/call.ts'
-import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
-import { unstyled } from '../../../sql/expression-binder/interval-style.ts'
-import { operandType } from '../../../sql/expression-binder/postgres-comparison.ts'
-import { isIntegerType, parameterAt } from '../../../sql/functions/function.ts'
-import {
-  aggregatesNamed,
-  functionsNamed,
-  windowFunctionsNamed,
-} from '../../../sql/functions/function-table.ts'
-import { resolveInPostgres, targetTypes } from '../../../sql/functions/postgres/resolve.ts'
-import { setFunctionsNamed } from '../../../sql/functions/set-returning.ts'
-import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
-import { type SqlType, TEXT } from '../../../sql/types/sql-type.ts'
+import { comparisonNumbers } from '../../expression-binder/bind-comparison.ts'
+import { callOperator } from '../../expression-binder/call.ts'
+import type { StatementInputs } from '../../expression-binder/inputs.ts'
+import { unstyled } from '../../expression-binder/interval-style.ts'
+import { operandType } from '../../expression-binder/postgres-comparison.ts'
+import { isIntegerType, parameterAt } from '../../functions/function.ts'
+import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../../functions/function-table.ts'
+import { resolveInPostgres, targetTypes } from '../../functions/postgres/resolve.ts'
+import { setFunctionsNamed } from '../../functions/set-returning.ts'
+import { builtinOf } from '../../types/postgres/builtin-types.ts'
+import { type SqlType, TEXT } from '../../types/sql-type.ts'
 
 /** Any two types of a family are compared without a cast. The names are those of pg_type. */
 const FAMILIES: readonly (readonly string[])[] = [

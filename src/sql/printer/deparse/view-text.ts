@@ -1,16 +1,17 @@
 /** The text of a view, as pg_get_viewdef() prints it: with `*` expanded, and each column qualified. */
 
 import type { Meter } from '../../../protocol/cost-meter.ts'
-import { bindStatement } from '../../../sql/binder/bind-query.ts'
-import { outputName } from '../../../sql/binder/select-list.ts'
-import type { SourceNames } from '../../../sql/binder/source-names.ts'
-import { type ViewInput, viewText } from '../../../sql/binder/view-inputs.ts'
-import { CHARACTER_COST, viewEnvironment } from '../../../sql/binder/views.ts'
-import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { commonType } from '../../../sql/expression-binder/coerce.ts'
-import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
-import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
-import { parseViewQuery } from '../../../sql/parser/parse.ts'
+import { bindStatement } from '../../binder/bind-query.ts'
+import { outputName } from '../../binder/select-list.ts'
+import type { SourceNames } from '../../binder/source-names.ts'
+import { type ViewInput, viewText } from '../../binder/view-inputs.ts'
+import { CHARACTER_COST, viewEnvironment } from '../../binder/views.ts'
+import type { SqlEnvironment } from '../../environment.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { commonType } from '../../expression-binder/coerce.ts'
+import { inputsOf } from '../../expression-binder/inputs.ts'
+import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import { parseViewQuery } from '../../parser/parse.ts'
 import type {
   ExpressionSyntax,
   GroupingElement,
@@ -18,11 +19,10 @@ import type {
   QuerySyntax,
   SelectSyntax,
   SourceSyntax,
-} from '../../../sql/parser/query-syntax.ts'
-import type { ViewDefinition } from '../../../sql/schema/objects.ts'
-import { BOOLEAN, type SqlType, TEXT } from '../../../sql/types/sql-type.ts'
-import type { SqlEnvironment } from '../../../sql/environment.ts'
-import type { Definitions } from '../../../sql/schema/definition.ts'
+} from '../../parser/query-syntax.ts'
+import type { Definitions } from '../../schema/definition.ts'
+import type { ViewDefinition } from '../../schema/objects.ts'
+import { BOOLEAN, type SqlType, TEXT } from '../../types/sql-type.ts'
 import { BoundText, unprintable } from './bound-text.ts'
 import { direction, keyText, windowText } from './calls.ts'
 import { ExpressionPrinter, type PrintedQuery } from './expression-printer.ts'
@@ -42,7 +42,12 @@ interface ViewReader {
   readonly environment: SqlEnvironment
 }
 
-export function printView(view: ViewDefinition, reader: ViewReader, meter: Meter | undefined, style: ViewStyle): string {
+export function printView(
+  view: ViewDefinition,
+  reader: ViewReader,
+  meter: Meter | undefined,
+  style: ViewStyle,
+): string {
   let text: string | null = null
   try {
     // The text of `classic` is read as `postgres` too, which adds the quotes that its names need there.
