@@ -198,6 +198,12 @@ function isKnown(expression: string, expected: WireAnswer, found: WireAnswer): b
   if ('error' in found) return found.error.M === 'value overflows numeric format'
   // PostgreSQL reads every literal, even one whose value is not needed.
   if ('error' in expected) return expected.error.P !== undefined && /^22/.test(expected.error.C ?? '')
+  // PostgreSQL's planner can reduce these to one constant argument, whose modifier the result then shows.
+  const [theirs, ours] = [expected, found].map(({ columns, rows }) =>
+    JSON.stringify([columns?.[0]?.oid, rows]),
+  )
+  if (/^(?:COALESCE|CASE)/.test(expression) && found.columns?.[0]?.modifier === -1 && theirs === ours)
+    return true
   // The last digits of these functions depend on the C library, or on the order of a sum.
   const [wanted = 0, given = 1] = [expected, found].map(({ rows }) => Number(rows[0]?.[0]))
   const isRounded =
