@@ -142,3 +142,23 @@ SELECT indexname FROM pg_indexes WHERE tablename = 'part';
 --> part_key
 --> partial
 --> simple
+ALTER TABLE simple OWNER TO CURRENT_USER;
+
+-- Rare spellings work, or are refused by name.
+CREATE TABLE rare (id int PRIMARY KEY WITH (fillfactor = 70), body text COMPRESSION pglz);
+CREATE TABLE rare_copy USING heap AS TABLE rare;
+ALTER TABLE rare * ADD a int;
+ALTER TABLE ONLY (rare) DROP a;
+TRUNCATE rare *, ONLY rare_copy;
+ALTER TABLE rare NOT OF;
+--> refused
+ALTER TABLE ALL IN TABLESPACE a SET TABLESPACE b;
+--> refused
+ALTER TABLE rare ADD UNIQUE (body) USING INDEX TABLESPACE pg_default;
+--> refused
+ALTER INDEX rare RENAME TO common;
+--> refused
+CREATE TABLE pg_temp.scratch (n int);
+--> refused
+CREATE SCHEMA AUTHORIZATION CURRENT_USER;
+--> refused

@@ -217,6 +217,12 @@ function findIndex(
 }
 
 export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists, to }, done) => {
+  if (lookUpIndex(call, name) === null && lookUpRelation(call, name) !== null)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['ALTER INDEX on another kind of relation', 'use ALTER TABLE'],
+      name.at,
+    )
   const found = findIndex(call, name)
   if (found === null && ifExists)
     return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`, done)

@@ -8,6 +8,7 @@ import { BUILT_IN_EXTENSIONS } from '../../sql/parser/databases.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { lookUpIndex, lookUpPrimaryKey } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
@@ -41,6 +42,11 @@ function replacing(after: Commented): Partial<SchemaChange> {
 export const owner: RunnerOf<'owner'> = (_host, call, { target, ifExists }, done) => {
   if (target.kind === 'schema') schemaNamed(call, target.name)
   else if (target.kind === 'database') databaseNamed(call, target.name)
-  else if ('namespace' in target.name && !ifExists) findRelation(call, target.name)
+  else if (
+    'namespace' in target.name &&
+    !ifExists &&
+    !(lookUpIndex(call, target.name) ?? lookUpPrimaryKey(call, target.name))
+  )
+    findRelation(call, target.name)
   done(messageResult('OWNER TO has no effect'))
 }

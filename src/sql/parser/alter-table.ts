@@ -16,7 +16,7 @@ import type { Name } from './query-syntax.ts'
 import { takeOwner } from './schema-objects.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'
-import { parseCascade } from './tables.ts'
+import { parseCascade, parseTableTarget } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation, parseType } from './types.ts'
 
@@ -32,8 +32,8 @@ export function parseAlterTable(reader: TokenReader, at: number): StatementSynta
   if (reader.word !== 'table') reader.advance()
   reader.expect('table')
   const ifExists = reader.takeAll('if exists')
-  reader.take('only')
-  const table = reader.qualified()
+  if (reader.takeAll('all in tablespace')) reader.unsupported('a tablespace', '', at)
+  const table = parseTableTarget(reader)
   const changes: TableChange[] = []
   do changes.push(parseChange(reader))
   while (reader.take(','))
@@ -71,6 +71,10 @@ function parseChange(reader: TokenReader): TableChange {
       return parseSet(reader, at)
     case 'create':
       return parseVectorIndex(reader, at)
+    case 'of':
+    case 'not':
+      return reader.unsupported('a typed table', '', at)
+    case 'options':
     case 'owner':
     case 'enable':
     case 'disable':

@@ -20,6 +20,9 @@ export function parseColumn(reader: TokenReader): ColumnSyntax {
   const { at } = reader
   const name = reader.newName('a column name')
   const type = parseType(reader)
+  // P26: a compression method has no effect.
+  if (reader.dialect === 'postgres' && reader.take('compression'))
+    reader.expectOne(['pglz', 'lz4', 'default'])
   const checks: ConstraintSyntax[] = []
   const column: Writable<ColumnSyntax> = {
     name,
@@ -74,7 +77,7 @@ function parseColumnPart(
       reader.expect('key')
       column.isPrimaryKey = true
       column.primaryKeyName = name
-      if (reader.dialect === 'postgres') refuseDeferrable(reader)
+      if (reader.dialect === 'postgres') parseColumnKeyOptions(reader)
       return true
     case 'unique':
       reader.advance()
@@ -82,7 +85,7 @@ function parseColumnPart(
       column.isUnique = true
       if (reader.dialect === 'classic') return true
       column.uniqueName = name
-      refuseDeferrable(reader)
+      parseColumnKeyOptions(reader)
       return true
     case 'auto_increment':
     case 'autoincrement':
@@ -193,6 +196,11 @@ export function parseConstraint(reader: TokenReader): ConstraintSyntax {
     return reader.unsupported(`${constraint.kind.toUpperCase()} … NOT VALID`, '', at)
   reader.takeAll('no inherit')
   return { ...constraint, isNotValid: true }
+}
+
+function parseColumnKeyOptions(reader: TokenReader): void {
+  if (reader.is('with') || reader.is('using')) parseIndexOptions(reader)
+  refuseDeferrable(reader)
 }
 
 function refuseDeferrable(reader: TokenReader): void {

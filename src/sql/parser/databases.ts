@@ -6,7 +6,7 @@ import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
 import { withoutEffect } from './schema-objects.ts'
 import type { StatementSyntax } from './syntax.ts'
-import { parseCascade } from './tables.ts'
+import { parseCascade, parseTableTarget } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** The values of each option of CREATE DATABASE that describe what every database is. */
@@ -134,10 +134,13 @@ function parseOwner(reader: TokenReader, at: number): NameStatementSyntax | null
   const kind = reader.peek() as 'table' | 'view' | 'schema' | 'database'
   reader.moveTo(at + 2)
   const ifExists = reader.takeAll('if exists')
-  reader.take('only')
+  if (reader.is('all')) {
+    reader.moveTo(at)
+    return null
+  }
   const target: ObjectName =
     kind === 'table' || kind === 'view'
-      ? { kind, name: reader.qualified() }
+      ? { kind, name: parseTableTarget(reader) }
       : { kind, name: reader.namespace() }
   if (reader.takeAll('owner to') && reader.peek() !== ',') {
     reader.anyName('a role name')

@@ -69,6 +69,7 @@ export function parseIndexKeys(reader: TokenReader): readonly IndexKeySyntax[] {
     // P26: an operator class has no effect, because the only collation is C.
     const hasClass = reader.dialect === 'postgres' && reader.isName() && !reader.is('nulls')
     const named = hasClass && { operatorClass: reader.qualified().name }
+    if (hasClass && reader.is('(')) reader.unsupported('an operator class with parameters')
     keys.push({ ...parseOrderItem(reader, expression), text, ...named })
   } while (reader.take(','))
   reader.expect(')')
@@ -81,6 +82,7 @@ export function parseIndexOptions(reader: TokenReader): readonly Name[] {
   const included = reader.take('include') ? reader.names() : []
   parseNulls(reader)
   if (reader.take('with')) parseOptions(reader)
+  if (reader.takeAll('using index tablespace')) reader.unsupported('a tablespace')
   return included
 }
 

@@ -10,8 +10,11 @@ import type { TokenReader } from './token-reader.ts'
 export function parseCreateNamespace(reader: TokenReader, at: number): StatementSyntax {
   const isSchema = reader.expectOne(['namespace', 'schema']) === 'schema'
   const ifNotExists = reader.takeAll('if not exists')
-  if (isSchema && reader.take('authorization') && reader.dialect === 'classic')
-    reader.unsupported('AUTHORIZATION', '', reader.at - 1)
+  if (isSchema && reader.take('authorization')) {
+    if (reader.dialect === 'classic') reader.unsupported('AUTHORIZATION', '', reader.at - 1)
+    if (['current_role', 'current_user', 'session_user'].includes(reader.word))
+      reader.unsupported(`a schema that is named after ${reader.word.toUpperCase()}`, 'give its name')
+  }
   const name = reader.namespace()
   const options = isSchema ? [{ name: 'compatibility', value: 'postgresql', at }] : []
   // P26: objects have no owners.

@@ -26,7 +26,7 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
   const table = reader.qualified()
   const columns: ColumnSyntax[] = []
   const constraints: ConstraintSyntax[] = []
-  if (reader.word === 'as' || reader.word === 'with' || isNameListNext(reader))
+  if (['as', 'with', 'without', 'using', 'tablespace', 'on'].includes(reader.word) || isNameListNext(reader))
     return {
       kind: 'create table',
       table,
@@ -148,6 +148,16 @@ export function parseTables(reader: TokenReader): QualifiedName[] {
   return tables
 }
 
+/** [ONLY] table, ONLY (table) or table *. They mean the same, because no table inherits from another. */
+export function parseTableTarget(reader: TokenReader): QualifiedName {
+  const isOnly = reader.take('only')
+  const isEnclosed = isOnly && reader.take('(')
+  const table = reader.qualified()
+  if (isEnclosed) reader.expect(')')
+  if (!isOnly) reader.take('*')
+  return table
+}
+
 export function parseCascade(reader: TokenReader): boolean {
   return reader.take('cascade') || (reader.take('restrict') && false)
 }
@@ -156,8 +166,8 @@ export function parseTruncate(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('truncate')
   reader.take('table')
-  reader.take('only')
-  const tables = parseTables(reader)
+  const tables = [parseTableTarget(reader)]
+  while (reader.take(',')) tables.push(parseTableTarget(reader))
   const restartsIdentity = reader.takeAll('restart identity')
   if (restartsIdentity && reader.dialect === 'classic')
     reader.unsupported('RESTART IDENTITY', 'generated ids are never reused')

@@ -166,6 +166,7 @@ export function creationNamespace(
   if (isBuiltInTemplate(resolution.definitions, resolution.environment.database))
     throw new SqlFailure('BUILT_IN_TEMPLATE', [], name.at)
   if (name.namespace === '') throw new SqlFailure('NO_SCHEMA_SELECTED', [], name.at)
+  if (name.namespace === 'pg_temp') throw new SqlFailure('NOT_SUPPORTED', ['a temporary object', ''], name.at)
   throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
 }
 
