@@ -32,7 +32,7 @@
  *      the type `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
- *      CHECK … NOT VALID, and INCLUDE in primary keys
+ *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables
  */
 
 /** The version of a new cluster, and of a node that reports none. */

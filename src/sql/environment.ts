@@ -104,5 +104,8 @@ export const VECTORS_LEVEL = 16
 /** The cluster version that adds compaction, backup and export jobs, and storages in S3. */
 export const MAINTENANCE_LEVEL = 16
 
+/** The cluster version in which one command stages records of several tables, as the copy of a database does. */
+export const DATABASE_COPIES_LEVEL = 17
+
 /** The cluster version that adds CHECK … NOT VALID, and INCLUDE in primary keys. */
 export const CONSTRAINT_FORMS_LEVEL = 17

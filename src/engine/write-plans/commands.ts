@@ -42,7 +42,7 @@ const commit = internalCommand(61, 'internal|commit', {
 })
 
 const stage = internalCommand(70, 'internal|stage', {
-  syntax: 'table:string count:string records:string',
+  syntax: 'table:string count:string records:string [more:string]...',
   does: 'grow',
   level: BULK_LOAD_LEVEL,
   summary: 'Stores rows that a large transaction has yet to commit.',

@@ -26,6 +26,7 @@ import type { CommandContext } from '../context.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
+import type { BulkWrite } from '../state/rows.ts'
 import type { RecordBytes } from '../state/store.ts'
 import { COST } from './budget.ts'
 import type { WrittenRecord } from './write-set.ts'
@@ -37,18 +38,27 @@ const KEY_BYTES_MAX = INDEX_SIZE + 2 * limits.sqlKeyBytes
 const FLAGS = { hasValue: 1, replacesRow: 2 } as const
 
 /**
- * Builds the arguments of the commands that store rows and index entries of one shared table.
+ * Builds the arguments of the commands that store rows and index entries of shared tables. A command has three
+ * arguments for each table, and before cluster version 17 only one table.
  *
  *   table u32;  for each record: kind u8 | flags u8 | key suffix | [`_seq` of the staged row it replaces] | [value]
  */
 export class StageWriter {
-  readonly #head = Buffer.alloc(4)
+  #table: number
   readonly #commands: Buffer[][] = []
   #writer = new ByteWriter()
   #count = 0
+  /** The earlier tables of the current command. */
+  #earlier = { args: [] as Buffer[], count: 0, size: 0 }
 
   constructor(table: number) {
-    this.#head.writeUInt32LE(table)
+    this.#table = table
+  }
+
+  /** The next records belong to `table`. */
+  switchTo(table: number): void {
+    if (table !== this.#table) this.#endTable()
+    this.#table = table
   }
 
   /** The value is `bytes` up to `end`. Null deletes the record. */
@@ -65,7 +75,8 @@ export class StageWriter {
     writer.byteString(suffix)
     if (replacedSeq !== 0) writer.u64(replacedSeq)
     if (bytes !== null) writer.firstBytes(bytes, end)
-    if (++this.#count === COMMAND_RECORDS || writer.size >= COMMAND_BYTES) this.#endCommand()
+    const { count, size } = this.#earlier
+    if (count + ++this.#count === COMMAND_RECORDS || size + writer.size >= COMMAND_BYTES) this.#endCommand()
   }
 
   /** Whether a command is complete. */
@@ -79,12 +90,23 @@ export class StageWriter {
   }
 
   finish(): Buffer[][] {
-    if (this.#count > 0) this.#endCommand()
+    if (this.#earlier.count + this.#count > 0) this.#endCommand()
     return this.take()
   }
 
   #endCommand(): void {
-    this.#commands.push([this.#head, Buffer.from(`${this.#count}`), this.#writer.finish()])
+    this.#endTable()
+    this.#commands.push(this.#earlier.args)
+    this.#earlier = { args: [], count: 0, size: 0 }
+  }
+
+  #endTable(): void {
+    if (this.#count === 0) return
+    const head = Buffer.alloc(4)
+    head.writeUInt32LE(this.#table)
+    this.#earlier.count += this.#count
+    this.#earlier.size += this.#writer.size
+    this.#earlier.args.push(head, Buffer.from(`${this.#count}`), this.#writer.finish())
     this.#writer = new ByteWriter()
     this.#count = 0
   }
@@ -107,6 +129,15 @@ export function* encodeStages(
 }
 
 export function stageRecords(context: CommandContext, args: readonly Buffer[]): Buffer {
+  const writes: BulkWrite[] = []
+  for (let at = 0; at < args.length; at += 3) writes.push(stageTable(context, args.slice(at, at + 3)))
+  context.rows.putAtCommit((put) => {
+    for (const write of writes) write(put)
+  })
+  return OK_REPLY
+}
+
+function stageTable(context: CommandContext, args: readonly Buffer[]): BulkWrite {
   const [head, count, records] = args as [Buffer, Buffer, Buffer]
   const { rows, tables, stampMs } = context
   checkMetaGroup(context.sharding, 'private tables')
@@ -132,8 +163,7 @@ export function stageRecords(context: CommandContext, args: readonly Buffer[]): 
     rows.chargeNew(CHANGE_KEY_SIZE, 1 + record.keyEnd - record.keyStart)
   }
   assert(left === 0, 'A stage command has the wrong number of records')
-  rows.putAtCommit((put) => storeRecords(keyspace, records, firstSeq, put))
-  return OK_REPLY
+  return (put) => storeRecords(keyspace, records, firstSeq, put)
 }
 
 /** A cursor over the records of a command, which allocates nothing for each. */

@@ -56,9 +56,12 @@ export class WriteSet {
     this.supersededBytes = supersededBytes
   }
 
-  /** P23: a write set in which these tables are private, and have no records yet. */
-  static ofPrivateTables(ids: readonly number[]): WriteSet {
-    return new WriteSet(new Map(ids.map((id) => [id, { ...NO_WRITES, stagings: 0 }])), 0)
+  /** P23: a write set of private tables whose rows are all staged. `rowCounts` is by table id. */
+  static ofPrivateTables(rowCounts: readonly (readonly [number, number])[]): WriteSet {
+    return new WriteSet(
+      new Map(rowCounts.map(([id, addedRows]) => [id, { ...NO_WRITES, addedRows, stagings: 0 }])),
+      0,
+    )
   }
 
   get tableIds(): Iterable<number> {

@@ -99,7 +99,7 @@ test('P3: a copy of the default database has its definitions, rows and counters'
 })
 
 test('P3: rows of old versions are copied, also those that violate NOT VALID constraints', async () => {
-  const { node, run } = await setUp(`CREATE TABLE p (id int PRIMARY KEY);
+  const { node, run } = await setUp(`CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1);
     CREATE TABLE t AS SELECT n, n AS gone FROM generate_series(1, 2600) n; CREATE UNIQUE INDEX ON t (n)`)
   const alter = `ALTER TABLE t DROP gone, ADD added int DEFAULT 2, ADD CHECK (n > 5) NOT VALID,
     ADD FOREIGN KEY (n) REFERENCES p DEFERRABLE NOT VALID`

@@ -16,8 +16,8 @@ const CONTENT = "SELECT (SELECT sum(n) FROM a), (SELECT sum(n) FROM b), (SELECT 
 const nodeOf = ({ node }: Machine) => must(node, 'node')
 const lastIndexOn = (machine: Machine): number => nodeOf(machine).storage.log.group(META_GROUP).lastIndex()
 
-function setUp() {
-  const cluster = new SmallCluster()
+function setUp(shards = 0) {
+  const cluster = new SmallCluster({ params: { shards } })
   const run = (database: string, text: string): string =>
     new SimSqlConnection(cluster, cluster.leader, database).run(text)
   run('postgres', 'CREATE DATABASE source')
@@ -97,4 +97,12 @@ test('P3: copies run side by side, and only one gets each name', () => {
   const failures = clients.map((client) => client.wait()).filter((answer) => answer !== 'CREATE DATABASE')
   assert.deepEqual(failures, ['ERROR 42P04', 'ERROR 42P04'])
   checkRecords(cluster)
+})
+
+test('P3: a copy works in a sharded cluster', () => {
+  const { run } = setUp(2)
+  assert.equal(run('postgres', COPY), 'CREATE DATABASE')
+  run('copy', 'CREATE USER TABLE own (id int PRIMARY KEY)')
+  assert.equal(run('copy', "INSERT INTO own VALUES (nextval('s')) RETURNING id"), '7')
+  assert.equal(run('copy', CONTENT), '3,3,3,8')
 })

@@ -18,7 +18,7 @@ import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { foldName } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kindAt, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { keySuffix, kindAt, kinds, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hasDatabase } from '../../sql/schema/namespace-names.ts'
@@ -29,7 +29,7 @@ import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { stageNewRows } from '../write-sets/staging.ts'
+import { sendStages } from '../write-sets/staging.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 
 /** `call` has a transaction of its own, which has just begun. */
@@ -59,7 +59,6 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
     const source = new DatabaseTemplate(definitions, { ...call.environment, database: template.text }, (id) =>
       applied.rowsOf(id),
     )
-    const filled = source.tables.filter(({ id }) => applied.rowsOf(id) > 0)
     const counters = new Map(
       source.objects.flatMap((each) =>
         each.kind === 'sequence' ? [[each.oid, applied.sequences.counterOf(each)]] : [],
@@ -71,7 +70,7 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
       reads.schemaIds.borrow(needed, run.call.options, (block) =>
         'kind' in block
           ? done({ kind: 'error', error: block })
-          : lazily(() => draftCopy(call, name, { source, filled, counters }, block))(done),
+          : lazily(() => draftCopy(call, name, { source, counters }, block))(done),
       )
     return inSequence([lock(run, [nameLock('', foldName(name))]), copy])
   }
@@ -88,8 +87,6 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
 /** The template at the snapshot. */
 interface TemplateState {
   readonly source: DatabaseTemplate
-  /** The tables that have rows. */
-  readonly filled: readonly TableDefinition[]
   /** By OID. */
   readonly counters: ReadonlyMap<number, SequenceCounter>
 }
@@ -98,7 +95,7 @@ interface TemplateState {
 function draftCopy(
   call: TransactionCall,
   name: string,
-  { source, filled, counters }: TemplateState,
+  { source, counters }: TemplateState,
   block: IdBlock,
 ): WorkStep {
   const run = workOf(call)
@@ -118,14 +115,20 @@ function draftCopy(
   source.checkViews(schema, firstOid, new QueryMeter())
   for (const [oid, counter] of counters)
     transaction.schema.setCounter(sequenceOf(schema, source.oidInCopy(oid, firstOid)), counter)
-  const idOf = ({ oid = 0 }: TableDefinition): number =>
-    must(schema.tableByOid(source.oidInCopy(oid, firstOid)), 'copy of a table').id
+  const { rowCounts } = must(transaction.snapshot, 'snapshot of a template')
+  const rowsOf = (id: number): number => rowCounts.get(id) ?? 0
+  const copies = new Map(
+    source.tables
+      .filter(({ id }) => rowsOf(id) > 0)
+      .map(({ id, oid = 0 }) => [
+        id,
+        must(schema.tableByOid(source.oidInCopy(oid, firstOid)), 'copy of a table'),
+      ]),
+  )
+  const writeSet = WriteSet.ofPrivateTables([...copies].map(([id, copy]) => [copy.id, rowsOf(id)]))
   transaction.isExactCopy = true
-  transaction.update({ draft, writeSet: WriteSet.ofPrivateTables(filled.map(idOf)) })
-  return inSequence([
-    lock(run, filled.map(idOf).map(privateTableLock)),
-    ...filled.map((table) => copyRecords(run, table, idOf(table))),
-  ])
+  transaction.update({ draft, writeSet })
+  return inSequence([lock(run, writeSet.privateIds.map(privateTableLock)), copyRecords(run, copies)])
 }
 
 function lock({ host, call }: TransactionWork, requests: readonly LockRequest[]): WorkStep {
@@ -135,28 +138,30 @@ function lock({ host, call }: TransactionWork, requests: readonly LockRequest[])
     )
 }
 
-/** Stages the rows and index entries of `table` under `id`, one command at a time. */
-function copyRecords(run: TransactionWork, table: TableDefinition, id: number): WorkStep {
-  const keyspace = TableKeyspace.of(table, '')
-  const entries = table.indexes
-    .toSorted((a, b) => a.id - b.id)
-    .map((index) => ({ from: keyspace.index(index.id), to: keyspace.index(index.id + 1) }))
+/** Stages rows and index entries, one command at a time. `copies` is keyed by the ids of the template's tables. */
+function copyRecords(run: TransactionWork, copies: ReadonlyMap<number, TableDefinition>): WorkStep {
+  const all = [...copies]
+    .flatMap(([table, { indexes }]) => {
+      const keyspace = TableKeyspace.ofRecord(table, '')
+      return [
+        keyspace.range(kinds.row),
+        ...indexes.map(({ id }) => ({ from: keyspace.index(id), to: keyspace.index(id + 1) })),
+      ]
+    })
+    .sort((a, b) => (a.from < b.from ? -1 : 1))
   const copyFrom =
     (start: ByteString): WorkStep =>
     (done) => {
-      const ranges = [keyspace.range(kinds.row), ...entries]
+      const ranges = all
         .filter(({ to }) => to > start)
         .map(({ from, to }) => ({ from: from > start ? from : start, to, reverse: false }))
-      const writer = new StageWriter(id)
-      let rows = 0
+      const writer = new StageWriter(0)
       let rest = inSequence([])
       const visit: VisitBorrowedRow = (record) => {
         const { key, bytes } = record
-        const kind = kindAt(key)
-        if (kind === kinds.row) {
-          rows++
-          refuseUploadedFiles(table, record)
-        }
+        const [kind, copy] = [kindAt(key), must(copies.get(tableAt(key)), 'copy of a table')]
+        if (kind === kinds.row) refuseUploadedFiles(copy, record)
+        writer.switchTo(copy.id)
         writer.add(kind, keySuffix(key), bytes.subarray(record.start, record.end))
         if (writer.hasCommand) rest = copyFrom(`${key}\0`)
         return !writer.hasCommand
@@ -167,11 +172,9 @@ function copyRecords(run: TransactionWork, table: TableDefinition, id: number): 
         (state, ready) => new RangeScan(state, ranges, visit, ready),
         (outcome) => {
           if (outcome.kind === 'error') return done(outcome)
-          stageNewRows(
+          sendStages(
             run,
-            id,
-            rows,
-            writer.finish(),
+            writer.finish().values(),
           )((failure) => (failure === null ? rest(done) : done(failure)))
         },
       )

@@ -1,7 +1,7 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
 import { namespaceOptions } from '../../sql/ddl/options.ts'
-import { DEFAULT_DATABASE, hasLargeTransactions } from '../../sql/environment.ts'
+import { DATABASE_COPIES_LEVEL, DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { foldName } from '../../sql/names/name-match.ts'
 import {
@@ -68,7 +68,7 @@ export const createDatabase: RunnerOf<'create database', ReadDeps> = (
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
   )
     return changeSchema(host, call, change, done, () => done(answer))
-  if (!hasLargeTransactions(call.environment)) return done(refusedWith('UPGRADING'))
+  if (call.environment.clusterVersion < DATABASE_COPIES_LEVEL) return done(refusedWith('UPGRADING'))
   inSchemaTransaction(
     host,
     reads,

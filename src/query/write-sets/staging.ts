@@ -39,7 +39,7 @@ function stage(run: TransactionWork, table: number): WorkStep {
     const writes = transaction.state.writeSet.writesOf(table)
     if (writes.heldBytes === 0) return done(null)
     const finish = transaction.stagings.begin(table, writes)
-    send(
+    sendStages(
       run,
       encodeStages(table, writes.records.range('', null)),
     )((failure) => {
@@ -62,7 +62,7 @@ export function stageNewRows(
   return (done) => {
     const writes = transaction.state.writeSet.writesOf(table)
     transaction.stagings.begin(table, writes)
-    send(
+    sendStages(
       run,
       commands.values(),
     )((failure) => {
@@ -76,7 +76,10 @@ export function stageNewRows(
   }
 }
 
-function send({ host, call }: TransactionWork, commands: Iterator<Buffer[], undefined>): WorkStep {
+export function sendStages(
+  { host, call }: TransactionWork,
+  commands: Iterator<Buffer[], undefined>,
+): WorkStep {
   const next: WorkStep = (done) => {
     if (call.control.failure !== null) return done(failed(call.control.failure))
     const args = commands.next().value
