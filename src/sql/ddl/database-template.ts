@@ -173,7 +173,7 @@ function namesObjects(type: SqlType): boolean {
   return type.kind === 'oid' && ['regclass', 'regtype', 'regnamespace'].includes(type.variant ?? '')
 }
 
-/** Copies a part of a definition. OIDs are in the fields named `oid` and `parent`, and in the constants of expressions. */
+/** Copies a part of a definition. OIDs are in the fields `oid` and `parent`, and in the constants of expressions. */
 function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
   if (Array.isArray(part)) return part.map((item) => renumbered(item, newOid))
   if (typeof part !== 'object' || part?.constructor !== Object) return part

@@ -23,7 +23,7 @@ export class DdlSideEffects {
   readonly newValues = new Map<number, Expression | null>()
   /** By column id: conversions that need no rewrite, provided that they change no value of any row. */
   readonly narrowings = new Map<number, Expression>()
-  /** The ids of the indexes that USING INDEX turns into constraints, each with its id afterward: 0 for the primary key. */
+  /** The ids of the indexes that USING INDEX turns into constraints, with their new ids: 0 for the primary key. */
   readonly adoptedIndexes = new Map<number, number>()
 
   constructor(definitions: Definitions, rows: number, mayRewriteRows = false, mustRewrite = false) {
