@@ -15,6 +15,7 @@ CREATE VIEW whole AS SELECT to_json(item) AS j, item.*::text AS t, item IS NOT N
 CREATE VIEW nested AS SELECT to_json(s) AS j FROM (SELECT item AS r, ROW(item, 1) AS w FROM item) s;
 CREATE VIEW outer_row AS SELECT (SELECT to_json(i)) AS j, 's'::size FROM part LEFT JOIN item i (n) ON n = part.id;
 CREATE VIEW grouped AS SELECT to_json(item) AS j, count(*) FROM item GROUP BY id;
+CREATE VIEW by_key AS SELECT (item).qty, to_json(item) FROM item GROUP BY id;
 CREATE VIEW pairs AS SELECT (jsonb_each(to_jsonb(item))).* FROM item WHERE id = 1;
 CREATE VIEW expanded AS SELECT ROW(part.*)::text AS old, part::text AS new FROM part;
 CREATE VIEW base AS SELECT id FROM item;
@@ -26,7 +27,7 @@ CREATE VIEW chain AS SELECT qty, name FROM item JOIN part USING (id) JOIN maker 
 CREATE VIEW merged AS SELECT m, name, 's'::size FROM part NATURAL FULL JOIN maker;
 CREATE VIEW merged_beside AS SELECT m, qty FROM part FULL JOIN maker USING (m), item;
 CREATE VIEW aliased AS SELECT j.*, 's'::size FROM (part JOIN maker USING (m)) j (a, b);
-CREATE VIEW aliased_row AS SELECT to_json(j) FROM (maker a JOIN maker b USING (m, name)) j;
+CREATE VIEW aliased_row AS SELECT to_json(j), 's'::size FROM (maker a JOIN maker b USING (m, name)) j;
 
 ALTER TABLE item DROP spare;
 ALTER TABLE item ADD m int DEFAULT 7;
@@ -54,6 +55,7 @@ SELECT * FROM grouped;
 --> j json | count bigint
 --> {"id":1,"amount":10,"m":7} | 1
 --> {"id":2,"amount":null,"m":7} | 1
+SELECT * FROM by_key;
 SELECT * FROM pairs;
 --> key text | value jsonb
 --> amount | 10
@@ -93,9 +95,13 @@ CREATE VIEW listed (a, b) AS VALUES (1, 'x'), (2, 'y') ORDER BY column1 DESC LIM
 CREATE VIEW repeated (a, b) AS SELECT * FROM (SELECT 1 AS n, 2 AS n) s;
 CREATE VIEW sorted AS SELECT *, 's'::size FROM maker UNION SELECT 1, 'z', 'l' ORDER BY label LIMIT 1;
 CREATE VIEW shadowed AS SELECT -a AS a, a AS b FROM (VALUES (1)) x (a) FULL JOIN (VALUES (2)) y (a) USING (a) ORDER BY 2 LIMIT 1;
-CREATE VIEW constants AS SELECT 'item'::regclass::text AS a, 'size'::regtype::text AS b;
+CREATE VIEW constants AS SELECT 'item'::regclass::text AS a, 'size'::regtype::text AS b, '{part}'::regclass[]::text AS c;
+CREATE VIEW unnamed AS SELECT to_json(s), 's'::size FROM (SELECT 1, 2) s;
+CREATE VIEW as_written (j, a, b) AS SELECT to_json(s), * FROM (SELECT 1, 2) s;
+CREATE VIEW compared AS SELECT (id, m) < (SELECT 2, 1) AS is_less, (ROW(1, 'a')).f2::text FROM part;
+CREATE VIEW framed AS SELECT sum(m) OVER (ORDER BY id RANGE '2' PRECEDING), count(*) OVER (ORDER BY 1 ROWS '1' PRECEDING) FROM part;
 CREATE VIEW hidden AS WITH item AS (SELECT 1) SELECT id FROM public.item;
-SELECT pg_get_viewdef(name::regclass) FROM unnest('{repeated,sorted,constants,hidden}'::text[]) name;
+SELECT pg_get_viewdef(name::regclass) FROM unnest('{repeated,sorted,constants,hidden,framed}'::text[]) name;
 --> pg_get_viewdef text
 --> ' SELECT ('item'::regclass)::text AS a,\n    ('size'::regtype)::text AS b;'
 --> ' SELECT maker.code,\n    maker.label,\n    's'::size AS size\n   FROM maker\nUNION\n SELECT 1 AS code,\n    'z'::text AS label,\n    'l'::size AS size\n  ORDER BY 2\n LIMIT 1;'

@@ -147,11 +147,24 @@ function weightOf(type: SqlType, depth = 1): number {
 }
 
 export function bindField(binder: Binder, { operand, name, at }: Of<'field'>): Expression {
+  // (t).a is t.a, and does not use the rest of the row.
+  const column =
+    name === null ? undefined : rowOfName(binder, operand)?.fields.find((field) => field.name === name)
+  if (column !== undefined) return column.expression
   const record = binder.bind(operand)
   if (name === null) return record
   const index = fieldsOf(record, name, at).findIndex((field) => field.name === name)
   if (index === -1) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
   return fieldAt(record, index)
+}
+
+function rowOfName(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
+  const { scope } = binder
+  if (scope.inputs.environment.dialect !== 'postgres') return null
+  if (syntax.kind === 'star') return tableRow(scope, syntax)
+  const isRow = syntax.kind === 'column' && syntax.table === '' && binder.column(syntax) === null
+  const row = isRow ? rowNamed(scope, syntax.name) : null
+  return row?.isScalar ? null : row
 }
 
 /** The only field of a record that must not be taken apart. No column has this name. */

@@ -16,7 +16,7 @@ import { answerLines } from './scripts.ts'
 import { WireClient } from './wire-client.ts'
 
 const HOST = '127.0.0.1'
-const RELATIONS = `SELECT format('%I.%I', table_schema, table_name) FROM information_schema.tables
+const RELATIONS = `SELECT format('%I.%I', table_schema, table_name), table_type FROM information_schema.tables
   WHERE table_schema NOT IN ('pg_catalog', 'information_schema', 'system')`
 
 export interface RoundTripResult {
@@ -34,6 +34,8 @@ interface Probe {
   readonly text: string
   /** The definition that it tests. */
   readonly subject: string
+  /** It reads a table, whose rows come from Kvorum. They may have other times and random values than PostgreSQL's. */
+  readonly isStored?: boolean
 }
 
 /** Steps that either server refuses are left out. */
@@ -51,13 +53,15 @@ export async function roundTrip(
       withDatabase(postgres, async (theirs) => {
         const { probes, relations } = await create(steps, ours.client, theirs.client)
         const { stdout: dump } = await run('pg_dump', ['--no-owner', ours.url], '')
+        const [own, native] = await Promise.all([answersOf(ours, probes), answersOf(theirs, probes)])
+        const moved = probes.map(({ isStored }, at) => (isStored ? own : native)[at] ?? '')
+        const [here, there] = await Promise.all([
+          withDatabase(kvorum, (copy) => compare(dump, probes, own, copy)),
+          withDatabase(postgres, (copy) => compare(dump, probes, moved, copy)),
+        ])
         const differences = [
-          ...(await withDatabase(kvorum, (copy) => compare(dump, probes, ours, copy))).map(
-            (text) => `Kvorum: ${text}`,
-          ),
-          ...(await withDatabase(postgres, (copy) => compare(dump, probes, theirs, copy))).map(
-            (text) => `PostgreSQL: ${text}`,
-          ),
+          ...here.map((text) => `Kvorum: ${text}`),
+          ...there.map((text) => `PostgreSQL: ${text}`),
         ]
         return { relations, differences }
       }),
@@ -116,25 +120,31 @@ async function create(
   }
   const listed = await theirs.query(RELATIONS)
   assert.ok('rows' in listed)
-  const reads = listed.rows.map(([name]) => ({
+  const reads = listed.rows.map(([name, type]) => ({
+    isStored: type !== 'VIEW',
     text: `SELECT * FROM ${name}`,
     subject: queries.get(name) ?? '',
   }))
   return { probes: [...reads, ...probes], relations: reads.length }
 }
 
+async function answersOf({ client }: ScratchDatabase, probes: readonly Probe[]): Promise<string[]> {
+  const answers: string[] = []
+  for (const { text } of probes) answers.push(answerLines(text, await client.query(text)).join('\n'))
+  return answers
+}
+
 async function compare(
   dump: string,
   probes: readonly Probe[],
-  original: ScratchDatabase,
+  expected: readonly string[],
   copy: ScratchDatabase,
 ): Promise<string[]> {
   const { stderr } = await run('psql', ['-Xq', '--echo-errors', '-v', 'VERBOSITY=terse', copy.url], dump)
   const differences = stderr.split(/^(?=ERROR:)/m).filter((text) => text.startsWith('ERROR:'))
-  for (const { text, subject } of probes) {
-    const [before, after] = await Promise.all(
-      [original, copy].map(async ({ client }) => answerLines(text, await client.query(text)).join('\n')),
-    )
+  const found = await answersOf(copy, probes)
+  for (const [at, { text, subject }] of probes.entries()) {
+    const [before, after] = [expected[at], found[at]]
     // What could not be restored has been reported already.
     const isMissing = stderr.includes('ERROR:') && after === '--> error 42P01'
     if (before !== after && !isMissing)

@@ -3,7 +3,7 @@
 import type { CallSyntax } from '../../expression-binder/scope.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowSyntax } from '../../parser/query-syntax.ts'
-import { BOOLEAN, type SqlType } from '../../types/sql-type.ts'
+import { BOOLEAN, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
 import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { argumentTypes } from './operand-types.ts'
@@ -166,6 +166,14 @@ export function keyText({ build }: TermPrinter, given: PrintedTerm): TextLayout 
   return isEnclosed ? ['(', text, ')'] : text
 }
 
+/** The type of a frame offset that is written as a string. With the ORDER BY of another window, it stays a string. */
+function offsetType(printer: TermPrinter, { frame, order: [key] }: WindowSyntax): SqlType {
+  if (frame?.unit !== 'range') return { kind: 'bigint' }
+  const type = (key && printer.source.find(key.expression)?.type) ?? UNKNOWN
+  if (type.kind === 'real') return { kind: 'double' }
+  return ['date', 'time', 'timestamp', 'datetime'].includes(type.kind) ? { kind: 'interval' } : type
+}
+
 export function windowText(printer: TermPrinter, window: WindowSyntax): TextLayout {
   const { name, partition, order, frame } = window
   if (window.isReference) return quoteIdentifier(name)
@@ -173,7 +181,7 @@ export function windowText(printer: TermPrinter, window: WindowSyntax): TextLayo
   const bound = ({ side, offset }: FrameBound<ExpressionSyntax>): TextLayout => [
     side === 'current row'
       ? ''
-      : [offset === null ? 'UNBOUNDED' : printer.typed(offset, { kind: 'interval' }).text, ' '],
+      : [offset === null ? 'UNBOUNDED' : printer.typed(offset, offsetType(printer, window)).text, ' '],
     side.toUpperCase(),
   ]
   const parts: TextLayout[] = []

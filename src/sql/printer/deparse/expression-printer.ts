@@ -27,7 +27,7 @@ export interface PrintedQuery {
 
 /** What depends on the table or query around the expression. */
 export interface PrintScope {
-  column(syntax: Of<'column' | 'star'>): PrintedTerm
+  column(syntax: Of<'column' | 'star' | 'field'>): PrintedTerm
   star(syntax: Of<'star'>): NamedTerm[]
   subquery(query: QuerySyntax): PrintedQuery
 }
@@ -83,6 +83,9 @@ export class ExpressionPrinter implements TermPrinter {
     switch (syntax.kind) {
       case 'literal':
         return this.#literal(syntax)
+      // In a window or an aggregate, a number is no position.
+      case 'ordinal':
+        return build.constant(`${syntax.number}`, { kind: 'int' })
       case 'interval':
         return this.#interval(syntax)
       case 'column':
@@ -366,6 +369,8 @@ export class ExpressionPrinter implements TermPrinter {
 
   /** An element, a slice or a field. */
   #part(syntax: Of<'subscript' | 'field'>): PrintedTerm {
+    if (syntax.kind === 'field' && this.source.find(syntax.operand) === undefined)
+      return this.#scope.column(syntax)
     const whole = this.term(syntax.operand)
     const isNamed =
       syntax.operand.kind === 'field' || (whole.kind === 'column' && syntax.kind === 'subscript')

@@ -49,6 +49,8 @@ export class FromNames {
   readonly #bound: ReadonlyMap<SourceSyntax, SourceNames>
   readonly #stored: ReadonlyMap<number, ViewSource>
   readonly #rowNames: ReadonlySet<string>
+  /** The sources whose whole rows must keep the columns that the view knows. */
+  readonly #fixedRows = new Set<SourceSyntax>()
   readonly #columns = new Map<SourceSyntax, readonly AliasedColumn[]>()
   readonly #using = new Map<Join, readonly string[]>()
   readonly #merged = new Map<Expression, MergedColumn>()
@@ -62,18 +64,28 @@ export class FromNames {
   /** What the expression that is being printed can refer to, the innermost first. */
   #visible: readonly SourceSyntax[] = []
 
-  /** `bound` is what the binder has found for each part of a FROM clause, with joins after their sides. */
+  /**
+   * `bound` is what the binder has found for each part of a FROM clause, with joins after their sides.
+   * `grouped` are the tables whose primary keys a GROUP BY relies on.
+   */
   constructor(
     view: ViewDefinition,
     definitions: Definitions,
     text: BoundText,
     bound: ReadonlyMap<SourceSyntax, SourceNames>,
+    grouped: ReadonlySet<ViewInput | null>,
   ) {
     this.#definitions = definitions
     this.#text = text
     this.#bound = bound
     this.#stored = new Map(view.sources.map((source) => [source.at, source]))
     this.#rowNames = text.rowNames()
+    const fixed = [...bound.keys()].filter(
+      (source) => this.#rowNames.has(writtenName(source)) && !this.#storedOf(source)?.hasCurrentRow,
+    )
+    // The subquery that restores the columns of a table would hide its primary key.
+    for (const source of fixed.flatMap((each) => labeledIn(each, true)))
+      if (!grouped.has(this.inputOf(source))) this.#fixedRows.add(source)
     for (const source of [...bound.keys()].reverse())
       if (!this.#columns.has(source) && !this.#using.has(source as Join)) this.#name(source, NO_USING)
   }
@@ -106,7 +118,7 @@ export class FromNames {
   /** If the view reads whole rows of a table as they once were: the select list that restores them. */
   formerRowOf(source: SourceSyntax): readonly Omit<AliasedColumn, 'expression'>[] | null {
     const [stored, input] = [this.#storedOf(source), this.inputOf(source)]
-    if (!stored || !input || stored.hasCurrentRow || !this.#rowNames.has(writtenName(source))) return null
+    if (!stored || !input || !this.#fixedRows.has(source)) return null
     const now = new Map(sourceColumns(input).map(({ id, name }) => [id, name]))
     const kept = stored.columns.filter(({ id }) => now.has(id))
     const list = kept.map(({ id, name }) => ({ name, ownName: now.get(id) as string }))
@@ -142,7 +154,12 @@ export class FromNames {
 
   /** The visible source that has a column, and the column's name there. */
   ownerOf(column: Expression): { readonly source: SourceSyntax; readonly name: string } | undefined {
-    return this.#owners.get(column)?.find(({ source }) => this.#visible.includes(source))
+    const owner = this.#owners.get(column)?.find(({ source }) => this.#visible.includes(source))
+    if (owner === undefined || !this.#fixedRows.has(owner.source)) return owner
+    // Names repeat only in a whole row, and then only a star can select them.
+    return this.columnsOf(owner.source).filter(({ name }) => name === owner.name).length > 1
+      ? unprintable()
+      : owner
   }
 
   mergedAs(column: Expression): MergedColumn | undefined {
@@ -165,7 +182,9 @@ export class FromNames {
   #name(source: SourceSyntax, around: UsingNames): readonly FromColumn[] {
     if (source.kind === 'join' && source.alias === '') return this.#join(source, around)
     const own = source.kind === 'join' ? this.#join(source, NO_USING) : this.#ownColumns(source)
-    const isFormer = this.formerRowOf(source) !== null
+    // Aliases would rename the fields of a subquery that stands for a table, unless a join has the row.
+    const isFormer = this.formerRowOf(source) !== null && this.#rowNames.has(writtenName(source))
+    const mayRepeat = this.#fixedRows.has(source) && this.inputOf(source) === null
     const written = new Map<Expression | null, string | undefined>(
       this.starOf(source).map(({ expression }, at) => [
         expression,
@@ -180,6 +199,7 @@ export class FromNames {
       const name =
         around.required.get(expression) ?? this.#choose(written.get(expression) ?? column.name, taken)
       column.name = name
+      if (mayRepeat) taken.delete(name)
       if (expression !== null)
         this.#owners.set(expression, [...(this.#owners.get(expression) ?? []), { source, name }])
     }

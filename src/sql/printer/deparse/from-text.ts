@@ -33,12 +33,13 @@ export class FromPrinter {
   }
 
   /** A column, or a whole row. */
-  reference(syntax: Extract<ExpressionSyntax, { readonly kind: 'column' | 'star' }>): PrintedTerm {
+  reference(syntax: Extract<ExpressionSyntax, { readonly kind: 'column' | 'star' | 'field' }>): PrintedTerm {
     const bound = this.#printer.source.bound(syntax)
     const { type } = bound
     if (syntax.kind === 'star') return this.#row(this.#names.sourceNamed(syntax) ?? unprintable(), type)
     const column = this.#column(bound)
     if (column !== null) return column
+    if (syntax.kind === 'field') return unprintable()
     if (bound.kind !== 'column')
       return this.#row(this.#names.sourceNamed({ table: syntax.name }) ?? unprintable(), type)
     // It is a system column, or one of VALUES.

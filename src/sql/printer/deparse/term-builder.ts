@@ -70,13 +70,24 @@ export class TermBuilder {
   typed(term: PrintedTerm, type: SqlType = TEXT): PrintedTerm {
     const { literal } = term
     if (literal === undefined || type.kind === 'unknown') return term
-    if (literal !== null && type.kind === 'oid')
-      return this.constant(this.style.object(literal, type, this.#inputs.environment), type)
+    if (literal !== null && hasKind(type, 'oid')) return this.constant(this.#objectNames(literal, type), type)
     const isVerbatim = (type.kind === 'text' && type.variant !== 'jsonpath') || type.kind === 'enum'
     if (literal === null || isVerbatim) return this.constant(literal, type)
     const { timeZone, literalZone = timeZone } = this.#inputs.environment
     const base = baseOf(type)
     return this.constant(postgresText(readPostgresText(literal, base, literalZone), base, timeZone), base)
+  }
+
+  #objectNames(literal: string, type: SqlType): string {
+    if (type.kind !== 'array') return this.style.object(literal, type, this.#inputs.environment)
+    if (type.variant !== undefined) return literal
+    const texts: SqlType = { kind: 'array', element: TEXT }
+    const names = readPostgresText(literal, texts, 'UTC') as readonly (string | null)[]
+    return postgresText(
+      names.map((name) => name && this.#objectNames(name, type.element)),
+      texts,
+      'UTC',
+    )
   }
 
   /** An implicit cast. */

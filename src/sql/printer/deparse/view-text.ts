@@ -4,6 +4,7 @@ import type { Meter } from '../../../protocol/cost-meter.ts'
 import { bindStatement } from '../../binder/bind-query.ts'
 import { outputName } from '../../binder/select-list.ts'
 import type { SourceNames } from '../../binder/source-names.ts'
+import { bindStoredView } from '../../binder/stored-view.ts'
 import { type ViewInput, viewText } from '../../binder/view-inputs.ts'
 import { CHARACTER_COST, viewEnvironment } from '../../binder/views.ts'
 import type { SqlEnvironment } from '../../environment.ts'
@@ -55,7 +56,16 @@ export function printView(
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }
-  return text ?? ` ${viewText(reader.definitions, view)}`
+  return text ?? ` ${writtenText(view, reader, meter)}`
+}
+
+/** A dump has no list of a view's columns, so the query itself must give them their names. */
+function writtenText(view: ViewDefinition, { definitions, environment }: ViewReader, meter?: Meter): string {
+  const text = viewText(definitions, view)
+  const names = view.columns.map(({ name }) => name)
+  const bound = bindStoredView(view, definitions, environment, meter)
+  if (bound instanceof SqlFailure || bound.columns.every(({ name }, at) => name === names[at])) return text
+  return `SELECT * FROM (${text}) ${quoteIdentifier(view.name)}${nameList(names)}`
 }
 
 /** What the user of a query expects of its columns. */
@@ -69,7 +79,7 @@ interface Output {
 }
 
 interface Item extends NamedTerm {
-  /** As a key, its text would refer to another item, so its position is printed. */
+  /** As a key, its text could refer to another item, so its position is printed. */
   readonly isShadowed: boolean
 }
 
@@ -102,17 +112,19 @@ class ViewPrinter {
     )
     const { namespace, sources } = view
     const bound = new Map<SourceSyntax, SourceNames>()
+    const grouped = new Set<ViewInput>()
     const context = { definitions, namespace, inputs: this.#source.inputs, rowsOf: () => 0, isInView: true }
     bindStatement(
       query,
       {
         ...context,
         onSource: (syntax, names) => bound.set(syntax, names),
+        onGroupedByKey: (table) => grouped.add(table),
         onSetOperation: (body, types) => this.#types.set(body, types),
       },
       (name) => sources.find(({ at }) => at === name.at) ?? unprintable(),
     )
-    this.#names = new FromNames(view, definitions, this.#source, bound)
+    this.#names = new FromNames(view, definitions, this.#source, bound, grouped)
     this.#printer = new ExpressionPrinter(this.#source, style, {
       column: (syntax) => this.#from.reference(syntax),
       star: (syntax) => this.#from.star(this.#names.sourceNamed(syntax) ?? unprintable()),
@@ -263,13 +275,16 @@ class ViewPrinter {
     const positions = new Map<TextLayout, number>(
       all.map(({ name }, at) => [quoteIdentifier(names?.[at] ?? name), at]),
     )
-    const earlier = new Set<string>()
-    return all.map(({ term, name }, at) => {
-      // Grouping sets tell equal items apart.
-      const text = groupingSets === null ? `${at}` : (render(term.text) ?? unprintable())
+    // Grouping sets tell equal items apart.
+    const counts = new Map<string | undefined, number>()
+    const texts = (groupingSets === null ? [] : all).map(({ term }) => {
+      const text = render(term.text) ?? unprintable()
       this.#source.inputs.meter.charge(CHARACTER_COST * text.length)
-      const isShadowed = earlier.has(text) || (positions.get(term.text) ?? at) !== at
-      earlier.add(text)
+      counts.set(text, (counts.get(text) ?? 0) + 1)
+      return text
+    })
+    return all.map(({ term, name }, at) => {
+      const isShadowed = (counts.get(texts[at]) ?? 0) > 1 || (positions.get(term.text) ?? at) !== at
       return { name, term: this.#printer.build.typed(term, types?.[at]), isShadowed }
     })
   }
