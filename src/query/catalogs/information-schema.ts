@@ -108,6 +108,9 @@ function* views(objects: CatalogObjects): Generator<RowParts> {
     if (kind === 'v')
       yield {
         ...named(objects, 'table', namespace, name),
+        is_trigger_updatable: 'NO',
+        is_trigger_deletable: 'NO',
+        is_trigger_insertable_into: 'NO',
         view_definition: lookup.viewText(oid, false),
         ...fixed,
       }

@@ -56,6 +56,9 @@ SELECT * FROM grouped;
 --> {"id":1,"amount":10,"m":7} | 1
 --> {"id":2,"amount":null,"m":7} | 1
 SELECT * FROM by_key;
+--> qty integer | to_json json
+--> 10 | {"id":1,"amount":10,"m":7}
+--> NULL | {"id":2,"amount":null,"m":7}
 SELECT * FROM pairs;
 --> key text | value jsonb
 --> amount | 10
@@ -87,6 +90,8 @@ SELECT to_json(s) FROM (SELECT i.*::item AS a, q.*::record AS b FROM item i, (SE
 --> to_json json
 --> {"a":{"id":1,"amount":10,"m":7},"b":{"n":1}}
 --> {"a":{"id":2,"amount":null,"m":7},"b":{"n":1}}
+CREATE VIEW typed AS SELECT item FROM item;
+--> refused
 CREATE VIEW copied AS SELECT 5 AS n INTO other;
 --> error 0A000
 
@@ -100,10 +105,13 @@ CREATE VIEW unnamed AS SELECT to_json(s), 's'::size FROM (SELECT 1, 2) s;
 CREATE VIEW as_written (j, a, b) AS SELECT to_json(s), * FROM (SELECT 1, 2) s;
 CREATE VIEW compared AS SELECT (id, m) < (SELECT 2, 1) AS is_less, (ROW(1, 'a')).f2::text FROM part;
 CREATE VIEW framed AS SELECT sum(m) OVER (ORDER BY id RANGE '2' PRECEDING), count(*) OVER (ORDER BY 1 ROWS '1' PRECEDING) FROM part;
+CREATE VIEW among AS SELECT 1 = ANY ((SELECT ARRAY[1, 2])::int[]) AS found;
 CREATE VIEW hidden AS WITH item AS (SELECT 1) SELECT id FROM public.item;
-SELECT pg_get_viewdef(name::regclass) FROM unnest('{repeated,sorted,constants,hidden,framed}'::text[]) name;
+SELECT pg_get_viewdef(name::regclass) FROM unnest('{repeated,sorted,constants,hidden,framed,among}'::text[]) name;
 --> pg_get_viewdef text
---> ' SELECT ('item'::regclass)::text AS a,\n    ('size'::regtype)::text AS b;'
+--> ' SELECT ('item'::regclass)::text AS a,\n    ('size'::regtype)::text AS b,\n    ('{part}'::regclass[])::text AS c;'
+--> ' SELECT (1 = ANY (( SELECT ARRAY[1, 2] AS \"array\")::integer[])) AS found;'
 --> ' SELECT maker.code,\n    maker.label,\n    's'::size AS size\n   FROM maker\nUNION\n SELECT 1 AS code,\n    'z'::text AS label,\n    'l'::size AS size\n  ORDER BY 2\n LIMIT 1;'
 --> ' SELECT s.n AS a,\n    s.n_1 AS b\n   FROM ( SELECT 1 AS n,\n            2 AS n) s(n, n_1);'
+--> ' SELECT sum(part.m) OVER (ORDER BY part.id RANGE '2'::bigint PRECEDING) AS sum,\n    count(*) OVER (ORDER BY 1::integer ROWS '1'::bigint PRECEDING) AS count\n   FROM part;'
 --> ' WITH item AS (\n         SELECT 1 AS \"?column?\"\n        )\n SELECT item.id\n   FROM public.item;'

@@ -46,6 +46,7 @@ export function defineView(
     )
   const bound = bindText(statement, context, false)
   const { columns, sources, dependsOn, typed } = withCurrentRows(bound, statement, context) ?? bound
+  refuseTableRows(bound)
   const named = withNames(columns, statement, context.environment)
   checkNesting(context.definitions, sources, replaced, statement.view.at)
   return {
@@ -153,6 +154,15 @@ function bindText(
     if (!(error instanceof SqlFailure) || error.at < 0) throw error
     throw new SqlFailure(error.code, error.values, textAt + error.at)
   }
+}
+
+/** PostgreSQL allows such a column, because there it has the type of its table instead of `record`. */
+function refuseTableRows({ columns, sources }: BoundViewText): void {
+  const namesOf = (list: readonly { readonly name: string }[]): string =>
+    list.map(({ name }) => name).join('\0')
+  const { type } = columns.find((column) => column.type.kind === 'record') ?? {}
+  if (type?.kind === 'record' && sources.some((source) => namesOf(source.columns) === namesOf(type.fields)))
+    throw new SqlFailure('NOT_SUPPORTED', ['a whole row as a column of a view', 'convert it with to_jsonb()'])
 }
 
 function withNames(

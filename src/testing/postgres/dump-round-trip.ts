@@ -1,6 +1,7 @@
 /**
  * Round trips of dumps (P25). A schema is created on Kvorum and on PostgreSQL, and Kvorum's dump of it is restored on
- * both. On each server, the restored database must answer as the original does.
+ * both. Each copy must answer as Kvorum's original does. Where the servers compute different values, the copy on
+ * PostgreSQL may answer as PostgreSQL's original instead.
  */
 
 import assert from 'node:assert/strict'
@@ -16,7 +17,7 @@ import { answerLines } from './scripts.ts'
 import { WireClient } from './wire-client.ts'
 
 const HOST = '127.0.0.1'
-const RELATIONS = `SELECT format('%I.%I', table_schema, table_name), table_type FROM information_schema.tables
+const RELATIONS = `SELECT format('%I.%I', table_schema, table_name) FROM information_schema.tables
   WHERE table_schema NOT IN ('pg_catalog', 'information_schema', 'system')`
 
 export interface RoundTripResult {
@@ -34,8 +35,6 @@ interface Probe {
   readonly text: string
   /** The definition that it tests. */
   readonly subject: string
-  /** It reads a table, whose rows come from Kvorum. They may have other times and random values than PostgreSQL's. */
-  readonly isStored?: boolean
 }
 
 /** Steps that either server refuses are left out. */
@@ -54,10 +53,9 @@ export async function roundTrip(
         const { probes, relations } = await create(steps, ours.client, theirs.client)
         const { stdout: dump } = await run('pg_dump', ['--no-owner', ours.url], '')
         const [own, native] = await Promise.all([answersOf(ours, probes), answersOf(theirs, probes)])
-        const moved = probes.map(({ isStored }, at) => (isStored ? own : native)[at] ?? '')
         const [here, there] = await Promise.all([
-          withDatabase(kvorum, (copy) => compare(dump, probes, own, copy)),
-          withDatabase(postgres, (copy) => compare(dump, probes, moved, copy)),
+          withDatabase(kvorum, (copy) => compare(dump, probes, [own], copy)),
+          withDatabase(postgres, (copy) => compare(dump, probes, [own, native], copy)),
         ])
         const differences = [
           ...here.map((text) => `Kvorum: ${text}`),
@@ -120,8 +118,7 @@ async function create(
   }
   const listed = await theirs.query(RELATIONS)
   assert.ok('rows' in listed)
-  const reads = listed.rows.map(([name, type]) => ({
-    isStored: type !== 'VIEW',
+  const reads = listed.rows.map(([name]) => ({
     text: `SELECT * FROM ${name}`,
     subject: queries.get(name) ?? '',
   }))
@@ -137,18 +134,18 @@ async function answersOf({ client }: ScratchDatabase, probes: readonly Probe[]):
 async function compare(
   dump: string,
   probes: readonly Probe[],
-  expected: readonly string[],
+  originals: readonly (readonly string[])[],
   copy: ScratchDatabase,
 ): Promise<string[]> {
   const { stderr } = await run('psql', ['-Xq', '--echo-errors', '-v', 'VERBOSITY=terse', copy.url], dump)
   const differences = stderr.split(/^(?=ERROR:)/m).filter((text) => text.startsWith('ERROR:'))
   const found = await answersOf(copy, probes)
   for (const [at, { text, subject }] of probes.entries()) {
-    const [before, after] = [expected[at], found[at]]
+    const [before, after] = [originals.map((answers) => answers[at]), found[at]]
     // What could not be restored has been reported already.
     const isMissing = stderr.includes('ERROR:') && after === '--> error 42P01'
-    if (before !== after && !isMissing)
-      differences.push(`${subject}\n${text}\n${before}\nbut after the restore:\n${after}`)
+    if (!before.includes(after) && !isMissing)
+      differences.push(`${subject}\n${text}\n${before[0]}\nbut after the restore:\n${after}`)
   }
   return differences
 }

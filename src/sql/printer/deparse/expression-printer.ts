@@ -155,7 +155,12 @@ export class ExpressionPrinter implements TermPrinter {
         const { text } = this.#scope.subquery(syntax.query)
         const opening = { exists: '(EXISTS (', subquery: '(', 'array query': 'ARRAY(' }[syntax.kind]
         const closing = syntax.kind === 'exists' ? '))' : ')'
-        return { kind: 'test', type: this.source.find(syntax)?.type ?? TEXT, text: [opening, text, closing] }
+        return {
+          kind: 'test',
+          type: this.source.find(syntax)?.type ?? TEXT,
+          text: [opening, text, closing],
+          isSubquery: syntax.kind === 'subquery',
+        }
       }
       default:
         return unprintable()

@@ -166,8 +166,10 @@ export class TermBuilder {
     const element = array.type.kind === 'array' ? array.type.element : UNKNOWN
     const [own = TEXT, other = TEXT] = operatorTypes(symbol, [left.type, element], this.#inputs)
     const right = this.coerced(array, { kind: 'array', element: other })
+    // Without a cast, a subquery that returns the array would be read as ANY (SELECT …).
+    const label = right.isSubquery === true ? `::${this.style.type(right.type)}` : ''
     const opening = ` ${symbol} ${quantifier.toUpperCase()} (`
-    return this.operation('quantified', [this.coerced(left, own), opening, right, ')'])
+    return this.operation('quantified', [this.coerced(left, own), opening, right, label, ')'])
   }
 }
 

@@ -35,6 +35,8 @@ export interface PrintedTerm {
   readonly columnName?: string
   /** Of a whole row: the name of its type. */
   readonly rowType?: string
+  /** It is a scalar subquery. */
+  readonly isSubquery?: boolean
   /** Of a cast. */
   readonly operand?: PrintedTerm
   readonly isImplicit?: boolean
