@@ -75,3 +75,35 @@ SELECT s AS a, s AS b FROM t WHERE id = 1 GROUP BY ROLLUP (b);
 --> b | b
 WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT 2 LIMIT (SELECT n FROM r)) SELECT n FROM r;
 --> error 0A000
+SELECT unnest(ARRAY[id]) x, unnest(ARRAY[id]) y FROM t WHERE id = 1 GROUP BY CUBE (x, y);
+--> x integer | y integer
+--> 1 | 1
+--> 1 | NULL
+--> NULL | 1
+--> NULL | NULL
+SELECT (SELECT FROM t LIMIT 1);
+--> error 42601
+SELECT ROW() < ROW();
+--> error 0A000
+SELECT id, ROW(t.*) = ROW(t.*) a, ROW(t.*) < ROW(3::bigint, 'a') b, ROW(t.*) IS DISTINCT FROM ROW(3, NULL) c FROM t;
+--> id integer | a boolean | b boolean | c boolean
+--> 1 | t | t | t
+--> 2 | t | t | t
+--> 3 | NULL | NULL | f
+SELECT ROW(t.*) = ROW(1) FROM t;
+--> error 42601
+CREATE VIEW ranges AS SELECT (id, s) BETWEEN (2, 'A') AND (3, 'z') a, (id, s) NOT BETWEEN SYMMETRIC (3, 'z') AND (1.5, '') b FROM t;
+DO $$ BEGIN EXECUTE 'CREATE VIEW printed AS ' || pg_get_viewdef('ranges'); END $$;
+TABLE ranges UNION ALL TABLE printed;
+--> a boolean | b boolean
+--> NULL | NULL
+--> NULL | NULL
+--> f | t
+--> f | t
+--> t | f
+--> t | f
+SELECT exists at FROM (SELECT 1 AS exists) x;
+--> at integer
+--> 1
+SELECT unnest(ARRAY[1]) OVER ();
+--> error 42809

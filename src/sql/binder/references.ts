@@ -3,17 +3,17 @@
  * and HAVING a table column takes precedence over an output name; elsewhere it is the other way round.
  */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { SortDirection } from '../executor/pipeline/row-order.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
 import { bind } from '../expression-binder/bind.ts'
 import { orderBy } from '../expression-binder/bind-call.ts'
-import { resolveUnknown } from '../expression-binder/coerce.ts'
+import { castTo, resolveUnknown } from '../expression-binder/coerce.ts'
 import { isSameExpression, matchByValue } from '../expression-binder/conditions.ts'
 import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
 import type { Value } from '../types/value.ts'
 import type { AggregateList } from './grouping.ts'
@@ -41,7 +41,7 @@ export function groupKey(
 
 /**
  * In PostgreSQL, equal items that GROUP BY names separately are different keys, and a grouping set may have only one
- * of them. Keys are identified by their expressions here, so each repetition gets another spelling of its value.
+ * of them. Keys are identified by their expressions here, so each repetition gets one more cast to its own type.
  */
 export function withSeparateKeys(
   listed: readonly PlannedItem[],
@@ -69,12 +69,9 @@ export function withSeparateKeys(
     const repeats = keys.filter((key) => matchByValue([key], [item.expression], inputs))
     keys.push(item.expression)
     if (repeats.length === 0) return item
+    if (repeats.length > limits.sqlNesting) throw new SqlFailure('TOO_DEEP', [`${limits.sqlNesting}`])
     chargeNodes(inputs, repeats.length)
-    const args = [
-      item.expression,
-      ...repeats.map((): Expression => ({ kind: 'constant', type, value: null })),
-    ]
-    const expression: Expression = { kind: 'call', type, function: FUNCTION.coalesce, args }
+    const expression = repeats.reduce((inner) => castTo(inner, type), item.expression)
     return { ...item, expression, untyped: expression }
   })
 }

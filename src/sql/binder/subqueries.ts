@@ -35,9 +35,9 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
   if (syntax.kind === 'array') return bindArray(syntax, environment)
   if (syntax.kind === 'scalar' || syntax.kind === 'exists') {
     const { query } = statement.bindQuery(syntax.query, environment)
-    const [first, second] = query.columns
+    const [first] = query.columns
     const isScalar = syntax.kind === 'scalar'
-    if (isScalar && second !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
+    if (isScalar && query.columns.length !== 1) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
     const subquery = { kind: syntax.kind, comparison: 0, operands: 0, query }
     return callOf(statement, subquery, [], isScalar && first !== undefined ? first.type : BOOLEAN, syntax)
   }

@@ -21,6 +21,7 @@ import type { CallSyntax, NameScope } from '../expression-binder/scope.ts'
 import { bindArgument } from '../expression-binder/whole-row.ts'
 import { signature } from '../functions/function.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { isSetReturning } from '../functions/set-returning.ts'
 import type {
   ExpressionSyntax,
   FrameBound,
@@ -196,11 +197,13 @@ function invalid(message: string, at: number): SqlFailure {
 
 function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'frame' | 'column'> {
   const { name, filter, at } = syntax
+  const { dialect } = scope.inputs.environment
   const functions = windowFunctionsNamed(name)
   const callees: readonly WindowCall['callee'][] =
-    functions.length > 0 ? functions : aggregatesNamed(name, scope.inputs.environment.dialect)
-  if (callees.length === 0 && functionsNamed(name).length > 0)
-    throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
+    functions.length > 0 ? functions : aggregatesNamed(name, dialect)
+  const isFunction =
+    functionsNamed(name, dialect).length > 0 || (dialect === 'postgres' && isSetReturning(name, dialect))
+  if (callees.length === 0 && isFunction) throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
   for (const [isPresent, what] of [
     [syntax.isDistinct, 'DISTINCT in a window function'],
     [syntax.isWithinGroup, 'WITHIN GROUP in a window function'],

@@ -7,18 +7,17 @@ import { functionOf } from '../functions/function-table.ts'
 import { listOf } from '../functions/json-path.ts'
 import { membersOf, rootSpan } from '../functions/json-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import { isExpanded } from '../parser/walk.ts'
 import { typeText } from '../types/print.ts'
 import { BOOLEAN, type TypeKind, UNKNOWN } from '../types/sql-type.ts'
+import { bindList } from './bind-containers.ts'
 import { coerceForComparison, dialectOf, isRowIndependent } from './call.ts'
 import { bindOperands } from './classic-json.ts'
 import { condition, resolveUnknown, STRUCTURED } from './coerce.ts'
 import { assume, isArrayParameter } from './inputs.ts'
 import { compareLocal } from './local-comparison.ts'
+import { chargeCopies } from './plan-size.ts'
 import { comparedLists } from './postgres-comparison.ts'
 import type { Binder } from './scope.ts'
-
-type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
 
 export const comparisonNumbers: ReadonlyMap<string, number> = new Map([
   ['=', FUNCTION.equal],
@@ -59,7 +58,8 @@ export function bindComparison(
   right: ExpressionSyntax,
   at: number,
 ): Expression {
-  if (isRowList(left) && isRowList(right)) return compareRows(binder, number, left, right, at)
+  if (left.kind === 'row' && right.kind === 'row')
+    return compareRows(binder, number, bindList(binder, left.items), bindList(binder, right.items), at)
   if (left.kind === 'row' && right.kind === 'subquery' && number !== FUNCTION.isDistinct) {
     return binder.subquery({ kind: 'row', operand: left, comparison: number, query: right.query, at })
   }
@@ -70,11 +70,6 @@ export function bindComparison(
 /** Like compare(), but the result may be any equivalent condition. */
 export function comparisonOf(...args: Parameters<typeof compare>): Expression {
   return compareLocal(...args) ?? compare(...args)
-}
-
-/** Two lists are compared item by item, unless the number of their items depends on a table. */
-function isRowList(syntax: ExpressionSyntax): syntax is RowSyntax {
-  return syntax.kind === 'row' && !syntax.items.some(isExpanded)
 }
 
 export function compare(
@@ -93,18 +88,17 @@ export function compare(
 function compareRows(
   binder: Binder,
   number: number,
-  left: RowSyntax,
-  right: RowSyntax,
+  left: readonly Expression[],
+  right: readonly Expression[],
   at: number,
 ): Expression {
-  if (left.items.length !== right.items.length) throw new SqlFailure('ROWS_DIFFER', [], at)
-  const pairs = left.items.map((item, i): [Expression, Expression] => [
-    binder.bind(item),
-    binder.bind(right.items[i] as ExpressionSyntax),
-  ])
+  if (left.length !== right.length) throw new SqlFailure('ROWS_DIFFER', [], at)
+  const pairs = left.map((item, i) => [item, right[i] as Expression] as const)
   const each = (by: number): Expression[] => pairs.map(([a, b]) => compare(binder, by, a, b, at))
   if (number === FUNCTION.equal) return joined(FUNCTION.and, each(number))
   if (number === FUNCTION.notEqual || number === FUNCTION.isDistinct) return joined(FUNCTION.or, each(number))
+  if (pairs.length === 0)
+    throw new SqlFailure('NOT_SUPPORTED', ['an ordering comparison of empty rows', ''], at)
   if (pairs.length > ORDERED_MAX) {
     throw new SqlFailure(
       'NOT_SUPPORTED',
@@ -125,6 +119,25 @@ function compareRows(
     result = condition(FUNCTION.or, [compare(binder, first, a, b, at), rest])
   }
   return result as Expression
+}
+
+/** (a, b) BETWEEN (1, 2) AND (3, 4), without its NOT. Returns null unless all three are written as rows. */
+export function bindRowBetween(
+  binder: Binder,
+  { operand, low, high, isSymmetric, at }: Extract<ExpressionSyntax, { readonly kind: 'between' }>,
+): Expression | null {
+  if (operand.kind !== 'row' || low.kind !== 'row' || high.kind !== 'row') return null
+  const [value = [], first = [], second = []] = [operand, low, high].map(({ items }) =>
+    bindList(binder, items),
+  )
+  const copy = (row: readonly Expression[]): Expression[] => row.map((field) => binder.copy(field, at))
+  const within = (from: readonly Expression[], to: readonly Expression[]): Expression =>
+    condition(FUNCTION.and, [
+      compareRows(binder, FUNCTION.greaterOrEqual, copy(value), from, at),
+      compareRows(binder, FUNCTION.lessOrEqual, copy(value), to, at),
+    ])
+  const found = within(first, second)
+  return isSymmetric ? condition(FUNCTION.or, [found, within(copy(second), copy(first))]) : found
 }
 
 /** An empty AND is true, and an empty OR is false. */
@@ -151,16 +164,20 @@ function isIn(
   items: readonly ExpressionSyntax[],
   at: number,
 ): Expression {
+  const { inputs } = binder.scope
   if (operand.kind === 'row') {
-    return joined(
-      FUNCTION.or,
-      items.map((item) => bindComparison(binder, FUNCTION.equal, operand, item, at)),
-    )
+    const comparisons = items.map((item) => {
+      const before = inputs.bound.nodes
+      const comparison = bindComparison(binder, FUNCTION.equal, operand, item, at)
+      // The operand is bound again for each item, which the length of the text covers only if its fields are plain.
+      chargeCopies(inputs, Math.max(inputs.bound.nodes - before - 2 * operand.items.length, 0))
+      return comparison
+    })
+    return joined(FUNCTION.or, comparisons)
   }
   const value = binder.bind(operand)
   const list = items.map((item) => binder.bind(item))
   refuseArrays(binder, value, list)
-  const { inputs } = binder.scope
   const isPostgres = dialectOf([value, ...list], inputs) === 'postgres'
   const lists = isPostgres ? comparedLists(value, list, isRowIndependent, at, inputs) : [list]
   const conditions = lists.map((each, i) => {

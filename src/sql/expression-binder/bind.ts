@@ -20,6 +20,7 @@ import {
   bindComparison,
   bindIn,
   bindQuantified,
+  bindRowBetween,
   compare,
   comparisonNumbers,
   comparisonOf,
@@ -295,7 +296,10 @@ class ExpressionBinder implements Binder {
     return callOperator(operator, bindOperands(this, operator, left, right), at, this.scope.inputs)
   }
 
-  #between({ operand, low, high, isSymmetric, isNegated, at }: Of<'between'>): Expression {
+  #between(syntax: Of<'between'>): Expression {
+    const { operand, low, high, isSymmetric, isNegated, at } = syntax
+    const ofRows = this.#isPostgres ? bindRowBetween(this, syntax) : null
+    if (ofRows !== null) return isNegated ? negated(ofRows) : ofRows
     const value = this.bind(operand)
     if (isSymmetric) {
       const found = this.#betweenAny(value, this.bind(low), this.bind(high), at)

@@ -146,13 +146,18 @@ function parseArguments(reader: TokenReader): {
   if (reader.take('*')) return { args: [{ kind: 'star', table: '', at }], isDistinct: false, order: [] }
   const isDistinct = reader.take('distinct')
   if (!isDistinct) reader.take('all')
+  const args = parseArgumentList(reader)
+  return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
+}
+
+export function parseArgumentList(reader: TokenReader): readonly ExpressionSyntax[] {
   const args: ExpressionSyntax[] = []
   do {
     if (reader.word === 'variadic') reader.unsupported('VARIADIC')
     args.push(reader.expression())
     if (reader.word === '=>' || reader.word === ':=') reader.unsupported('a named argument')
   } while (reader.take(','))
-  return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
+  return args
 }
 
 /** The parameters of a function in their order, with their defaults. */
@@ -242,7 +247,7 @@ function parseFrame(reader: TokenReader): WindowFrame<ExpressionSyntax> {
 
 function parseFrameBound(reader: TokenReader): FrameBound<ExpressionSyntax> {
   if (reader.takeAll('current row')) return CURRENT_ROW
-  const offset = reader.take('unbounded') ? null : reader.expression()
+  const offset = reader.peek() !== '.' && reader.take('unbounded') ? null : reader.expression()
   return { side: reader.expectOne(['preceding', 'following']) as 'preceding' | 'following', offset }
 }
 

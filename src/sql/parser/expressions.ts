@@ -81,7 +81,7 @@ export function parseExpression(
       : precedenceOf(reader.word, reader.kind === SYMBOL)
     if (level === 0 || level < lowest || (isRestricted && !isRestrictedOperator(reader, level))) break
     if (reader.word === 'not' && !LIKE_WORDS.includes(reader.peek())) break
-    if (reader.word === 'similar' && reader.dialect === 'postgres' && reader.peek() !== 'to') break
+    if (reader.dialect === 'postgres' && isPlainWord(reader)) break
     if (level === nonAssociative) reader.fail('comparisons cannot be chained; add parentheses')
     left = parseNext(reader, left, level, isRestricted)
     nonAssociative = isOpen(left, level) ? level : 0
@@ -90,6 +90,12 @@ export function parseExpression(
   }
   reader.leave(links)
   return left
+}
+
+/** Whether a word that could begin an operator does not, as in SELECT now() at FROM t. */
+function isPlainWord(reader: TokenReader): boolean {
+  if (reader.word === 'similar') return reader.peek() !== 'to'
+  return reader.word === 'at' && reader.peek() !== 'time' && reader.peek() !== 'local'
 }
 
 function isQualifiedOperator(reader: TokenReader): boolean {

@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isFunctionWord, STANDARD_FUNCTIONS } from '../names/keywords.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
+import { isFunctionCall, isSpecialCall, parseArgumentList } from './calls.ts'
 import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'
 import { TEMPORARY_PREFIX } from './routines.ts'
@@ -90,6 +91,11 @@ function parseSource(reader: TokenReader): SourceSyntax {
     return parseFunction(reader, TEMPORARY_PREFIX)
   if (reader.dialect === 'classic' && reader.takeAll('vector_search (')) return parseVectorSearch(reader, at)
   if (isCallNext(reader)) return parseFunction(reader)
+  const isKeywordCall =
+    isSpecialCall(reader) || (reader.peek() === '(' && (reader.is('cast') || isFunctionCall(reader)))
+  // A table named "user" without its quotes is far more likely than a call, and gets the better hint below.
+  if (isKeywordCall && reader.dialect === 'postgres' && !reader.is('user'))
+    reader.unsupported(`${reader.word.toUpperCase()} in FROM`, 'put it in the select list of a subquery')
   if (isLateral) reader.fail(AFTER_LATERAL)
   reader.take('only')
   const table = reader.qualified()
@@ -108,7 +114,7 @@ function parseFunction(reader: TokenReader, prefix = ''): SourceSyntax {
   const { at } = reader
   const name = prefix + reader.anyName().text
   reader.expect('(')
-  const args = reader.word === ')' ? [] : reader.expressions()
+  const args = reader.word === ')' ? [] : parseArgumentList(reader)
   reader.expect(')')
   const hasOrdinality = reader.takeAll('with ordinality')
   const hasAlias = reader.take('as') || reader.isName()

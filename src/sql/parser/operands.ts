@@ -109,7 +109,8 @@ function parseWord(reader: TokenReader): ExpressionSyntax {
       if (word === 'cast' || reader.peek() === '(') return parseCast(reader)
       break
     case 'exists':
-      return parseExists(reader)
+      if (reader.dialect === 'classic' || reader.peek() === '(') return parseExists(reader)
+      break
     case 'array':
       return parseArray(reader)
     case 'row':
