@@ -51,6 +51,7 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
   if (items.length !== given.length) {
     throw new SqlFailure('SUBQUERY_COLUMNS', [items.length > given.length ? 'many' : 'few'], at)
   }
+  if (given.length === 0) throw new SqlFailure('NOT_SUPPORTED', ['a comparison of empty rows', ''], at)
   const pairs = items.map(({ untyped }, i) =>
     coerceForComparison([given[i] as Expression, untyped], functionOf(written).name, at, binder.scope.inputs),
   ) as [Expression, Expression][]

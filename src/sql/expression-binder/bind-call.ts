@@ -161,7 +161,7 @@ export function orderBy(
   expression: Expression,
   { isDescending, nullsFirst, patternOperator }: Omit<OrderSyntax, 'expression'> = ASCENDING,
 ): AggregateOrder {
-  if (patternOperator !== undefined && expression.type.kind !== 'text') {
+  if (patternOperator !== undefined && !['text', 'unknown'].includes(expression.type.kind)) {
     const type = postgresTypeText(expression.type)
     throw new SqlFailure('NO_OPERATOR', [`${type} ${patternOperator} ${type}`])
   }
