@@ -108,4 +108,9 @@ SELECT exists at FROM (SELECT 1 AS exists) x;
 SELECT unnest(ARRAY[1]) OVER ();
 --> error 42809
 SELECT ROW() < ANY (SELECT FROM t);
+--> error 0A000
 WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT id FROM t, LATERAL (SELECT FROM r WHERE n = id - 1 LIMIT 1) x) SELECT n FROM r;
+--> n integer
+--> 1
+--> 2
+--> 3

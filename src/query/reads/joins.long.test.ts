@@ -190,3 +190,8 @@ test('a cached plan does not match GROUP BY with a select list that has other li
   assert.equal((await grouped(1)).length, 4)
   await assert.rejects(grouped(2), /GROUP BY/)
 })
+
+test('a subquery in a recursive term reads the rows of the current iteration', async () => {
+  const text = 'WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT (SELECT n % 3 + 1 FROM r)) SELECT n FROM r'
+  assert.deepEqual(await new SqlNode().rows(text), [[1], [2], [3]])
+})

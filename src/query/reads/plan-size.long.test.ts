@@ -71,6 +71,15 @@ test('Q11: the constants of a subquery do not each repeat a long chain of guards
   assert.deepEqual(await node.rows(`SELECT k FROM one WHERE ${guards} OR k IN (${subquery})`), [[1]])
 })
 
+test('Q11: a row before IN is charged each time that it is bound', async () => {
+  let condition = 'k = 1'
+  for (let depth = 0; depth < 17; depth++) condition = `(${condition}, k) IN ((true, 1), (false, 2))`
+  // The unknown column would end the statement after all that work, and before any later charge.
+  await assert.rejects(node.rows(`SELECT ${condition}, missing FROM one`), { code: /^(CPU|MEMORY)_LIMIT$/ })
+  const pairs = list(5_000, (at) => `(${at}, ${at})`)
+  assert.deepEqual(await node.rows(`SELECT k FROM one WHERE (k, k + 0) IN (${pairs})`), [[1]])
+})
+
 test('Q11: long expressions count for the plan cache', async (t) => {
   const empty = new SqlNode()
   await empty.rows('CREATE TABLE one (k INT PRIMARY KEY)')

@@ -219,7 +219,9 @@ function parseSelect(reader: TokenReader): SelectSyntax {
   reader.advance()
   const distinct = parseDistinct(reader)
   const isEmpty =
-    reader.dialect === 'postgres' && distinct === 'all' && (reader.isEnd() || AFTER_ITEMS.has(reader.word))
+    reader.dialect === 'postgres' &&
+    distinct === 'all' &&
+    (reader.isEnd() || reader.is('into') || AFTER_ITEMS.has(reader.word))
   const items = isEmpty ? [] : parseItems(reader)
   const into = reader.take('into') ? parseInto(reader) : undefined
   const from = reader.take('from') ? parseSources(reader) : null

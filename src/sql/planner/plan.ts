@@ -305,7 +305,7 @@ export interface RecursiveNode extends Estimate {
   readonly anchor: PlanNode
   readonly step: PlanNode
   readonly columns: readonly ColumnExpression[]
-  /** Identifies the work table, and holds a number that differs in each iteration. */
+  /** Holds a number that differs in each iteration, and identifies its work table. */
   readonly slot: number
 }
 

@@ -7,7 +7,14 @@ import { sizeOfValue } from '../../types/value-codec.ts'
 import { SeenKeys } from '../pipeline/distinct.ts'
 import { type Batch, copyBatch } from './batch.ts'
 import { type CompileNode, Layout, type Needed } from './layout.ts'
-import type { CompiledNode, Input, OperatorRun, Pauses, Steps } from './operator-run.ts'
+import {
+  type CompiledNode,
+  type Input,
+  type OperatorRun,
+  type Pauses,
+  type Steps,
+  stateOf,
+} from './operator-run.ts'
 import { compileExactly, rowKey } from './sets.ts'
 import { rowsWhere } from './streaming.ts'
 
@@ -117,6 +124,7 @@ export function compileRecursive(node: RecursiveNode, compile: CompileNode): Com
   function* iterate(operator: OperatorRun): Steps {
     const { state, frame } = operator.execution
     const seen = new SeenKeys(operator, RECURSIVE)
+    const iterations = stateOf(operator.execution, compileRecursive, () => ({ count: 0 }))
     let workBytes = 0
     for (let term = anchor; ; term = step) {
       let rows: Input = operator.open(term, operator.wanted)
@@ -135,16 +143,23 @@ export function compileRecursive(node: RecursiveNode, compile: CompileNode): Com
       }
       operator.take(-workBytes, RECURSIVE)
       workBytes = bytes
-      state.set(node.slot, found)
+      state.delete(frame.values[node.slot])
       if (found.length === 0) return
-      frame.values[node.slot] = Number(frame.values[node.slot]) + 1
+      // A subquery gets the number of the iteration in a slot of its own, so the number alone must identify the rows.
+      frame.values[node.slot] = ++iterations.count
+      state.set(iterations.count, found)
     }
   }
   function* run(operator: OperatorRun): Steps {
+    const { state, frame } = operator.execution
+    // The recheck of a locked row runs the query again while its first run is paused.
+    const paused = frame.values[node.slot] ?? null
+    frame.values[node.slot] = null
     try {
       yield* iterate(operator)
     } finally {
-      operator.execution.state.delete(node.slot)
+      state.delete(frame.values[node.slot])
+      frame.values[node.slot] = paused
     }
   }
   return { node, columns, run }
@@ -154,8 +169,8 @@ export function compileWorkTable(node: NodeOf<'work table'>): CompiledNode {
   return {
     node,
     columns: Array.from({ length: node.width }, (_none, i) => columnNumber(node.relation, i)),
-    *run({ execution }) {
-      for (const batch of execution.state.get(node.slot) as readonly Batch[]) yield copyBatch(batch)
+    *run({ execution: { state, frame } }) {
+      for (const batch of state.get(frame.values[node.slot]) as readonly Batch[]) yield copyBatch(batch)
     },
   }
 }
