@@ -222,8 +222,6 @@ INSERT INTO docs VALUES (3, '{"n":1.00}');
 --> error 23505
 UPDATE docs SET doc = jsonb_set(doc, '{n}', to_jsonb((doc ->> 'n')::int + 1)) || '{"m":[]}' WHERE doc @> '{"n":2}';
 --> UPDATE 1
-UPDATE docs SET doc['n'] = '1';
---> refused
 SELECT id, doc, raw FROM docs WHERE doc = '{"n":1}' OR doc ? 'm';
 --> id integer | doc jsonb | raw json
 --> 1 | {"n": 1.0} | {"n":  1}

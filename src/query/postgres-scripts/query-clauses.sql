@@ -114,3 +114,10 @@ WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT id FROM t, LATERAL (SELECT FR
 --> 1
 --> 2
 --> 3
+UPDATE t * SET s = 'c' FROM ONLY (t) u WHERE t.id = u.id + 2;
+--> UPDATE 1
+DELETE FROM ONLY (t) WHERE id < 3;
+--> DELETE 2
+TABLE ONLY t;
+--> id integer | s text
+--> 3 | c

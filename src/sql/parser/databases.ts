@@ -6,7 +6,8 @@ import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
 import { withoutEffect } from './schema-objects.ts'
 import type { StatementSyntax } from './syntax.ts'
-import { parseCascade, parseTableTarget } from './tables.ts'
+import { parseTableTarget } from './table-target.ts'
+import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** The values of each option of CREATE DATABASE that describe what every database is. */

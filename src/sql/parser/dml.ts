@@ -15,6 +15,7 @@ import type {
 } from './query-syntax.ts'
 import { parseActor } from './sessions.ts'
 import type { StatementSyntax } from './syntax.ts'
+import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** `tables` is the WITH before the statement. */
@@ -118,8 +119,7 @@ function parseConflictTarget(reader: TokenReader): ConflictTarget {
 function parseUpdate(reader: TokenReader, tables: WithClause): StatementSyntax {
   const { at } = reader
   reader.expect('update')
-  reader.take('only')
-  const table = reader.qualified()
+  const table = parseTableTarget(reader)
   const isUsers = table.namespace === 'system' && table.name === 'users'
   const restored = isUsers && tables.with.length === 0 ? parseRestoredUser(reader, at) : null
   if (restored !== null) return restored
@@ -136,8 +136,7 @@ function parseDelete(reader: TokenReader, tables: WithClause): StatementSyntax {
   const { at } = reader
   reader.expect('delete')
   reader.expect('from')
-  reader.take('only')
-  const table = reader.qualified()
+  const table = parseTableTarget(reader)
   const alias = parseAlias(reader, 'using')
   const using = reader.take('using') ? parseSources(reader) : null
   const where = parseWhere(reader)

@@ -7,6 +7,7 @@ import { isFunctionCall, isSpecialCall, parseArgumentList } from './calls.ts'
 import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'
 import { TEMPORARY_PREFIX } from './routines.ts'
+import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
 
@@ -97,9 +98,7 @@ function parseSource(reader: TokenReader): SourceSyntax {
   if (isKeywordCall && reader.dialect === 'postgres' && !reader.is('user'))
     reader.unsupported(`${reader.word.toUpperCase()} in FROM`, 'put it in the select list of a subquery')
   if (isLateral) reader.fail(AFTER_LATERAL)
-  reader.take('only')
-  const table = reader.qualified()
-  if (reader.word === '*') reader.advance()
+  const table = parseTableTarget(reader)
   const source: SourceSyntax = { kind: 'table', table, ...parseAlias(reader), at }
   if (reader.word === 'tablesample') reader.unsupported('TABLESAMPLE')
   return source

@@ -22,6 +22,7 @@ import {
   type WindowSyntax,
   type WithClause,
 } from './query-syntax.ts'
+import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
 export const NO_TABLES: WithClause = { with: [], isRecursive: false }
@@ -152,7 +153,7 @@ function parseBody(reader: TokenReader): QueryBody {
       return parseValues(reader)
     case 'table': {
       reader.advance()
-      const from = { kind: 'table', table: reader.qualified(), alias: '', columns: [], at } as const
+      const from = { kind: 'table', table: parseTableTarget(reader), alias: '', columns: [], at } as const
       return selectAll(from, at)
     }
     case '(': {

@@ -12,6 +12,7 @@ import type {
   OptionSyntax,
   StatementSyntax,
 } from './syntax.ts'
+import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
 const KINDS = ['user', 'shared', 'stream'] as const
@@ -146,16 +147,6 @@ export function parseTables(reader: TokenReader): QualifiedName[] {
   const tables = [reader.qualified()]
   while (reader.take(',')) tables.push(reader.qualified())
   return tables
-}
-
-/** [ONLY] table, ONLY (table) or table *. They mean the same, because no table inherits from another. */
-export function parseTableTarget(reader: TokenReader): QualifiedName {
-  const isOnly = reader.take('only')
-  const isEnclosed = isOnly && reader.take('(')
-  const table = reader.qualified()
-  if (isEnclosed) reader.expect(')')
-  if (!isOnly) reader.take('*')
-  return table
 }
 
 export function parseCascade(reader: TokenReader): boolean {
