@@ -52,17 +52,18 @@ export class StatementStatistics {
   /** Called for each execution that reaches its session's log_min_duration_statement. */
   onSlow: (execution: StatementEntry, processId: number) => void = () => {}
   readonly #entries = new Map<string, KeptEntry>()
+  /** The entry that was last used for each query id. Building a whole key takes 3% of a read by primary key. */
+  readonly #latest = new Map<string, KeptEntry>()
   #bytes = 0
 
   /** The counters may be kept and changed. */
   add({ identity, counters }: StatementEntry): void {
-    const key = keyOf(identity)
-    const known = this.#entries.get(key)
+    const known = this.#find(identity)
     if (known !== undefined) {
       known.usage += counters.totalMs
       return addCounters(known.counters, counters)
     }
-    const bytes = bytesOf(identity)
+    const [key, bytes] = [keyOf(identity), bytesOf(identity)]
     if (this.#bytes + bytes > limits.sqlStatementStatisticsBytes) this.#evict()
     this.#entries.set(key, { identity, counters, usage: counters.totalMs, key, bytes })
     this.#bytes += bytes
@@ -79,6 +80,15 @@ export class StatementStatistics {
     const names = Object.keys(filter) as (keyof StatementFilter)[]
     for (const entry of this.#entries.values())
       if (names.every((name) => filter[name] === entry.identity[name])) this.#remove(entry)
+  }
+
+  #find(identity: StatementIdentity): KeptEntry | undefined {
+    const latest = this.#latest.get(identity.queryId)
+    if (latest?.identity.owner === identity.owner && latest.identity.database === identity.database)
+      return latest
+    const found = this.#entries.get(keyOf(identity))
+    if (found !== undefined) this.#latest.set(identity.queryId, found)
+    return found
   }
 
   /** Removes the cheapest statements of the accounts that hold the most, so that no account displaces the others. */
@@ -99,7 +109,8 @@ export class StatementStatistics {
       if (this.#bytes > KEPT_PART * maxBytes) this.#remove(entry)
   }
 
-  #remove({ key, bytes }: KeptEntry): void {
+  #remove({ identity, key, bytes }: KeptEntry): void {
+    this.#latest.delete(identity.queryId)
     this.#entries.delete(key)
     this.#bytes -= bytes
   }
