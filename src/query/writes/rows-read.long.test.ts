@@ -147,7 +147,8 @@ test('P17: a serializable transaction reads a page of a large join in order', as
     'ANALYZE posts, authors',
     'BEGIN ISOLATION LEVEL SERIALIZABLE',
   )
-  const page = `SELECT p.id FROM posts p JOIN authors a ON a.id = p.author WHERE state = 'public' ORDER BY made DESC LIMIT 3`
+  const page = `SELECT p.id FROM posts p JOIN authors a ON a.id = p.author
+    WHERE state = 'public' ORDER BY made DESC LIMIT 3`
   assert.equal(String(await session.assertReads(page, 200)), '6000,5999,5998')
   await session.run('COMMIT')
 })
