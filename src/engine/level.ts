@@ -29,7 +29,7 @@
  *      a password can be set by its hash; streams have larger nodes
  *  16  topics, files in tables, the type `vector`, and maintenance jobs (TOPICS_LEVEL and others in sql/environment.ts)
  *  17  (open) draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
- *      the type `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
+ *      `regprocedure`; `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
  *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables

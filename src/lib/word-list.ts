@@ -1,4 +1,4 @@
-/** WordList: a set of words that is split only when it is first searched, so a long one adds nothing to start-up time. */
+/** WordList: a set of words that is split only when it is first searched, so it adds nothing to start-up time. */
 
 export class WordList {
   readonly #text: string

@@ -45,7 +45,8 @@ const LISTS: Readonly<Record<string, NameList>> = {
   functions: {
     statements: `SELECT format('SELECT %s.%I(%s)%s WHERE false', pronamespace::regnamespace, proname,
         CASE WHEN prokind = 'a' AND n = 0 THEN '*' ELSE array_to_string(args[:direct], ', ') END,
-        CASE WHEN prokind = 'w' THEN ' OVER ()' WHEN aggkind <> 'n' THEN ' WITHIN GROUP (ORDER BY ' || args[n] || ')' END)
+        CASE WHEN prokind = 'w' THEN ' OVER ()'
+          WHEN aggkind <> 'n' THEN ' WITHIN GROUP (ORDER BY ' || args[n] || ')' END)
       FROM pg_proc LEFT JOIN pg_aggregate ON aggfnoid = oid,
         generate_series(pronargs - pronargdefaults, pronargs::int) AS n,
         LATERAL (SELECT CASE WHEN aggkind <> 'n' THEN aggnumdirectargs ELSE n END AS direct,
@@ -55,8 +56,8 @@ const LISTS: Readonly<Record<string, NameList>> = {
     atLeast: 3_000,
   },
   operators: {
-    statements: `SELECT format('SELECT %s %s %s', CASE WHEN oprleft <> 0 THEN sample(oprleft) END, oprname, sample(oprright))
-      FROM pg_operator`,
+    statements: `SELECT format('SELECT %s %s %s', CASE WHEN oprleft <> 0 THEN sample(oprleft) END,
+      oprname, sample(oprright)) FROM pg_operator`,
     atLeast: 750,
   },
   casts: {

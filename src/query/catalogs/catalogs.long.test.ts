@@ -249,8 +249,8 @@ test('P26: what is not supported is refused by name', async () => {
 test('an account is a member of its own role only, and cannot count the connections of others', async () => {
   const { node } = await withSecrets()
   const ann = new LocalSession(node, { principal: await node.principalOf('ann') })
-  const text = `SET ROLE ann; SELECT current_setting('role'), pg_has_role('ann', 'MEMBER'), pg_has_role('root', 'MEMBER'),
-    max(numbackends) FROM pg_stat_database`
+  const text = `SET ROLE ann; SELECT current_setting('role'), pg_has_role('ann', 'MEMBER'),
+    pg_has_role('root', 'MEMBER'), max(numbackends) FROM pg_stat_database`
   assert.deepEqual(await rowsOf(ann, text), [['ann', 't', 'f', null]])
   assert.match(JSON.stringify(await ann.query('SET ROLE root')), /0A000/)
 })

@@ -1,5 +1,6 @@
 /** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
+import { refuseMissingCatalog } from '../../sql/binder/missing-catalogs.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expression/catalog-lookup.ts'
@@ -80,9 +81,11 @@ export class SchemaLookup implements CatalogLookup {
         lookUpIndex(reader, name)?.index.oid ??
         this.#primaryKeyNamed(name)
       if (oid !== undefined && objects.relation(oid) !== undefined) return oid
+      refuseMissingCatalog(reader, name)
       const written = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
       throw new SqlFailure('TABLE_NOT_FOUND', [name.namespace, name.name, '', written])
     }
+    if (name.namespace !== '') throw new SqlFailure('INVALID_NAME', ['invalid name syntax'])
     if (variant === 'regnamespace') {
       const found = lookUpNamespace(reader, name.name)
       if (found !== null && [...objects.namespaces()].includes(found.name))
@@ -135,8 +138,10 @@ export class SchemaLookup implements CatalogLookup {
   /** Only tables have row types in pg_type, and those have no arrays. */
   #rowTypeNamed({ namespace = '', name, isArray }: TypeSyntax, { values }: SqlFailure): number {
     const table = lookUpRelation(this.#objects.reader, { namespace, name, at: -1 })
-    const oid = (table?.oid ?? 0) + TABLE_OIDS.rowType
-    if (isArray || this.#typeOwner(oid) !== table) throw new SqlFailure('TYPE_NOT_FOUND', values)
+    if (table === null || !this.#objects.maySee(table)) throw new SqlFailure('TYPE_NOT_FOUND', values)
+    const oid = (table.oid ?? 0) + TABLE_OIDS.rowType
+    if (isArray || this.#typeOwner(oid) !== table)
+      throw new SqlFailure('NOT_SUPPORTED', [`the regtype of ${name}${isArray ? '[]' : ''}`, ''])
     return oid
   }
 

@@ -408,26 +408,21 @@ function* indexStatistics(objects: CatalogObjects): Generator<SystemRow> {
 }
 
 function* settings({ reader }: CatalogObjects): Generator<SystemRow> {
-  for (const {
-    name,
-    value,
-    resetValue,
-    unit,
-    type,
-    description,
-    isReadOnly,
-  } of reader.session.listSettings()) {
-    const context = isReadOnly ? 'internal' : 'user'
+  for (const setting of reader.session.listSettings())
     yield {
-      name,
-      setting: value,
-      unit,
-      short_desc: description,
-      context,
-      vartype: type,
-      reset_val: resetValue,
+      name: setting.name,
+      setting: setting.value,
+      unit: setting.unit,
+      short_desc: setting.description,
+      context: setting.isReadOnly ? 'internal' : 'user',
+      vartype: setting.type,
+      source: setting.source,
+      min_val: setting.range?.[0] ?? null,
+      max_val: setting.range?.[1] ?? null,
+      enumvals: setting.choices,
+      boot_val: setting.bootValue,
+      reset_val: setting.resetValue,
     }
-  }
 }
 
 function* tableView(objects: CatalogObjects): Generator<SystemRow> {

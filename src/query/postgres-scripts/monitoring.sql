@@ -74,6 +74,11 @@ SELECT name, setting, unit, vartype, current_setting(name) FROM pg_settings WHER
 --> effective_cache_size | 3072 | 8kB | integer | 24MB
 --> jit_above_cost | 2.5e+07 | NULL | real | 2.5e+07
 --> random_page_cost | 1.1 | NULL | real | 1.1
+SELECT name, source, boot_val, min_val, max_val, enumvals FROM pg_settings WHERE name IN ('random_page_cost', 'geqo_effort', 'xmlbinary');
+--> name text | source text | boot_val text | min_val text | max_val text | enumvals text[]
+--> geqo_effort | default | 5 | 1 | 10 | NULL
+--> random_page_cost | session | 4 | 0 | 1.79769e+308 | NULL
+--> xmlbinary | default | base64 | NULL | NULL | {base64,hex}
 SET random_page_cost = -1;
 --> error 22023
 SET transform_null_equals = on;
@@ -88,6 +93,41 @@ RESET ROLE;
 SHOW role;
 --> role text
 --> none
+
+ANALYZE cheap, pg_class;
+SELECT pg_catalog.int4 '7';
+--> int4 integer
+--> 7
+
+-- The syntax of a missing feature is not a syntax error.
+SELECT xmlelement(NAME part, label) FROM part;
+--> refused
+SELECT * FROM xmltable('/part' PASSING '<part/>' COLUMNS id int);
+--> refused
+SELECT * FROM public.parts_of(1);
+--> refused
+SELECT COLLATION FOR (label) FROM part;
+--> refused
+SELECT x'abc';
+--> refused
+SELECT regconfig('simple');
+--> refused
+SELECT 'pg_statistic'::regclass;
+--> refused
+SELECT 'cheap'::regtype;
+--> refused
+CREATE USER clerk WITH LOGIN PASSWORD 'a-long-password';
+--> refused
+ALTER USER root SET search_path TO public;
+--> refused
+DROP USER IF EXISTS clerk, buyer;
+--> refused
+PREPARE m AS MERGE INTO part USING cheap ON false WHEN MATCHED THEN DELETE;
+--> refused
+ALTER INDEX ALL IN TABLESPACE pg_default SET TABLESPACE pg_default;
+--> refused
+SET work_mem FROM CURRENT;
+--> refused
 
 -- A typing error is still one.
 SHOW random_page_costs;

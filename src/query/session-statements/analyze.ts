@@ -1,9 +1,11 @@
 /** ANALYZE and VACUUM. ANALYZE waits until this node has sampled the committed rows of the tables (O1). */
 
+import { findRelation } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import { authorizeRelationUse, mayWrite } from '../authorization.ts'
-import { type RunnerOf, tableOf } from '../call.ts'
+import type { RunnerOf } from '../call.ts'
 import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
 
 export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
@@ -11,15 +13,15 @@ export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, 
   // For this role, a hidden table must fail like a missing one.
   if (actor.role === 'user')
     for (const name of statement.tables) authorizeRelationUse(actor.role, call, name, 'read')
-  const named = statement.tables.map((name) => tableOf(call, name))
+  const named = statement.tables.map((name) => findRelation(call, name))
   const result = messageResult(statement.kind.toUpperCase())
   if (!statement.analyzes) return done(result)
   const database = canonicalDatabase(environment.database)
   const all =
     named.length > 0
-      ? named
+      ? named.filter(isTable)
       : definitions.tables.filter(({ namespace }) => databaseOf(namespace) === database)
-  // As in PostgreSQL, a table that the user may not maintain is skipped.
+  // As in PostgreSQL, a table that the user may not maintain is skipped, and so is any other kind of relation.
   const tables = [...new Set(all)].filter((table) => table.kind === 'shared' && mayWrite(actor.role, table))
   const next = (): void => {
     const table = tables.pop()

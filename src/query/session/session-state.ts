@@ -252,6 +252,10 @@ export class SessionState implements GatewaySession {
       shown: this.setting(key) ?? '',
       value: this.#valueOf(key, spec),
       resetValue: this.#afterReset.get(key) ?? this.#defaultOf(key, spec),
+      bootValue: this.#defaultOf(key, spec),
+      source: this.#sourceOf(key),
+      range: spec.range ?? null,
+      choices: spec.choices ?? null,
       unit: spec.unit ?? null,
       type: spec.type,
       description: spec.description,
@@ -356,6 +360,11 @@ export class SessionState implements GatewaySession {
         ? transactionMode(this.#values, this.#afterRollback, key)
         : this.#values.get(key)) ?? this.#defaultOf(key, spec)
     )
+  }
+
+  #sourceOf(key: string): ListedSetting['source'] {
+    if (!this.#values.has(key)) return 'default'
+    return this.#values.get(key) === this.#afterReset.get(key) ? 'client' : 'session'
   }
 
   #defaultOf(key: string, { initial }: SettingSpec): string {

@@ -14,6 +14,7 @@ export interface SettingSpec {
   readonly read?: (value: string) => string | null
   /** The valid values, for the hint. */
   readonly choices?: readonly string[]
+  readonly range?: readonly [min: string, max: string]
   /** The only values that we can honor. */
   readonly supported?: readonly string[]
   /** The client is told of every change. */
@@ -54,7 +55,7 @@ export function integer(initial: number, min: number, max: number, unit?: Settin
     const number = Math.round(readQuantity(value, unit) ?? Number.NaN)
     return number >= min && number <= max ? `${number}` : null
   }
-  return { type: 'integer', initial: `${initial}`, read, ...(unit && { unit }) }
+  return { type: 'integer', initial: `${initial}`, read, range: [`${min}`, `${max}`], ...(unit && { unit }) }
 }
 
 export function real(initial: number, min = 0, max = Number.MAX_VALUE): SettingKind {
@@ -62,7 +63,7 @@ export function real(initial: number, min = 0, max = Number.MAX_VALUE): SettingK
     const number = readQuantity(value, undefined) ?? Number.NaN
     return number >= min && number <= max ? realText(number) : null
   }
-  return { type: 'real', initial: `${initial}`, read }
+  return { type: 'real', initial: `${initial}`, read, range: [realText(min), realText(max)] }
 }
 
 export function only(kind: SettingKind, ...others: readonly string[]): SettingKind {

@@ -209,8 +209,6 @@ function literalInput(literal: Literal, dialect: Dialect): TypedValue {
     case 'text':
       return { type: UNKNOWN, value: literal.text }
     case 'bytes':
-      if (dialect === 'postgres')
-        throw new SqlFailure('NOT_SUPPORTED', ['a bit string literal', "write a bytea as '\\x1f'"])
       return { type: { kind: 'bytes' }, value: literal.value }
     default:
       return numberInput(literal.text, dialect)

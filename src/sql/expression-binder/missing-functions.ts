@@ -3,11 +3,12 @@
 import { WordList } from '../../lib/word-list.ts'
 import { signature } from '../functions/function.ts'
 import { targetTypes } from '../functions/postgres/resolve.ts'
+import { missingTypeOid } from '../types/postgres/missing-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
 
-/** For a name that we have no function of. */
+/** For a name that we have no function of. The name of a type is also that of its cast. */
 export function isMissingFunction(name: string): boolean {
-  return FAMILIES.some((family) => family.test(name)) || NAMES.has(name)
+  return FAMILIES.some((family) => family.test(name)) || NAMES.has(name) || missingTypeOid(name) !== 0
 }
 
 /** For a function or operator of which no overload takes these arguments. */
@@ -28,13 +29,12 @@ const OVERLOADS: readonly (readonly [names: RegExp, parameters: string])[] = [
   [/^pg_get_viewdef$/, 'oid int'],
   [/^pg_terminate_backend$/, 'int bigint'],
   [/^@@$/, 'text text'],
-  [/^\*(=|<>|[<>]=?)$/, 'record record'],
+  [/^(\*(=|<>|[<>]=?)|~[<>]=?~)$/, 'record record'],
 ]
 
 const FAMILIES = [
-  /^(pg_|_pg_|txid_|binary_upgrade_|brin_|gin_|gist_|spg_|gtsvector|multirange_|RI_FKey_|(bt|hash)?(int|float)[248]{2})/,
-  // SQL/XML has functions that are syntax, and so are not in pg_proc.
-  /^xml/,
+  /^(pg_|_pg_|txid_|xml|binary_upgrade_|brin_|gin_|gist_|spg_|gtsvector|multirange_|RI_FKey_)/,
+  /^(bt|hash)?(int|float)[248]{2}/,
   // The functions behind pgvector's operators and casts.
   /^vector_(add|sub|mul|concat|cmp|eq|ne|[lg][te]|send|out|to_\w+|\w+_(distance|product))$/,
   /^array_to_(vector|halfvec|sparsevec)$/,

@@ -51,6 +51,10 @@ export interface ListedSetting {
   /** In `unit`, if there is one. */
   readonly value: string
   readonly resetValue: string
+  readonly bootValue: string
+  readonly source: 'default' | 'client' | 'session'
+  readonly range: readonly [min: string, max: string] | null
+  readonly choices: readonly string[] | null
   readonly unit: string | null
   readonly type: 'bool' | 'integer' | 'real' | 'enum' | 'string'
   readonly description: string

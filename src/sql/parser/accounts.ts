@@ -5,6 +5,8 @@ import type { Name } from './query-syntax.ts'
 import type { StatementSyntax, UserChange } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
+const ROLE_OPTION = /^(no)?(superuser|createdb|createrole|inherit|login|replication|bypassrls)$/
+const ROLE_CLAUSES = ['connection', 'valid', 'in', 'admin', 'user', 'sysid', 'reset']
 const FOREIGN = 'use WITH PASSWORD'
 
 /** Called after CREATE. */
@@ -43,6 +45,8 @@ export function parseDropUser(reader: TokenReader, at: number): StatementSyntax 
   reader.expect('user')
   const ifExists = reader.takeAll('if exists')
   const name = parseUserName(reader)
+  if (reader.dialect === 'postgres' && reader.is(','))
+    reader.unsupported('DROP USER with several names', 'drop each user separately')
   return { kind: 'drop user', name, ifExists, isPurged: reader.take('purge'), at }
 }
 
@@ -58,6 +62,16 @@ function parseChanges(reader: TokenReader): UserChange[] {
     const { at } = reader
     reader.take('set')
     reader.take('encrypted')
+    if (
+      reader.dialect === 'postgres' &&
+      (ROLE_OPTION.test(reader.word) ||
+        ROLE_CLAUSES.includes(reader.word) ||
+        ['=', 'to', '.'].includes(reader.peek()))
+    )
+      reader.unsupported(
+        `the user option ${reader.word.toUpperCase()}`,
+        'a user has a PASSWORD, a ROLE and an EMAIL',
+      )
     const option = reader.expectOne(['password', 'role', 'email', 'restore', 'oauth', 'oidc', 'internal'])
     switch (option) {
       case 'password':

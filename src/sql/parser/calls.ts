@@ -93,6 +93,7 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
       reader.fail(`use CAST(… AS ${word.toUpperCase()}) to convert a value to ${word.toUpperCase()}`)
     reader.name('a function name')
   }
+  refuseKeywordArguments(reader)
   const name = reader.anyName().text
   reader.expect('(')
   const given =
@@ -126,6 +127,12 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
     window: parseOver(reader),
     at,
   }
+}
+
+/** TREAT and the functions of SQL/XML have keywords between their arguments, so they would not reach the binder. */
+export function refuseKeywordArguments(reader: TokenReader): void {
+  if (reader.dialect === 'postgres' && /^(xml|treat$)/.test(reader.word))
+    reader.unsupported(`${reader.word.toUpperCase()}(…)`)
 }
 
 /** (ORDER BY …) */

@@ -125,6 +125,7 @@ function parsePrepare(reader: TokenReader): ConnectionAction {
   const name = reader.name().text
   const types = parseTexts(reader)
   reader.expect('as')
+  if (reader.is('merge')) reader.unsupported('MERGE')
   return { kind: 'prepare', name, types, text: parseRest(reader, PREPARABLE) }
 }
 

@@ -50,6 +50,8 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
   if (reader.takeAll('drop extension')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.name('an extension name')
+    if (reader.is(','))
+      reader.unsupported('DROP EXTENSION with several names', 'drop each extension separately')
     if (name.text === VECTOR_EXTENSION)
       return { kind: 'drop extension', name, ifExists, isCascade: parseCascade(reader), at }
     if (!ifExists) checkExtension(reader, name)

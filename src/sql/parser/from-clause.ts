@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isFunctionWord, STANDARD_FUNCTIONS } from '../names/keywords.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
-import { isFunctionCall, isSpecialCall, parseArgumentList } from './calls.ts'
+import { isFunctionCall, isSpecialCall, parseArgumentList, refuseKeywordArguments } from './calls.ts'
 import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'
 import { TEMPORARY_PREFIX } from './routines.ts'
@@ -91,6 +91,8 @@ function parseSource(reader: TokenReader): SourceSyntax {
   if (reader.dialect === 'postgres' && reader.peek(3) === '(' && reader.takeAll('pg_temp .'))
     return parseFunction(reader, TEMPORARY_PREFIX)
   if (reader.dialect === 'classic' && reader.takeAll('vector_search (')) return parseVectorSearch(reader, at)
+  if (reader.dialect === 'postgres' && reader.peek() === '.' && reader.peek(3) === '(')
+    reader.unsupported('a function outside pg_catalog in FROM')
   if (isCallNext(reader)) return parseFunction(reader)
   const isKeywordCall =
     isSpecialCall(reader) || (reader.peek() === '(' && (reader.is('cast') || isFunctionCall(reader)))
@@ -111,6 +113,7 @@ function isCallNext(reader: TokenReader): boolean {
 /** name(…) [WITH ORDINALITY] [AS alias [(a, b)]], or with a column definition list: AS [alias] (a INT, b TEXT). */
 function parseFunction(reader: TokenReader, prefix = ''): SourceSyntax {
   const { at } = reader
+  if (prefix === '') refuseKeywordArguments(reader)
   const name = prefix + reader.anyName().text
   reader.expect('(')
   const args = reader.word === ')' ? [] : parseArgumentList(reader)

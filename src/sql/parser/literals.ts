@@ -16,6 +16,8 @@ export function literalOf(tokens: SqlTokens, token: number): Literal {
   const text = tokens.slice(token)
   if (kind === INTEGER) return { kind: 'integer', text: digitsOf(text) }
   if (kind === NUMBER) return { kind: 'number', text: text.replaceAll('_', '') }
+  if (kind === BYTES && tokens.dialect === 'postgres')
+    throw new SqlFailure('NOT_SUPPORTED', ['a bit string literal', "write a bytea as '\\x1f'"], token)
   if (kind === BYTES) return { kind: 'bytes', value: bytesOf(text, token) }
   return { kind: 'text', text: unquote(text, token, tokens.dialect) }
 }

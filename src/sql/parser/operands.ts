@@ -108,6 +108,9 @@ function parseWord(reader: TokenReader): ExpressionSyntax {
     case 'try_cast':
       if (word === 'cast' || reader.peek() === '(') return parseCast(reader)
       break
+    case 'collation':
+      if (reader.dialect === 'postgres' && reader.peek() === 'for') reader.unsupported('COLLATION FOR')
+      break
     case 'exists':
       if (reader.dialect === 'classic' || reader.peek() === '(') return parseExists(reader)
       break
@@ -133,7 +136,9 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
   const { at, kind } = reader
   const next = reader.kindAt()
   const nextWord = reader.peek()
-  if (next === TEXT || (kind === WORD && isTypeNext(reader, nextWord))) return parseTyped(reader)
+  const isQualifiedType = reader.dialect === 'postgres' && nextWord === '.' && reader.kindAt(3) === TEXT
+  if (next === TEXT || isQualifiedType || (kind === WORD && isTypeNext(reader, nextWord)))
+    return parseTyped(reader)
   if (nextWord === '.' && reader.peek(3) === '(' && reader.text(at).toLowerCase() === STANDARD_FUNCTIONS) {
     reader.moveTo(at + 2)
     return isSpecialCall(reader) ? parseSpecialCall(reader) : parseCall(reader)

@@ -102,6 +102,8 @@ function parseSet(reader: TokenReader): SessionAction {
   if (reader.take('=') || reader.take('to') || name === 'role') return change(name, parseValues(reader))
   if (name === 'names') return change('client_encoding', reader.isEnd() ? null : parseValues(reader))
   if (name === 'schema' && reader.kind === TEXT) return change('search_path', [reader.quoted()])
+  if (reader.takeAll('from current')) reader.unsupported('SET … FROM CURRENT')
+  if (name === 'catalog') reader.unsupported('SET CATALOG', 'connect to the other database')
   return reader.fail('write SET name = value')
 }
 

@@ -88,6 +88,13 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
   reader.links = 0
+  if (
+    reader.dialect === 'postgres' &&
+    reader.is('alter') &&
+    reader.peek(2) === 'all' &&
+    reader.peek(4) === 'tablespace'
+  )
+    reader.unsupported('ALL IN TABLESPACE')
   const session =
     reader.dialect === 'postgres'
       ? (parseSessionStatement(reader) ?? parseObjectStatement(reader))
@@ -231,7 +238,10 @@ function parseExplain(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('explain')
   const options = parseExplainOptions(reader)
-  if (reader.dialect === 'postgres' && (reader.is('execute') || reader.is('declare')))
+  if (
+    reader.dialect === 'postgres' &&
+    ['execute', 'declare', 'create', 'merge', 'refresh'].includes(reader.word)
+  )
     reader.unsupported(`EXPLAIN ${reader.word.toUpperCase()}`, 'explain the statement itself')
   if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')
   const statement = parseKnown(reader)

@@ -67,7 +67,12 @@ function toReg(number: number, variant: TypeVariant): SqlFunction {
     try {
       return lookup.oidNamed(variant, text)
     } catch (error) {
-      if (error instanceof SqlFailure && MISSING.includes(error.form.state)) return null
+      // Tools probe with these functions, so what we refuse counts as missing.
+      if (
+        error instanceof SqlFailure &&
+        (MISSING.includes(error.form.state) || error.code === 'NOT_SUPPORTED')
+      )
+        return null
       throw error
     }
   })
