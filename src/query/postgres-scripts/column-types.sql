@@ -116,3 +116,10 @@ SELECT amount, cents FROM prices WHERE cents + 0 = 1.01 ORDER BY amount;
 --> amount numeric | cents numeric
 --> 1.5000 | 1.01
 --> 7 | 1.0100
+
+-- A default is converted as it was written, not as it was rounded.
+CREATE TABLE rounded (a int DEFAULT 1.6, b real DEFAULT 0.1, c real DEFAULT '0.1', d numeric(3, 1) DEFAULT 1 / 8.0, e int DEFAULT 1.6);
+ALTER TABLE rounded ALTER a TYPE numeric, ALTER b TYPE float8, ALTER c TYPE float8, ALTER d TYPE numeric(5, 3), ALTER e TYPE bigint;
+INSERT INTO rounded DEFAULT VALUES RETURNING *;
+--> a numeric | b double precision | c double precision | d numeric(5,3) | e bigint
+--> 1.6 | 0.1 | 0.10000000149011612 | 0.125 | 2

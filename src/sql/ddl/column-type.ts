@@ -6,6 +6,7 @@ import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
+import { emptyScope } from '../expression-binder/scope.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
@@ -27,7 +28,7 @@ import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
-import { rowScope, storedCheck, storedComputation } from './stored-expression.ts'
+import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
@@ -101,7 +102,7 @@ export function withPostgresType(
   const after = withColumn(table, id, {
     ...declared,
     earlier: isConverted ? [...column.earlier, { type: from, before: table.version }] : column.earlier,
-    default: column.default && converted(column.default),
+    default: column.default && converted(unrounded(column.default, ddl)),
     ...(column.generated && { generated: converted(column.generated) }),
     ...(!keepsValues && { earlier: [], initial: null }),
   })
@@ -181,6 +182,28 @@ function rebound(
       ...(index.keys && { keys: index.keys.map(keyAgain) }),
       ...(index.predicate && { predicate: again(index.predicate, 'index predicate') }),
     })),
+  }
+}
+
+const NUMBERS = ['smallint', 'int', 'bigint', 'real', 'double', 'numeric']
+
+/** A constant default was rounded to the old type when it was stored, but PostgreSQL converts the written number. */
+function unrounded(stored: StoredExpression, ddl: TableDdlContext): StoredExpression {
+  const { source, expression: folded, dependsOn } = stored
+  // The names in a text with dependencies may have changed.
+  if (source === undefined || dependsOn !== undefined) return stored
+  if (folded.kind !== 'value' || !NUMBERS.includes(folded.type.kind)) return stored
+  const { expression, literals } = parseExpressionText(source)
+  const { meter, environment } = ddl.inputs
+  const inputs = inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, ddl.definitions)
+  try {
+    const { type } = bind(expression, emptyScope(inputs))
+    if (!NUMBERS.includes(type.kind)) return stored
+    return { ...stored, ...storedDefault({ expression, text: '' }, type, { ...ddl, inputs }) }
+  } catch (error) {
+    // The text may have had parameters.
+    if (error instanceof SqlFailure) return stored
+    throw error
   }
 }
 
