@@ -70,7 +70,7 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
       reads.schemaIds.borrow(needed, run.call.options, (block) =>
         'kind' in block
           ? done({ kind: 'error', error: block })
-          : lazily(() => draftCopy(call, name, { source, counters }, block))(done),
+          : scheduled(run, () => draftCopy(call, name, { source, counters }, block))(done),
       )
     return inSequence([lock(run, [nameLock('', foldName(name))]), copy])
   }
@@ -129,6 +129,21 @@ function draftCopy(
   transaction.isExactCopy = true
   transaction.update({ draft, writeSet })
   return inSequence([lock(run, writeSet.privateIds.map(privateTableLock)), copyRecords(run, copies)])
+}
+
+/** Makes a step in a time slice. In the callback of a command, concurrent drafts would together hold up the log. */
+function scheduled({ reads, call }: TransactionWork, make: () => WorkStep): WorkStep {
+  let made: WorkStep
+  const step = (): 'done' => {
+    made = make()
+    return 'done'
+  }
+  return (done) =>
+    reads.run(
+      call,
+      () => ({ step }),
+      (outcome) => (outcome.kind === 'error' ? done(outcome) : made(done)),
+    )
 }
 
 function lock({ host, call }: TransactionWork, requests: readonly LockRequest[]): WorkStep {
