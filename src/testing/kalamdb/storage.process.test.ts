@@ -34,6 +34,8 @@ function idsIn(directory: string): unknown[] {
 async function flushed(client: CaseClient, table: string, rows: number): Promise<void> {
   await client.run(create(table), insert(table, 0, rows - 1))
   await client.job(`FLUSH TABLE n.${table}`)
+  // A job waits only a second for this node's manifest.
+  await until('the manifest', () => filesOf(client, table).includes('manifest.json'))
 }
 
 async function restart({ cluster }: CaseClient): Promise<void> {
@@ -55,7 +57,7 @@ kalamCase(83, 'each flush adds a file and a segment', async (client) => {
   await client.run(insert('t83', 3))
   await client.job('FLUSH TABLE n.t83')
   assert.deepEqual(filesOf(client, 't83'), ['batch-0.parquet', 'batch-1.parquet', 'manifest.json'])
-  assert.equal(segmentsOf(client, 't83').length, 2)
+  await until('the second segment', () => segmentsOf(client, 't83').length === 2)
 })
 kalamCase(84, 'a USER table has one directory per user', async (client) => {
   await client.run(
@@ -121,7 +123,7 @@ kalamCase(90, 'an emptied table loses its files', async (client) => {
   await client.run(['DELETE FROM n.t90 WHERE id >= 0'])
   await client.job('FLUSH TABLE n.t90')
   await until('the files to be removed', () => filesOf(client, 't90').join() === 'manifest.json')
-  assert.deepEqual(segmentsOf(client, 't90'), [])
+  await until('the segments to be removed', () => segmentsOf(client, 't90').length === 0)
   await client.run(['SELECT COUNT(*) FROM n.t90', [['0']]])
 })
 kalamCase(91, 'the templates of a storage choose the directories', async (client) => {
