@@ -7,6 +7,7 @@ import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
 import { isTable, type StoredExpression, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { Dependency, SequenceDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
@@ -59,7 +60,11 @@ function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition
   const column = objects.reader.definitions
     .tableByOid(owner.oid)
     ?.columns.find(({ id }) => id === owner.column)
-  yield dependency(['pg_class', oid], ['pg_class', owner.oid, owner.column], column?.identity ? 'i' : 'a')
+  yield dependency(
+    ['pg_class', oid],
+    ['pg_class', owner.oid, owner.column],
+    column && isIdentitySequence(oid, column) ? 'i' : 'a',
+  )
 }
 
 /** As in PostgreSQL, it is the view's rule that uses other objects. The rule has the OID of its view. */

@@ -7,6 +7,7 @@ import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/def
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
+import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import { builtinOf, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
@@ -207,7 +208,7 @@ function* sequences(objects: CatalogObjects): Generator<RowParts> {
     if (
       table !== null &&
       isTable(table) &&
-      table.columns.some(({ id, identity }) => id === owner?.column && identity)
+      table.columns.some((column) => isIdentitySequence(member.oid, column))
     )
       continue
     const bounds = { start_value: `${start}`, minimum_value: `${min}`, maximum_value: `${max}` }

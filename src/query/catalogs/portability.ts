@@ -7,9 +7,12 @@ import type { RowSink } from '../../api/sql.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/ddl/names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Expression } from '../../sql/expression/expression.ts'
+import { functionOf } from '../../sql/functions/function-table.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import type { StoredExpression } from '../../sql/schema/definition.ts'
+import { isJsonPath } from '../../sql/types/sql-type.ts'
 import type { SessionState } from '../session/session-state.ts'
 import type { CatalogReader } from './objects.ts'
 
@@ -26,15 +29,25 @@ const tokens = new SqlTokens()
 
 function callsOwnFunction(text: string): boolean {
   tokens.read(text, 'postgres')
-  for (let at = 1; at < tokens.count; at++)
-    if (tokens.slice(at) === '(' && OWN_FUNCTIONS.has(tokens.slice(at - 1).toLowerCase())) return true
+  for (let at = 1; at < tokens.count; at++) {
+    const name = tokens.slice(at) === '(' ? tokens.slice(at - 1).toLowerCase() : ''
+    if (name === 'try_cast' || OWN_FUNCTIONS.has(name)) return true
+  }
   return false
+}
+
+/** Whether it passes text where PostgreSQL requires a jsonpath. */
+function hasTextPath(expression: Expression): boolean {
+  if (expression.kind !== 'call') return false
+  const { args } = expression
+  const takesPath = /^(@[?@]$|jsonb_path_)/.test(functionOf(expression.function).name)
+  return (takesPath && !args.some(({ type }) => isJsonPath(type))) || args.some(hasTextPath)
 }
 
 /** Whether PostgreSQL surely accepts it. A call that `classic` has bound may have arguments that only it allows. */
 export function isPortable(stored: StoredExpression): boolean {
   if (stored.source === undefined) return stored.expression.kind !== 'call'
-  return !callsOwnFunction(stored.source)
+  return !callsOwnFunction(stored.source) && !hasTextPath(stored.expression)
 }
 
 function isDump(session: SessionState): boolean {

@@ -115,3 +115,16 @@ SELECT pg_get_viewdef(name::regclass) FROM unnest('{repeated,sorted,constants,hi
 --> ' SELECT s.n AS a,\n    s.n_1 AS b\n   FROM ( SELECT 1 AS n,\n            2 AS n) s(n, n_1);'
 --> ' SELECT sum(part.m) OVER (ORDER BY part.id RANGE '2'::bigint PRECEDING) AS sum,\n    count(*) OVER (ORDER BY 1::integer ROWS '1'::bigint PRECEDING) AS count\n   FROM part;'
 --> ' WITH item AS (\n         SELECT 1 AS \"?column?\"\n        )\n SELECT item.id\n   FROM public.item;'
+SELECT pg_get_ruledef(oid, true) FROM pg_rewrite WHERE ev_class = 'base'::regclass;
+--> pg_get_ruledef text
+--> 'CREATE RULE \"_RETURN\" AS\n    ON SELECT TO base DO INSTEAD  SELECT item.id AS number,\n    item.amount\n   FROM item;'
+CREATE VIEW one_field AS SELECT ROW(ROW(1)) IN (SELECT ROW(1)) AS found;
+
+-- A serial column that becomes an identity column owns two sequences.
+CREATE TABLE ticket (id serial);
+ALTER TABLE ticket ALTER id DROP DEFAULT;
+ALTER TABLE ticket ALTER id ADD GENERATED ALWAYS AS IDENTITY (START 50);
+SELECT objid::regclass::text, deptype FROM pg_depend WHERE refobjid = 'ticket'::regclass AND refobjsubid = 1;
+--> objid text | deptype "char"
+--> ticket_id_seq | a
+--> ticket_id_seq1 | i

@@ -6,6 +6,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition, SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUp, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
@@ -45,7 +46,7 @@ export function checkNotIdentity(
 ): void {
   const table = definitions.tableByOid(owner?.oid ?? 0)
   const column = table?.columns.find(({ id }) => id === owner?.column)
-  if (column?.identity === undefined || column.default?.dependsOn?.[0]?.oid !== oid) return
+  if (column === undefined || !isIdentitySequence(oid, column)) return
   if (code === 'NOT_SUPPORTED') throw new SqlFailure(code, ['changing the owner of an identity sequence', ''])
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }

@@ -19,6 +19,7 @@ import {
 import { definingOid } from '../schema/extensions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
+import { isIdentitySequence } from '../schema/object-users.ts'
 import type {
   DatabaseDefinition,
   EnumDefinition,
@@ -278,8 +279,7 @@ export class SchemaDdl {
   #sequence(sequence: SequenceDefinition): ObjectDdl {
     const { owner, type, comment } = sequence
     const columns = owner === undefined ? [] : (this.#definitions.tableByOid(owner.oid)?.columns ?? [])
-    if (columns.some(({ id, identity }) => id === owner?.column && identity !== undefined))
-      return this.#member(sequence, [])
+    if (columns.some((column) => isIdentitySequence(sequence.oid, column))) return this.#member(sequence, [])
     const target = `SEQUENCE ${this.#postgres.qualified(sequence)}`
     const create = `CREATE ${target} AS ${this.#postgres.type(type)} ${sequenceOptionsText(sequence)}`
     return this.#member(sequence, [create, ...commentOn(target, comment)])

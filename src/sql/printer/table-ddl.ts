@@ -11,6 +11,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { isIdentitySequence } from '../schema/object-users.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { columnTypeText, optionsText } from './describe.ts'
 import { printText } from './expression.ts'
@@ -89,8 +90,9 @@ export class TableDdl {
       )
     if (has('comments') && this.comments().length > commentOn('', table.comment).length)
       throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
-    const columns = liveColumns(table).map(({ generated, identity, ...column }) => {
-      const sequence = this.#sequences.find(({ owner }) => owner?.column === column.id)
+    const columns = liveColumns(table).map((original) => {
+      const { generated, identity, ...column } = original
+      const sequence = this.#sequences.find(({ oid }) => isIdentitySequence(oid, original))
       const text = this.#columnDefinition({
         ...column,
         default: has('defaults') && identity === undefined ? column.default : null,
@@ -169,11 +171,11 @@ export class TableDdl {
   }
 
   #columnDefinition(column: ColumnDefinition): string {
-    const { id, name, type, maxLength, isNullable, generated, identity } = column
+    const { name, type, maxLength, isNullable, generated, identity } = column
     const typeName = maxLength === 0 ? this.#printer.type(type) : columnTypeText(column)
     const head = `${printName(name)} ${typeName}${isNullable ? '' : ' NOT NULL'}`
     if (generated !== undefined) return `${head} GENERATED ALWAYS AS (${this.#expression(generated)}) STORED`
-    const sequence = this.#sequences.find(({ owner }) => owner?.column === id)
+    const sequence = this.#sequences.find(({ oid }) => isIdentitySequence(oid, column))
     if (identity !== undefined && sequence !== undefined) {
       const options = `SEQUENCE NAME ${this.#printer.qualified(sequence)} ${sequenceOptionsText(sequence)}`
       return `${head} GENERATED ${identity.toUpperCase()} AS IDENTITY (${options})`
@@ -213,7 +215,7 @@ export class TableDdl {
       const column = this.#table.columns.find(({ id }) => id === sequence.owner?.column)
       if (column === undefined) return []
       const name = this.#printer.qualified(sequence)
-      if (column.identity !== undefined) return commentOn(`SEQUENCE ${name}`, sequence.comment)
+      if (isIdentitySequence(sequence.oid, column)) return commentOn(`SEQUENCE ${name}`, sequence.comment)
       return [`ALTER SEQUENCE ${name} OWNED BY ${this.#name}.${printName(column.name)}`]
     })
   }

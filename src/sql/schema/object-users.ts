@@ -1,8 +1,16 @@
 /** Reverse lookups: the views, sequences and topics that depend on a table or object. */
 
 import { columnsOf } from '../expression/expression.ts'
-import type { Definitions, TableDefinition } from './definition.ts'
+import type { ColumnDefinition, Definitions, TableDefinition } from './definition.ts'
 import type { Dependency, SchemaObject, SequenceDefinition, TopicSource } from './objects.ts'
+
+/** An identity column can own other sequences too, such as the one that it had as a serial column. */
+export function isIdentitySequence(
+  oid: number,
+  column: Pick<ColumnDefinition, 'identity' | 'default'>,
+): boolean {
+  return column.identity !== undefined && column.default?.dependsOn?.[0]?.oid === oid
+}
 
 export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
   if (object.kind === 'view') return object.dependsOn

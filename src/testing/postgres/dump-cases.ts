@@ -9,7 +9,12 @@ import { readScript } from './scripts.ts'
 
 /** `probes` are statements whose answers show what `statement` has created. A `query` becomes a view. */
 export type DumpStep =
-  | { readonly statement: string; readonly probes?: readonly string[] }
+  | {
+      readonly statement: string
+      readonly probes?: readonly string[]
+      /** PostgreSQL accepts it only as it is printed. */
+      readonly isLenient?: boolean
+    }
   | { readonly query: string }
 
 const NO_SUBQUERIES = { hasRoom: () => false, anyRows: () => '', atMostOneRow: () => '' }

@@ -16,6 +16,12 @@ const skip = skipWithoutApplication(
   ),
 )
 
+const LENIENT = [
+  "CREATE VIEW wide AS SELECT repeat('a', n), substring('abc' FROM n), lag(n, n) OVER () FROM (SELECT 2::bigint AS n)",
+  "CREATE VIEW untyped AS SELECT '[1, 2]' ->> 1, mod('7', '2')",
+  "CREATE TABLE paths (j jsonb, CHECK (j @? '$.k' AND jsonb_path_exists(j, '$.k'::text)))",
+]
+
 test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL', { skip }, () =>
   withPostgres(async (postgres) => {
     const calls = new Map(
@@ -24,6 +30,7 @@ test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL'
     const { relations, differences } = await roundTrip(
       [
         ...scriptSchema('view-changes.sql'),
+        ...LENIENT.map((statement) => ({ statement, isLenient: true })),
         ...generatedSchema(1, 50),
         ...callSchema([...calls.values()], 10),
       ],

@@ -37,7 +37,7 @@ interface Probe {
   readonly subject: string
 }
 
-/** Steps that either server refuses are left out. */
+/** Steps that either server refuses are left out, unless they are lenient. */
 export async function roundTrip(
   steps: readonly DumpStep[],
   postgres: TestEndpoint,
@@ -113,10 +113,12 @@ async function create(
       const names = 'rows' in answer ? answer.columns?.map((_column, i) => `c${i}`) : undefined
       if (names !== undefined) await onBoth(`CREATE VIEW view${at} (${names}) AS ${step.query}`)
       queries.set(`public.view${at}`, step.query)
-    } else if (await onBoth(step.statement))
+    } else if (step.isLenient === true)
+      assert.ok('rows' in (await ours.query(step.statement)), step.statement)
+    else if (await onBoth(step.statement))
       for (const text of step.probes ?? []) probes.push({ text, subject: step.statement })
   }
-  const listed = await theirs.query(RELATIONS)
+  const listed = await ours.query(RELATIONS)
   assert.ok('rows' in listed)
   const reads = listed.rows.map(([name]) => ({
     text: `SELECT * FROM ${name}`,

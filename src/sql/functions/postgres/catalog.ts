@@ -246,6 +246,19 @@ export const catalogSet: FunctionSet = {
       'oid [boolean] -> text',
       (lookup, [oid, isPretty = false]) => lookup.constraintText(oid, isPretty),
     ),
+    // The only rules are those of views, and have their OIDs.
+    catalogFunction<[number, boolean?]>(
+      3480,
+      'pg_get_ruledef',
+      'oid [boolean] -> text',
+      (lookup, [oid, isPretty = false]) => {
+        const query = lookup.viewText(oid, isPretty)
+        return (
+          query &&
+          `CREATE RULE "_RETURN" AS\n    ON SELECT TO ${lookup.nameOf('regclass', oid)} DO INSTEAD ${query}`
+        )
+      },
+    ),
     catalogFunction<[number | string, boolean?]>(
       1964,
       'pg_get_viewdef',
@@ -253,12 +266,12 @@ export const catalogSet: FunctionSet = {
       (lookup, [view, isPretty = false]) =>
         lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view, isPretty),
     ),
-    // Clients ask for these, although there are no publications, statistics objects, triggers, rules or functions.
+    // Clients ask for these, although there are no publications, statistics objects, triggers or functions.
     catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
       lookup.nameOf('regclass', oid) === null ? null : false,
     ),
     absent(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text'),
-    absent(2200, 'pg_get_triggerdef,pg_get_ruledef', 'oid [boolean] -> text'),
+    absent(2200, 'pg_get_triggerdef', 'oid [boolean] -> text'),
     absent(
       2201,
       'pg_get_functiondef,pg_get_function_result,pg_get_function_arguments,pg_get_function_identity_arguments',

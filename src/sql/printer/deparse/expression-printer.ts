@@ -309,7 +309,8 @@ export class ExpressionPrinter implements TermPrinter {
     )
     const words =
       symbol === '=' && quantifier === 'any' ? 'IN' : `${symbol} ${quantifier.toUpperCase()}`.trimEnd()
-    const tested = values.length > 1 ? ['(', list(values), ')'] : list(values)
+    const isNested = left.kind === 'row' && values[0]?.type.kind === 'record'
+    const tested = values.length > 1 || isNested ? [isNested ? 'ROW(' : '(', list(values), ')'] : list(values)
     return { kind: 'test', type: BOOLEAN, text: ['(', tested, ` ${words} (`, text, '))'] }
   }
 

@@ -23,6 +23,9 @@ const FAMILIES: readonly (readonly string[])[] = [
   ['name', 'text'],
 ]
 
+/** Our functions also take a path as text, unlike PostgreSQL's. */
+const JSON_PATH: SqlType = { kind: 'text', variant: 'jsonpath' }
+
 function nameOf(type: SqlType): string {
   return builtinOf(type)?.name ?? type.kind
 }
@@ -40,16 +43,23 @@ export function operatorTypes(
   const [first = TEXT] = types
   if (types.length === 2 && /^!?~~?\*?$/.test(symbol))
     return [['bpchar', 'name'].includes(nameOf(first)) ? first : TEXT, TEXT]
+  if (symbol === '@?' || symbol === '@@') return [{ kind: 'jsonb' }, JSON_PATH]
   const operands = types.map((type) => ({ kind: 'column', type, column: 0 }) as const)
   const call = callOperator(symbol, operands, -1, inputs)
   if (types.every(isIntegerType) && /^[%&|#]$/.test(symbol)) return types.map(() => call.type)
   return types.map((type, at) => {
     const taken = (call.kind === 'call' && call.args.map(unstyled)[at]?.type) || type
+    if (type.kind === 'bigint' && ['date', 'json', 'jsonb'].includes(types[1 - at]?.kind ?? ''))
+      return { kind: 'int' }
     const isAnyType =
       symbol === '||' && taken.kind === 'text' && type.kind !== 'text' && type.kind !== 'unknown'
     return isAnyType || (type.kind === 'real' && /^[-+*/]$/.test(symbol)) ? type : taken
   })
 }
+
+/** These accept a bigint here, but PostgreSQL needs a cast to restore such a call. */
+const TAKES_INTEGERS =
+  /^(substr(ing)?|repeat|left|right|[lr]pad|split_part|chr|overlay|make_\w+|lag|lead|ntile|nth_value)$/
 
 export function argumentTypes(name: string, types: readonly SqlType[]): readonly SqlType[] {
   const callees = [
@@ -66,6 +76,8 @@ export function argumentTypes(name: string, types: readonly SqlType[]): readonly
     const parameter = parameterAt(signature, at)
     if (parameter === 'whole' && type.kind === 'smallint' && targets?.[0]?.kind === 'text')
       return { kind: 'int' }
+    if (parameter === 'whole' && type.kind === 'bigint' && TAKES_INTEGERS.test(name)) return { kind: 'int' }
+    if (at === 1 && name.startsWith('jsonb_path_')) return JSON_PATH
     if ((name === 'min' || name === 'max') && nameOf(type) === 'varchar') return TEXT
     return parameter === 'shown' ? type : (targets?.[at] ?? type)
   })

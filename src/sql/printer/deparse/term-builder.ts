@@ -4,9 +4,9 @@ import type { SqlEnvironment } from '../../environment.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
-import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText, readPostgresText } from '../../types/postgres/text-form.ts'
-import { BOOLEAN, hasKind, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
+import { BOOLEAN, hasKind, isJsonPath, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { isConversion, operatorTypes } from './operand-types.ts'
 import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'
@@ -94,7 +94,9 @@ export class TermBuilder {
   coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
     const typed = this.typed(term, type)
     if (hasKind(typed.type, 'record') || isSameType(baseOf(typed.type), baseOf(type))) return typed
-    return { ...this.cast(typed, baseOf(type)), isImplicit: true }
+    // Replicas cannot cast text to a path, so a check with that cast could not be restored here.
+    if (isJsonPath(type) && typed.kind !== 'constant') return typed
+    return { ...this.cast(typed, baseOf(type)), isImplicit: canCast(typed.type, type, 'implicit') }
   }
 
   /** The operand of an implicit cast that is not shown. It keeps the parentheses that the cast would give it. */
