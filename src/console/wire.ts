@@ -25,6 +25,16 @@ export interface ConsoleSession {
   readonly lookTicket: string
   /** '' if the node does not recognize the page's address as its own; a handover then leads to the login. */
   readonly handoverTicket: string
+  /** Absent if an older binary answers, as it can behind a load balancer. */
+  readonly urls?: ConnectionUrls
+}
+
+/** How the account's clients reach the node. The URLs contain no password. */
+export interface ConnectionUrls {
+  /** null if the port is off. */
+  readonly postgres: string | null
+  readonly redis: string
+  readonly http: string
 }
 
 export interface PollResponse {

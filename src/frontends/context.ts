@@ -68,6 +68,7 @@ export class FrontendContext {
   readonly rewriteConfig: (values: ReadonlyMap<string, string | number>) => Promise<void>
   /** The Redis port speaks TLS. */
   readonly hasRedisTls: boolean
+  readonly hasPostgresTls: boolean
   readonly #refusals: RefusalReporter
   #authSession: Session | null = null
   #sampler: Timer | null = null
@@ -136,6 +137,7 @@ export class FrontendContext {
     this.cursors = new ScanCursors(options.executor.status().bootId)
     this.startedAtMs = options.clock.monotonicMs()
     const { password, previousPassword } = options.config
+    this.hasPostgresTls = (options.tls?.postgres ?? null) !== null
     this.hasRedisTls = (options.tls?.redis ?? null) !== null
     this.credentials = new Credentials(options.clock, password, previousPassword)
     this.streamChecks = new StreamChecks(this.clock)

@@ -1,4 +1,4 @@
-/** The Overview page: a health summary, rates and latencies, and the members with their disks. */
+/** The Overview page: a health summary, connection strings, rates and latencies, and the members with their disks. */
 import type { ChartPoint } from '../cluster/boot.ts'
 import { view } from '../cluster/monitor.ts'
 import { points } from '../cluster/points.ts'
@@ -10,6 +10,7 @@ import { Text, Tiles } from '../ui/parts.tsx'
 import { useObservable } from '../ui/store.ts'
 import { Table } from '../ui/table.tsx'
 import type { ConsoleMetrics } from '../wire.ts'
+import { Connect } from './connect.tsx'
 import { MEMBER_COLUMNS, type MemberRow, memberRows } from './member-rows.tsx'
 
 const RATES: readonly ChartSeries[] = [
@@ -49,6 +50,7 @@ export function Overview() {
           ))}
         </ul>
       )}
+      <Connect />
       {best !== null && <Dashboard best={best} rows={rows} past={past} />}
       {unseen.length > 0 && (
         <small>

@@ -16,6 +16,7 @@ import { type ConsoleIdentity, isFromConsole } from '../security/console-session
 import type { Identity } from '../security/identity.ts'
 import { recordLogin } from '../security/login-audit.ts'
 import { ROOT_USER } from '../security/tokens.ts'
+import { connectionUrls } from './connection-urls.ts'
 
 const LOOPBACK = ['127.0.0.1', '::1']
 
@@ -87,6 +88,7 @@ async function sendSession(call: HttpCall, login: ConsoleIdentity): Promise<void
     handoverTicket: isOwnOrigin(call, claims.origin)
       ? consoleSessions.issue('handover', claims, signing)
       : '',
+    urls: connectionUrls(call, name),
   }
   sendJson(call, session)
 }

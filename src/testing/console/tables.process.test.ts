@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { type Client, connect } from '../../client/web.ts'
+import { freePorts } from '../free-ports.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { ConsoleDriver, openBrowser, originOf, skipWithoutBrowser } from './console-driver.ts'
 
@@ -12,6 +13,7 @@ const TABLES = `CREATE TABLE people (id serial PRIMARY KEY, name text NOT NULL, 
   INSERT INTO people (name, note) VALUES ('<b>Ada', E'a\\r\\nb'), ('=Alan', repeat('x', 1000));
   INSERT INTO orders SELECT i, 1 + i % 2 FROM generate_series(1, 60) i`
 
+const postgresPort = await freePorts(1)
 let cluster: TestCluster
 let client: Client
 let browser: Browser
@@ -28,7 +30,10 @@ const person = async (id: number) =>
 
 describe('the page of tables', { skip: skipWithoutBrowser }, () => {
   before(async () => {
-    ;[cluster, browser] = await Promise.all([openCluster({ size: 1 }), openBrowser()])
+    ;[cluster, browser] = await Promise.all([
+      openCluster({ size: 1, flags: { 'postgres-port': postgresPort } }),
+      openBrowser(),
+    ])
     client = await connect(originOf(cluster.node(0)), { dialect: 'postgres', timeoutMs: 100_000 })
     await client.query(TABLES)
     visit = await ConsoleDriver.begin(browser, cluster)
@@ -91,6 +96,31 @@ describe('the page of tables', { skip: skipWithoutBrowser }, () => {
     await sees('Not saved: the row was deleted')
     await press('Cancel')
     await sees('of 59 rows')
+  })
+
+  test('the chosen database is kept between Tables and SQL', async () => {
+    const open = async (name: string): Promise<string> => {
+      await page.getByRole('navigation').getByRole('link', { name }).click()
+      await page.getByRole('heading', { name, level: 1 }).waitFor()
+      return field('Database').inputValue()
+    }
+    await client.query('CREATE DATABASE shop')
+    await press('Refresh')
+    await field('Database').selectOption('shop')
+    await sees('No tables')
+    assert.deepEqual([await open('SQL'), await open('Tables'), await open('SQL')], ['shop', 'shop', 'shop'])
+    await field('Database').selectOption('kvorum')
+    assert.equal(await open('Tables'), 'kvorum')
+  })
+
+  test('the overview shows how to connect', async () => {
+    await visit.go('overview')
+    await sees('postgres://')
+    assert.deepEqual(await page.locator('.connect code').allTextContents(), [
+      `postgres://root@127.0.0.1:${postgresPort}/postgres`,
+      `redis://127.0.0.1:${cluster.node(0).options.redisPort}`,
+      originOf(cluster.node(0)),
+    ])
   })
 
   test('rows are added with defaults, downloaded and deleted', async () => {

@@ -9,7 +9,7 @@ export function tableHref(
   name?: RelationName,
   more: Readonly<Record<string, string | undefined>> = {},
 ): string {
-  const db = database === MAIN_DATABASE ? undefined : database
+  const db = database === MAIN_DATABASE && name !== undefined ? undefined : database
   return hrefOf('tables', { db, schema: name?.schema, table: name?.table, ...more })
 }
 

@@ -1,5 +1,5 @@
 /** The Tables page: the tables and views of a database on one side, the selected one on the other. */
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { textRunner } from '../../cluster/sql.ts'
 import {
   type ListedRelation,
@@ -12,10 +12,11 @@ import {
 import { whyReadOnly } from '../../model/rows.ts'
 import { displayText } from '../../text/bytes.ts'
 import { count } from '../../text/format.ts'
+import { useDraft } from '../../ui/drafts.ts'
 import { useLoad } from '../../ui/hooks.ts'
 import { Icon } from '../../ui/icon.tsx'
 import { Badge, Button, Empty, PageHead, Shown, Text } from '../../ui/parts.tsx'
-import { hrefOf, hrefWith, route } from '../../ui/route.ts'
+import { hrefOf, hrefWith, route, setParams } from '../../ui/route.ts'
 import { enterList, stepThroughList } from '../../ui/stepping.ts'
 import { useObservable } from '../../ui/store.ts'
 import { tableHref } from './address.ts'
@@ -30,12 +31,20 @@ const KIND_NOTES = {
 }
 
 export function Tables() {
-  const { db: database = MAIN_DATABASE, schema = 'public', table } = useObservable(route).params
+  const { db, schema = 'public', table } = useObservable(route).params
+  const [last, setLast] = useDraft<string>('database')
+  // The page resumes the database chosen here or in SQL, but a link to a table always means the same table.
+  const database = db ?? (table === undefined ? last : null) ?? MAIN_DATABASE
   const [round, setRound] = useState(0)
   const chosen = table === undefined ? null : { schema, table }
   const databases = useLoad('databases', (signal) => readDatabases(textRunner(MAIN_DATABASE, signal)))
   const relations = useLoad(database, (signal) => readRelations(textRunner(database, signal)))
   const [search, setSearch] = useState('')
+  useLayoutEffect(() => {
+    setLast(database)
+    // Reloading or going back must show this database again.
+    if (table === undefined) setParams({ db: database })
+  }, [database, db, table])
   const refresh = (): void => {
     databases.reload()
     relations.reload()
