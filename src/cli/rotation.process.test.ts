@@ -159,7 +159,7 @@ function assertEvents({ output }: NodeProcess): void {
     .filter((line) => !/^\(\w+ ended: /.test(line))
   const events = lines.map((line) => JSON.parse(line).event)
   for (const [at, event] of events.entries()) assert.match(event ?? '', /^[a-z]+(_[a-z]+)*$/, lines[at])
-  for (const event of ['tls_enabled', 'listening', 'node_started', 'console_url']) {
+  for (const event of ['tls_enabled', 'listening', 'node_started', 'postgres_port_off', 'console_url']) {
     assert.ok(events.includes(event), event)
   }
 }

@@ -217,6 +217,10 @@ class NodeProcess {
         peer: node.peerPort,
         pid: process.pid,
       })
+      if (frontends.postgresPort === null)
+        logger.info('The PostgreSQL port is off. To turn it on, start with --postgres-port 5432', {
+          event: 'postgres_port_off',
+        })
       this.#embedding?.onListening(node, frontends)
       if (password === '')
         warnOfPasswordlessRoot(node, this.#clock, (message) =>
