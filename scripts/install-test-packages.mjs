@@ -10,7 +10,7 @@
  *
  * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
  * `programs` installs Celery, RQ, Sidekiq, Symfony Messenger, redis_exporter, psycopg, JDBC with Java, and the ORMs
- * (2 GB) for npm run test:programs.
+ * (2 GB) for npm run test:programs, and `apps` the applications of src/testing/programs/apps/.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
@@ -75,9 +75,21 @@ const PROGRAMS_FROM_DEBIAN = [
   POSTGRES,
 ]
 
+/** For src/testing/programs/apps/. */
+const GITEA = { package: 'gitea=1.25.5', folder: join(ROOT, '.tmp', 'gitea'), program: 'gitea' }
+const NODE_22 = { package: 'nodejs=22', folder: join(ROOT, '.tmp', 'node-22'), program: 'node' }
+const APPS_FROM_DEBIAN = [
+  // Without this package, installing Redmine would create a database in the machine's own PostgreSQL.
+  'dbconfig-no-thanks',
+  ...['redmine', 'redmine-pgsql', 'ruby-webrick', 'git', 'pgcli', 'prometheus-postgres-exporter'],
+  ...['pdns-server', 'pdns-backend-pgsql', 'bind9-dnsutils', 'default-jre-headless'],
+  ...['php-cli', 'php-pgsql', 'php-laravel-framework', 'golang-go', 'golang-github-jackc-pgx-v4-dev'],
+].map((name) => ({ package: name, file: `/usr/share/doc/${name}` }))
+
 /** For each argument: the Debian packages, the conda-forge packages, and the directories that list npm packages. */
 const SETS = {
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
+  apps: { debian: [...APPS_FROM_DEBIAN, POSTGRES], conda: [GITEA, NODE_22], npm: ['programs/apps'] },
   programs: {
     debian: PROGRAMS_FROM_DEBIAN,
     conda: [PYTHON_QUEUES, PSYCOPG, PYTHON_ORMS],

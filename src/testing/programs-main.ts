@@ -4,8 +4,8 @@
  * where they must also pass. It installs what is missing. `-- failover [--jobs N] [--kills N]` runs BullMQ while
  * leaders are killed, and `-- groups [--jobs N] [--kills N]` does the same with a consumer group of a stream.
  * `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
- * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers and the
- * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
+ * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers, ORMs and
+ * applications on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
  * [--fault FAULT]` measures the pause of clients in Sentinel mode. FAULT is kill, stop, transfer or freeze.
  */
 import { spawnSync } from 'node:child_process'
@@ -21,9 +21,11 @@ import {
   runApplication,
 } from './programs/applications.ts'
 import { runFailover } from './programs/failover.ts'
+import { APPS, runApp, runAppOnKvorum } from './programs/postgres/apps.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
 import { ORMS, runOrm } from './programs/postgres/orms.ts'
-import { type TestEndpoint, withKvorum, withPostgres } from './programs/postgres/servers.ts'
+import { withKvorum, withPostgres } from './programs/postgres/servers.ts'
+import type { StepResults } from './programs/postgres/step-runner.ts'
 import {
   LEADER_FAULTS,
   runSentinelFailover,
@@ -78,31 +80,36 @@ async function runSentinelClients(names: readonly string[]): Promise<number> {
 }
 
 async function runPostgresClients(names: readonly string[]): Promise<number> {
-  const unknown = names.find((wanted) => ![...DRIVERS, ...ORMS].some(({ name }) => name === wanted))
+  const unknown = names.find((wanted) => ![...DRIVERS, ...ORMS, ...APPS].some(({ name }) => name === wanted))
   if (unknown !== undefined) throw new Error(`There is no program ${unknown}`)
   const isNamed = ({ name }: Application): boolean => names.length === 0 || names.includes(name)
-  const [drivers, orms] = [DRIVERS.filter(isNamed), ORMS.filter(isNamed)]
-  if (!areInstalled([...drivers, ...orms])) return 2
+  const [drivers, programs] = [DRIVERS.filter(isNamed), [...ORMS, ...APPS].filter(isNamed)]
+  if (!areInstalled([...drivers, ...programs])) return 2
   if (drivers.length > 0) await runDrivers(drivers)
-  return orms.length === 0 || (await runOrms(orms)) ? 0 : 1
+  return programs.length === 0 || (await runPrograms(programs)) ? 0 : 1
 }
 
 /** Prints the output of each program that fails, and then a table of the results. Returns whether all passed. */
-async function runOrms(orms: readonly Application[]): Promise<boolean> {
-  const rows = ['| ORM | PostgreSQL | Kvorum |', '|---|---|---|']
+async function runPrograms(programs: readonly Application[]): Promise<boolean> {
+  const rows = ['| Program | PostgreSQL | Kvorum |', '|---|---|---|']
   let haveAllPassed = true
-  const cell = async (orm: Application, server: TestEndpoint): Promise<string> => {
-    const { hasPassed, steps, failedSteps, output } = await runOrm(orm, server)
+  const cell = ({ hasPassed, steps, failedSteps, output }: StepResults): string => {
     if (hasPassed) return `${steps} steps passed`
     haveAllPassed = false
     see(output)
     return `FAILED: ${failedSteps.join('; ') || 'the program ended early'}`
   }
   await withPostgres((postgres) =>
-    withKvorum(async (endpoint) => {
-      for (const orm of orms) {
-        console.log(`--- ${orm.name}`)
-        rows.push(`| ${orm.name} | ${await cell(orm, postgres)} | ${await cell(orm, await endpoint(1))} |`)
+    withKvorum(async (endpoint, cluster) => {
+      for (const program of programs) {
+        console.log(`--- ${program.name}`)
+        const isOrm = ORMS.includes(program)
+        const control = await (isOrm ? runOrm : runApp)(program, postgres)
+        const follower = await endpoint(1)
+        const result = await (isOrm
+          ? runOrm(program, follower)
+          : runAppOnKvorum(program, follower, cluster, control))
+        rows.push(`| ${program.name} | ${cell(control)} | ${cell(result)} |`)
       }
     }),
   )
@@ -138,7 +145,8 @@ async function main(): Promise<number> {
 
 function areInstalled(applications: readonly Application[]): boolean {
   const isMissing = ({ needs }: Application): boolean => !existsSync(needs)
-  if (applications.some(isMissing)) spawnSync(process.execPath, [INSTALLER, 'programs'], { stdio: 'inherit' })
+  const sets = applications.filter(isMissing).map((one) => (APPS.includes(one) ? 'apps' : 'programs'))
+  for (const set of new Set(sets)) spawnSync(process.execPath, [INSTALLER, set], { stdio: 'inherit' })
   const missing = applications.filter(isMissing).map(({ name }) => name)
   if (missing.length > 0) console.error(`Cannot run here: ${missing.join(', ')} not installed`)
   return missing.length === 0

@@ -1,8 +1,8 @@
-/** What the JavaScript ORM programs share: the database, named steps, and running command-line tools. */
+/** What the JavaScript programs here and in ../apps/ share: the database, named steps, and running command-line tools. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 
-const STEP_LIMIT_MS = 120_000
+const STEP_LIMIT_MS = 300_000
 
 export const url = process.env.DATABASE_URL
 /** A decimal that a double cannot hold. */
@@ -35,11 +35,11 @@ export function finish() {
   process.exit()
 }
 
-/** Runs an installed tool, which must succeed, and returns its output. */
+/** Runs an installed tool, which must succeed, and returns its output. `command` is a line or a list of words. */
 export function tool(command, environment = {}) {
   const PATH = `../node_modules/.bin:../../node_modules/.bin:${process.env.PATH}`
   const env = { ...process.env, ...environment, PATH }
-  const [name, ...args] = command.split(' ')
+  const [name, ...args] = Array.isArray(command) ? command : command.split(' ')
   const { status, stdout, stderr } = spawnSync(name, args, { env, encoding: 'utf8', timeout: STEP_LIMIT_MS })
   assert.equal(status, 0, `${command}\n${stdout}${stderr}`)
   return stdout + stderr

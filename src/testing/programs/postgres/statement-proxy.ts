@@ -1,12 +1,11 @@
 /**
- * TCP proxy for PostgreSQL's protocol without TLS, which reports each statement and each error. Migration tools often
+ * TCP proxy for PostgreSQL's protocol without TLS, which reports each error with its statement. Migration tools often
  * hide the statement that failed, or the error itself.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
-export interface StatementObserver {
-  sent?(statement: string): void
+interface StatementObserver {
   /** `statement` is the last one that the connection sent, which is the failing one unless the client pipelines. */
   failed(statement: string, sqlState: string, message: string): void
 }
@@ -39,7 +38,6 @@ function observe(client: Socket, backend: Socket, observer: StatementObserver): 
     if (type === 'P') prepared.set(first, second)
     if (type === 'P' || type === 'Q') last = type === 'P' ? second : first
     if (type === 'B') last = prepared.get(second) ?? last
-    if (type === 'B' || type === 'Q') observer.sent?.(last)
   })
   onMessages(backend, Buffer.alloc(0), (type, fields) => {
     const field = (code: string): string => fields.find((text) => text.startsWith(code))?.slice(1) ?? ''

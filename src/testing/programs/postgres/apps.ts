@@ -1,0 +1,87 @@
+/**
+ * Runner of the programs in ../apps/, each of which sets up an unmodified application and uses it as a user would.
+ *
+ * A program may listen on PORT and on the next port. While it sends requests without a pause, it creates the file
+ * `serving`. The runner then kills the leader, and creates `failed-over` once there is a new one.
+ */
+import { existsSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { freePorts } from '../../free-ports.ts'
+import type { TestCluster } from '../../processes/cluster.ts'
+import { until } from '../../processes/wait.ts'
+import { type Application, ROOT, runApplication } from '../applications.ts'
+import type { TestEndpoint } from './servers.ts'
+import { runSteps, type StepResults } from './step-runner.ts'
+
+const MODULES = `${ROOT}.tmp/programs/apps/node_modules/`
+/** MikroORM and better-auth do not run on Node.js 20. */
+const NODE_22 = `${ROOT}.tmp/node-22/bin/node`
+
+export const APPS: readonly Application[] = [
+  app('redmine', '/usr/share/redmine'),
+  app('gitea', `${ROOT}.tmp/gitea/bin/gitea`),
+  app('powerdns', '/usr/share/pdns-backend-pgsql'),
+  app('postgres-exporter', '/usr/bin/prometheus-postgres-exporter'),
+  app('pgcli', '/usr/bin/pgcli'),
+  app('active-record', '/usr/share/doc/ruby-activerecord'),
+  app('laravel', '/usr/share/php/Illuminate'),
+  app('pgx', '/usr/share/gocode/src/github.com/jackc/pgx'),
+  app('liquibase', `${MODULES}liquibase/dist/liquibase`),
+  app('mikro-orm', `${MODULES}@mikro-orm/postgresql`, NODE_22),
+  app('better-auth', `${MODULES}better-auth`, NODE_22),
+]
+
+export function runApp(
+  program: Application,
+  server: TestEndpoint,
+  failOver = async () => {},
+): Promise<StepResults> {
+  return runSteps('apps', server, async ({ cwd, newEnvironment, print }) => {
+    const own = { HOME: cwd, PORT: `${await freePorts(2)}`, INSTALLED: program.needs }
+    const ended = runApplication({ ...program, cwd }, { ...(await newEnvironment()), ...own }, print)
+    // A program that ends without a failover has failed.
+    while (!existsSync(`${cwd}/serving`)) if (await Promise.race([ended, sleep(50)])) return false
+    try {
+      await failOver()
+    } finally {
+      writeFileSync(`${cwd}/failed-over`, '')
+      await ended
+    }
+    return (await ended).hasPassed
+  })
+}
+
+/** Applications hide some errors, so the run also fails on any SQLSTATE that the `control` run did not get. */
+export async function runAppOnKvorum(
+  program: Application,
+  follower: TestEndpoint,
+  cluster: TestCluster,
+  control: StepResults,
+): Promise<StepResults> {
+  const leader = await cluster.leader()
+  let isKilled = false
+  const result = await runApp(program, follower, async () => {
+    // On a busy machine, an election may have made the program's own node the leader.
+    await until(`${leader.name} to lead`, async () => {
+      const current = await cluster.leader()
+      if (current !== leader) await current.command('KVORUM', 'LEADER', 'TRANSFER', leader.name)
+      return current === leader
+    })
+    await leader.kill()
+    isKilled = true
+    await cluster.leader(cluster.running, leader)
+  })
+  if (isKilled) leader.start()
+  await leader.ready()
+  const errors = [...result.errors].filter((code) => !control.errors.has(code)).map((code) => `error ${code}`)
+  return {
+    ...result,
+    hasPassed: result.hasPassed && errors.length === 0,
+    failedSteps: [...result.failedSteps, ...errors],
+  }
+}
+
+/** The program finds `needs` in the variable INSTALLED. */
+function app(name: string, needs: string, command = process.execPath): Application {
+  return { name, needs, command, args: [`${name}.mjs`] }
+}
