@@ -11,7 +11,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   console: 'commands behind $, each run, its output compared with what is shown; ... stands for anything',
   sh: 'a script, run as a whole; every command of it must succeed',
   ts: 'a program: checked against the types of the package, then run; values in comments are compared',
-  js: 'a test for Jest or Vitest, run by src/testing/runners/runners.process.test.ts, or a file of an ORM quick start',
+  js: 'a test for Jest or Vitest, run by src/testing/runners/runners.process.test.ts, or a file that its page runs',
   prisma: 'a schema of an ORM quick start: written where its first line says',
   toml: 'a configuration of a node: read by its own parser, and written where its first line says',
   lua: 'a script: written where its first line says',

@@ -1,4 +1,5 @@
 /** Setups for the documentation tests: what a page assumes that its reader already has, on every machine. */
+import { PACKAGES } from '../programs/applications.ts'
 import { bucketScript, bucketVariables } from '../s3-server.ts'
 import { isRunnable, type PageRunOptions } from './run-page.ts'
 import { backupsIn, destroyed, fakeExecutable, serviceMachines } from './service-machines.ts'
@@ -26,7 +27,10 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
     happens: { 'Replace a failed node': killed('10.0.0.3') },
   },
   'docs/operations/disaster-recovery.md': disasters('/var/backups/kvorum', serviceMachines()),
-  'README.md': {},
+  'README.md': {
+    before: `mkdir ../node_modules; ln -s '${PACKAGES}pg' ../node_modules/`,
+    isRunnable: (block) => isRunnable(block) || block.language === 'js',
+  },
   'docs/operations/shards.md': {},
   'docs/guides/embedded.md': {},
   'docs/guides/sentinel.md': {},
@@ -43,6 +47,7 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
   'docs/operations/security.md': { elsewhere: otherConfig },
   'docs/migration/primary-secondary.md': {},
   'docs/migration/simple-kv.md': {},
+  'docs/migration/postgres.md': { before: `${LOCAL_CLUSTER}\n${oldPostgres()}` },
   'docs/migration/redis.md': { before: `${LOCAL_CLUSTER}\n${oldRedis()}` },
   'docs/migration/etcd.md': { before: `${LOCAL_CLUSTER}\n${etcdctl()}` },
   'docs/migration/vikdb.md': { before: vikdb() },
@@ -106,6 +111,22 @@ function kalamdb(): string {
 CREATE NAMESPACE app;
 CREATE TABLE app.items (id BIGINT PRIMARY KEY, name TEXT);
 INSERT INTO app.items VALUES (1, 'a'), (2, 'b');
+END`
+}
+
+/** A PostgreSQL server with the database `shop`. It refuses to run as root, so it sees itself as another user. */
+function oldPostgres(): string {
+  const control = 'unshare --map-user=nobody /usr/lib/postgresql/15/bin/pg_ctl -s -D /var/lib/old'
+  return `echo '10.0.0.2 old' >> /etc/hosts
+${control} init -o '-U postgres --auth=trust --encoding=UTF8 --locale=C --no-sync'
+echo 'host all all 10.0.0.0/24 trust' >> /var/lib/old/pg_hba.conf
+${control} start -l /run/old.log -o '-h old -k /run -c dynamic_shared_memory_type=mmap'
+psql -q -h old -U postgres -v ON_ERROR_STOP=1 <<'END'
+CREATE DATABASE shop;
+\\connect shop
+CREATE TABLE orders (id serial PRIMARY KEY, details jsonb);
+CREATE INDEX orders_details ON orders USING gin (details);
+INSERT INTO orders (details) VALUES ('{}'), ('{"gift": true}');
 END`
 }
 

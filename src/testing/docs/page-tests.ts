@@ -19,6 +19,7 @@ const DISASTERS = 'docs/operations/disaster-recovery.md'
 const EXECUTABLES = [
   'redis-cli',
   'redis-server',
+  'psql',
   'curl',
   'nc',
   'jq',

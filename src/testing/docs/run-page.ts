@@ -85,7 +85,7 @@ class PageRun {
     if (language === 'console') return this.#steps(text, where)
     if (language === 'sh') return this.script(text, where)
     if (language === 'ts') return this.script(exampleScript(text), where)
-    const name = /^(?:#!.*\n)?(?:#|--) ([\w./-]+\.(?:toml|ya?ml|lua))\b/.exec(text)?.[1]
+    const name = /^(?:#!.*\n)?(?:#|--|\/\/) ([\w./-]+\.(?:toml|ya?ml|lua|mjs))\b/.exec(text)?.[1]
     assert.ok(name !== undefined, `${where}: its first line does not say which file it is`)
     await this.script(fileScript(name, text), where)
     if (language === 'yaml') await this.script(`promtool check config ${name}`, where)

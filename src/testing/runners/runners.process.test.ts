@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { blocksOfPage } from '../docs/code-blocks.ts'
 import { lacksExecutables } from '../processes/executables.ts'
 import { installPackage, linkPackages } from '../processes/installed-package.ts'
+import { PACKAGES } from '../programs/applications.ts'
 import { BUN, DENO, lacksRuntimes, RUNTIME_VARIABLES } from '../runtimes/installed.ts'
 import { testDirectory } from '../test-directory.ts'
 
@@ -39,6 +40,7 @@ describe('the installed package', { skip: lacksExecutables('npm', 'tar') ?? lack
   before(() => {
     installPackage(root, project)
     linkPackages(RUNNERS, project, ['vitest'])
+    linkPackages(PACKAGES, project, ['pg'])
     linkPackages(join(root, 'node_modules'), project, ['@types/node'])
     writeFileSync(join(project, 'package.json'), '{"private":true}')
     mkdirSync(temporary)
@@ -64,8 +66,9 @@ describe('the installed package', { skip: lacksExecutables('npm', 'tar') ?? lack
   test('works under Vitest', async () => {
     const imports = "import { KvorumError } from 'kvorum'\nimport { vi } from 'vitest'\n"
     const text = imports + example('// vitest.test.mjs') + fakeTimersTest('vi')
-    const command = [process.execPath, join(RUNNERS, 'vitest/vitest.mjs'), 'run', 'vitest.test']
-    assert.match(await run('vitest.test.mjs', text, command), /Tests +2 passed \(2\)/)
+    writeFileSync(join(project, 'pg.test.mjs'), example('// pg.test.mjs'))
+    const command = [process.execPath, join(RUNNERS, 'vitest/vitest.mjs'), 'run', 'vitest.test', 'pg.test']
+    assert.match(await run('vitest.test.mjs', text, command), /Tests +4 passed \(4\)/)
   })
 
   const jest = [join(RUNNERS, 'jest/bin/jest.js'), '--detectOpenHandles', '--runTestsByPath']
