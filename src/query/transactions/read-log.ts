@@ -1,12 +1,12 @@
 /** ReadLog (P17): the keys and ranges that a serializable transaction has read, which its commit validates. */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { MAX_READ_RANGES } from '../../sql/planner/costs.ts'
 import { type StorageKeyRange, tableAt, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 
-/** Beyond these totals, the table with the most key bytes counts as read completely. */
-const RANGES_MAX = 10_000
+/** Beyond this total or MAX_READ_RANGES, the table with the most key bytes counts as read completely. */
 const KEY_BYTES_MAX = 1024 * 1024
 const RANGE_BYTES = 120
 
@@ -72,7 +72,7 @@ export class ReadLog {
     table.keyBytes += bytes
     this.#keyBytes += bytes
     if (known === undefined) this.#ranges++
-    while (this.#ranges > RANGES_MAX || this.#keyBytes > KEY_BYTES_MAX) {
+    while (this.#ranges > MAX_READ_RANGES || this.#keyBytes > KEY_BYTES_MAX) {
       const [largest] = [...this.#tables].reduce((a, b) => (b[1].keyBytes > a[1].keyBytes ? b : a))
       this.addTable(largest)
     }

@@ -157,6 +157,30 @@ test('P17: serializable transactions of two large tenants do not conflict', asyn
   }
 })
 
+for (const text of [
+  "SELECT sum(n) FROM tasks WHERE tenant = 0 AND state = 'open'",
+  'SELECT sum(n) FROM tasks WHERE tenant = 0 AND made > 1980',
+  'SELECT sum(n) FROM projects p JOIN tasks t ON t.project = p.id WHERE p.tenant = 0',
+  'SELECT n FROM projects p JOIN tasks t ON t.project = p.id WHERE p.tenant = 0 ORDER BY made DESC LIMIT 5',
+  'UPDATE tasks SET n = 1 WHERE project IN (SELECT id FROM projects WHERE tenant = 0)',
+]) {
+  test(`P17: the largest of many tenants conflicts with no other in ${text}`, async () => {
+    const [a, b] = await twoSessions(
+      'CREATE TABLE projects (id int PRIMARY KEY, tenant int); CREATE INDEX ON projects (tenant)',
+      'CREATE TABLE tasks (id int PRIMARY KEY, tenant int, project int, state text, made int, n int)',
+      ...['tenant', 'project', 'state', 'made'].map((column) => `CREATE INDEX ON tasks (${column})`),
+      'INSERT INTO projects SELECT g, greatest(0, g - 9) FROM generate_series(0, 199) g',
+      `INSERT INTO tasks SELECT g, greatest(0, g % 200 - 9), g % 200, CASE WHEN g > 1950 THEN 'open' ELSE 'done' END, g
+        FROM generate_series(0, 1999) g`,
+      'CREATE TABLE log (n int); ANALYZE',
+    )
+    for (const step of ['BEGIN ISOLATION LEVEL SERIALIZABLE', text, 'INSERT INTO log VALUES (1)'])
+      await rows(a, step)
+    await rows(b, 'UPDATE tasks SET n = 1 WHERE id = 1999')
+    assert.equal(await errorCode(a, 'COMMIT'), null)
+  })
+}
+
 test('P17: a duplicate that a serializable snapshot lacks is a serialization failure', async () => {
   for (const duplicate of ['(1, 2)', '(2, 1)']) {
     const [a, b] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)')

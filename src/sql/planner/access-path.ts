@@ -6,6 +6,7 @@
 import { entryColumns } from '../executor/entry-row.ts'
 import { columnsOf, type Expression, nodesOf, type SortKey } from '../expression/expression.ts'
 import { branchesOf, conjunctsOf, isOr, usesOuterValue } from '../expression-binder/conditions.ts'
+import { columnOf } from '../rows/layout.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
 import {
@@ -95,6 +96,8 @@ const MAX_RIVAL_RANGES = 256
 /** The rivals are tried once a scan has this many times its estimated rows. */
 const DIVE_FACTOR = 10
 const FILTER_RISK = 4
+/** A value that has more of the rows is likely to be a default, which all tenants share. */
+const MAX_TENANT_SHARE = 1 / 4
 /** Planning cannot pause, so a statement weighs only so many pairs of an index and a condition for its unions. */
 export const MAX_UNION_WORK = 10_000
 /** Each branch of a union weighs the conditions next to its OR again, up to this many nodes or values. */
@@ -158,10 +161,6 @@ interface PathCandidate {
   readonly used: ReadonlySet<number>
 }
 
-function narrower(a: PathCandidate, b: PathCandidate): PathCandidate {
-  return (a.path.rows - b.path.rows || b.used.size - a.used.size) <= 0 ? a : b
-}
-
 class PathSearch {
   readonly #table: TableDefinition
   readonly #request: AccessRequest
@@ -223,12 +222,29 @@ class PathSearch {
       !this.#estimator.hasStatistics &&
       all.some(({ path }) => path.points.some(([first]) => first && usesOuterValue(first)))
     const among = preferred.length > 0 ? preferred : all
-    const narrowing = isSerializable ? [...among.reduce(narrower).used] : []
+    const narrowing = isSerializable ? [...this.#narrowest(among).used] : []
     const costs = among.map((one) => {
       const cost = this.#costOf(one, isJoined && !isNarrowed(one.path) ? Number.POSITIVE_INFINITY : take)
       return narrowing.every((at) => one.used.has(at)) ? cost : costWithConflicts(cost)
     })
     return among[costs.indexOf(Math.min(...costs))] as PathCandidate
+  }
+
+  /**
+   * P17: the path that is least likely to conflict. A large tenant has more rows than an average one, but no more
+   * neighbors, whereas all tenants write the few rows that are new or in a rare state.
+   */
+  #narrowest(all: readonly PathCandidate[]): PathCandidate {
+    const widthOf = ({ path: { index, points, rows, tableRows } }: PathCandidate): number => {
+      const [column = 0] = index?.columns ?? this.#table.primaryKey
+      const [values] = points
+      if (column === 0 || values === undefined || values.some(isFlag) || rows > MAX_TENANT_SHARE * tableRows)
+        return rows
+      const { type } = columnOf(this.#table, column)
+      const distinct = this.#estimator.distributionOf({ kind: 'column', type, column })?.distinct ?? 1
+      return Math.min(rows, (values.length * tableRows) / distinct)
+    }
+    return all.reduce((a, b) => ((widthOf(a) - widthOf(b) || b.used.size - a.used.size) <= 0 ? a : b))
   }
 
   /** The cost of the first `take` matching rows in the requested order. */

@@ -36,6 +36,8 @@ export function sortCost(rows: number, take: number): number {
   return SORT_COST * (rows + kept * merges) + OVERFLOW_COST * Math.max(0, kept - MAX_SORT_ROWS)
 }
 
+/** P17: a transaction that has read more ranges conflicts with any change of the table. */
+export const MAX_READ_RANGES = 10_000
 /** About ten milliseconds, which a serializable transaction spends rather than risk a retry. */
 const CONFLICT_COST = 30_000
 

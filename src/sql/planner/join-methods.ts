@@ -10,6 +10,7 @@ import {
   GET_COST,
   JOIN_LOOKUP_COST,
   KEY_FILTER_SAVING,
+  MAX_READ_RANGES,
   OVERFLOW_COST,
   PROBE_COST,
   ROW_COST,
@@ -60,7 +61,15 @@ export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
     maySwap: isFree && isRepeatable && type !== 'full' && !hashed.mayChunk && !hashed.isReused,
   })
   if (isFree) all.push(hashJoin(request, 'left', rows, scope))
-  return all.filter((node) => node !== null).reduce((best, node) => (node.cost < best.cost ? node : best))
+  const joins = all.filter((node) => node !== null)
+  const costOf = ({ cost, lookups }: JoinNode): number =>
+    lookups !== null && isNarrow(lookups.access.rows, lookups.scan) ? cost : planning.costOfWide(cost)
+  return joins.reduce((best, node) => (costOf(node) < costOf(best) ? node : best))
+}
+
+/** P17: whether lookups of this many rows spare a serializable transaction most of the conflicts of the scan. */
+function isNarrow(rows: number, scan: ScanNode['access']): boolean {
+  return rows <= Math.min(scan.rows / 2, MAX_READ_RANGES)
 }
 
 function swapped(request: JoinInputs): JoinInputs {
@@ -150,7 +159,8 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     cost: left.rows * keyCost,
   }
   // To keep the order, the join holds the matches of a chunk instead of the chunk, so it must not read all rows.
-  const scanning = keepsOrder ? Number.POSITIVE_INFINITY : probingCost(right, keys, rows, planning)
+  const probing = keepsOrder ? Number.POSITIVE_INFINITY : probingCost(right, keys, rows, planning)
+  const scanning = isNarrow(read, right.access) ? planning.costOfWide(probing) : probing
   // An index scan holds the primary keys of all rows that it finds.
   const maxKeys = Math.min(scanning / keyCost, MAX_BUILD_ROWS / (access.index === null ? 1 : rowsPerKey))
   const scans = Math.ceil(left.rows / CHUNK_ROWS) * scanning
