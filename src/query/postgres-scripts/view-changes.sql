@@ -118,6 +118,7 @@ SELECT pg_get_viewdef(name::regclass) FROM unnest('{repeated,sorted,constants,hi
 SELECT pg_get_ruledef(oid, true) FROM pg_rewrite WHERE ev_class = 'base'::regclass;
 --> pg_get_ruledef text
 --> 'CREATE RULE \"_RETURN\" AS\n    ON SELECT TO base DO INSTEAD  SELECT item.id AS number,\n    item.amount\n   FROM item;'
+CREATE VIEW span AS SELECT make_interval((1), (1 + 1), 3, hours => (4)) AS a, make_interval() AS b;
 CREATE VIEW one_field AS SELECT ROW(ROW(1)) IN (SELECT ROW(1)) AS found;
 
 -- A serial column that becomes an identity column owns two sequences.

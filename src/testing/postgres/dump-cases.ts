@@ -97,6 +97,8 @@ export function scriptSchema(name: string): DumpStep[] {
   return [
     ...texts
       .filter((text) => /^(CREATE|ALTER|DROP|INSERT|COMMENT) (?!DATABASE|USER|ROLE)/.test(text))
+      // A dump would not see the work of a transaction that stays open.
+      .filter((text) => !/\bBEGIN\b/.test(text))
       .map((statement) => ({ statement })),
     ...[...new Set(queries)].map((query) => ({ query })),
   ]

@@ -13,7 +13,7 @@ export class BoundText {
   /** The binder must be given these. */
   readonly inputs: StatementInputs
   readonly #tokens = new SqlTokens()
-  /** For each token, the number of parentheses that are open after it. */
+  /** For each token, the number of parentheses and brackets that are open after it. */
   readonly #depths: number[] = []
   readonly #bound = new Map<ExpressionSyntax, Expression>()
 
@@ -23,7 +23,7 @@ export class BoundText {
     this.#tokens.read(text, 'postgres')
     for (let at = 0, depth = 0; at < this.#tokens.count; at++) {
       const word = this.#tokens.slice(at)
-      depth += word === '(' ? 1 : word === ')' ? -1 : 0
+      depth += word === '(' || word === '[' ? 1 : word === ')' || word === ']' ? -1 : 0
       this.#depths.push(depth)
     }
   }

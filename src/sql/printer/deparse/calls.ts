@@ -107,8 +107,8 @@ function argumentList(printer: TermPrinter, syntax: CallSyntax, terms: readonly 
 
 /** The parser has put the arguments in order, and has added those that were omitted. */
 function intervalFields({ source }: TermPrinter, at: number, terms: readonly PrintedTerm[]): TextLayout {
-  const tokens = [...source.inside(at)]
-  const starts = tokens.filter((token, i) => i === 0 || source.word(token - 1) === ',')
+  const commas = [...source.inside(at)].filter((token) => source.word(token) === ',')
+  const starts = source.word(at + 2) === ')' ? [] : [at + 1, ...commas].map((token) => token + 1)
   return separated(
     starts.map((token, i) => {
       if (!['=>', ':='].includes(source.word(token + 1))) return terms[i]?.text ?? ''
