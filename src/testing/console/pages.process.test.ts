@@ -108,6 +108,7 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
     const hers = await ConsoleDriver.begin(browser, sample.cluster)
     await hers.logIn(PASSWORD, 'ann')
     await hers.page.getByText('only to accounts that may run INFO').waitFor()
+    await hers.page.getByText('redis://ann:@').waitFor()
     for (const route of ['backups', 'slow', 'clients']) {
       await hers.go(route)
       await hers.page.getByRole('heading', { name: new RegExp(route, 'i') }).waitFor()

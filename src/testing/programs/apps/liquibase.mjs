@@ -52,10 +52,10 @@ await step('migrate during a failover', async () => {
   assert.deepEqual(psql('TABLE posts'), ['1|Hello||0'])
 })
 
-await step('generate a changelog from the database', () => {
-  tool(liquibase('generate-changelog --changelog-file=found.yaml'), ENVIRONMENT)
+await step('introspect', () => {
+  tool(liquibase('--output-file=found.yaml snapshot --snapshot-format=yaml'), ENVIRONMENT)
   for (const name of ['thread', 'popular', 'titles', 'tickets', 'posts_title_key'])
-    assert.match(readFileSync('found.yaml', 'utf8'), new RegExp(`Name: ${name}`))
+    assert.match(readFileSync('found.yaml', 'utf8'), new RegExp(`name: ${name}`))
 })
 
 await step('roll back', () => {
