@@ -141,3 +141,19 @@ SELECT * FROM pg_timezone_abbrevs WHERE abbrev IN ('SGT', 'EDT', 'MSK');
 --> EDT | -04:00:00 | t
 --> MSK | 03:00:00 | f
 --> SGT | 08:00:00 | f
+SET TimeZone = 'UTC';
+CREATE TABLE abbreviated (id int PRIMARY KEY, written text, instant timestamptz);
+INSERT INTO abbreviated VALUES (1, '2020-01-01 10:00 SGT'), (2, '2020-01-01 10:00 EST5EDT'), (3, '2020-01-01 10:00 XYZ');
+--> INSERT 0 3
+UPDATE abbreviated SET instant = written::timestamptz WHERE id = 1 RETURNING instant;
+--> instant timestamp with time zone
+--> 2020-01-01 02:00:00+00
+UPDATE abbreviated SET instant = written::timestamptz WHERE id = 2 RETURNING instant;
+--> instant timestamp with time zone
+--> 2020-01-01 15:00:00+00
+UPDATE abbreviated SET instant = written::timestamptz;
+--> error 22007
+BEGIN;
+DELETE FROM abbreviated WHERE id = 1 AND written::timestamptz = instant;
+--> DELETE 1
+COMMIT;

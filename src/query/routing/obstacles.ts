@@ -12,6 +12,16 @@ import { isSizeError } from '../write-sets/size-errors.ts'
  */
 export type Obstacle = 'too many rows' | 'too large' | 'too much work' | 'overtaken' | 'unconvertible value'
 
+/**
+ * The replies of replicas are frozen, so a value that only the gateway node can read has no error of its own. To them,
+ * a time with the zone SGT is just invalid. One that really is invalid fails again on the other route.
+ */
+const UNCONVERTIBLE: ReadonlySet<string> = new Set([
+  'NOT_SUPPORTED',
+  'INVALID_TIME_TEXT',
+  'UNKNOWN_TIME_ZONE',
+])
+
 /** `error` comes from execution, never from binding. Returns null if it is final, as it is after any effect. */
 export function obstacleOf(error: StatementError): Obstacle | null {
   if (effectOfError(error) !== 'none') return null
@@ -20,8 +30,7 @@ export function obstacleOf(error: StatementError): Obstacle | null {
   if (isSizeError(error)) return isStatementLimit ? 'too many rows' : 'too large'
   if (isStatementLimit) return 'too much work'
   if (failure?.code === 'SEARCH_OVERTAKEN') return 'overtaken'
-  // The replies of replicas are frozen, so such a value cannot get an error of its own.
-  return failure?.code === 'NOT_SUPPORTED' ? 'unconvertible value' : null
+  return failure !== null && UNCONVERTIBLE.has(failure.code) ? 'unconvertible value' : null
 }
 
 /** Whether a write plan with fewer keys may get past it. */
