@@ -99,3 +99,8 @@ SELECT i, t FROM span ORDER BY id;
 SELECT 'P0003'::interval, 'P0001-06'::interval, 'PT07:45'::interval, 'P2DT010203'::interval;
 --> interval interval | interval interval | interval interval | interval interval
 --> 3 years | 1 year 6 mons | 07:45:00 | 2 days 01:02:03
+SET IntervalStyle = sql_standard;
+CREATE VIEW designated AS SELECT interval 'P-1Y2M' YEAR TO MONTH AS span;
+SELECT span::text FROM designated;
+--> span text
+--> -0-10

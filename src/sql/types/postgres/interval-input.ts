@@ -96,6 +96,8 @@ export function truncatedInterval({ months, days, micros }: Interval, unit: stri
 
 /** In the style sql_standard, a leading minus applies to all fields, unless another has a sign. This writes it out. */
 export function withStandardSigns(text: string): string {
+  // In the ISO format, each field has its own sign.
+  if (text.startsWith('P')) return text
   const fields = text.match(SIGNED_FIELDS) ?? []
   if (!fields[0]?.startsWith('-') || fields.slice(1).some((field) => /^[+-]/.test(field))) return text
   return text.replace(SIGNED_FIELDS, (field) => (field.startsWith('-') ? field : ` -${field}`))
