@@ -123,6 +123,9 @@ FROM unnest('{0,1,4,7,9,10,11,12,30}'::int[]) n, left('jobs:größe:0123456789ab
 SELECT 'B' ~<~ 'a', 'a'::varchar ~<=~ 'a', 'é' ~>~ 'z', 'a'::char(3) ~>=~ 'a ', 'b' ~<~ ANY (ARRAY['a', 'c']);
 --> ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean
 --> t | t | t | t | t
+SELECT 'a'::char(3) ~<~ ANY (ARRAY['a ']), 'a'::char(3) ~>~ ALL ('{a}'), 'a'::char(3) ~ ANY (ARRAY['a $', 'a$']);
+--> ?column? boolean | ?column? boolean | ?column? boolean
+--> t | f | f
 SELECT 1 ~<~ 2;
 --> error 42883
 SELECT U&'#0041##\' UESCAPE '#' AS U&"*0062" uescape '*', '\132'::"char";

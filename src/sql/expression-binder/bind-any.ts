@@ -11,7 +11,7 @@ import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { compare, comparisonNumbers, negated } from './bind-comparison.ts'
-import { matchedText } from './bind-pattern.ts'
+import { matchedText, REGEX_OPERATOR } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison } from './call.ts'
 import { coerce, condition } from './coerce.ts'
 import { assume, type StatementInputs } from './inputs.ts'
@@ -72,7 +72,7 @@ function bindOperator(
   else
     test = callOperator(
       operator,
-      [operator.includes('~') ? matchedText(value, inputs) : value, element],
+      [REGEX_OPERATOR.test(operator) ? matchedText(value, inputs) : value, element],
       at,
       inputs,
     )

@@ -35,6 +35,8 @@ export function bindLike(
   return isNegated ? negativeForm(found, binder) : found
 }
 
+export const REGEX_OPERATOR = /^!?~\*?$/
+
 /** A pattern sees the padding of CHAR(n), which other functions do not. concat() restores it. */
 export function matchedText(text: Expression, inputs: StatementInputs): Expression {
   const isPadded =

@@ -37,7 +37,7 @@ import {
   recordOfRow,
   tableRow,
 } from './bind-containers.ts'
-import { bindLike, matchedText } from './bind-pattern.ts'
+import { bindLike, matchedText, REGEX_OPERATOR } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
 import { bindAsJson, bindOperands } from './classic-json.ts'
 import { castTo, coerce, condition } from './coerce.ts'
@@ -291,7 +291,7 @@ class ExpressionBinder implements Binder {
     const number = comparisonNumbers.get(operator)
     if (number !== undefined) return bindComparison(this, number, left, right, at)
     const { inputs } = this.scope
-    if (/^!?~\*?$/.test(operator))
+    if (REGEX_OPERATOR.test(operator))
       return callOperator(operator, [matchedText(this.bind(left), inputs), this.bind(right)], at, inputs)
     return callOperator(operator, bindOperands(this, operator, left, right), at, this.scope.inputs)
   }
