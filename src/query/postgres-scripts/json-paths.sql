@@ -84,3 +84,8 @@ SELECT jsonb_path_exists('1', 'strict $.a', silent => true), jsonb_path_query('1
 INSERT INTO cart (id, p) SELECT 9, '$.x' FROM cart RETURNING 'at ' || p;
 --> ?column? text
 --> at $."x"
+SELECT jsonb_path_query('{"bb": [[], {}, 1.50], "é\"": {"z": null, "aa": "\n"}}', 'strict $.**{0 to 1}')::text;
+--> jsonb_path_query text
+--> [[], {}, 1.50]
+--> {"bb": [[], {}, 1.50], "é\"": {"z": null, "aa": "\n"}}
+--> {"z": null, "aa": "\n"}

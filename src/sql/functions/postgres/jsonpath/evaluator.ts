@@ -6,7 +6,7 @@
 
 import { limits } from '../../../../protocol/limits.ts'
 import { SqlFailure } from '../../../errors/failure.ts'
-import { type JsonObject, type JsonTree, treeText } from '../../../types/json-tree.ts'
+import type { JsonObject, JsonTree } from '../../../types/json-tree.ts'
 import { checkPathDepth } from '../../../types/postgres/jsonpath/parser.ts'
 import {
   isJsonNumber,
@@ -73,15 +73,30 @@ export class PathEvaluator {
     const texts: string[] = []
     const outcome = this.#evaluate(this.#path.root, this.#scope, (item) => {
       if (texts.length >= most) return null
-      // The parts of a concatenated text would take many times its memory.
-      const text = typeof item === 'string' ? item : Buffer.from(treeText(item)).toString()
-      if (text !== item) this.#spend(text.length * VISIT_STEPS)
+      const text = typeof item === 'string' ? item : this.#print(item, []).join('')
       this.#charge(text.length * DIGIT_STEPS)
       texts.push(text)
       return null
     })
     if (outcome instanceof PathFault && !isSilent) throw outcome.failure
     return texts
+  }
+
+  /** Appends the text of an item to `parts`. Unlike treeText(), it does not sort the keys, which are in order. */
+  #print(item: JsonTree, parts: string[]): string[] {
+    if (typeof item === 'string') parts.push(item)
+    else {
+      this.#charge(VISIT_STEPS)
+      const isObject = item instanceof Map
+      const first = parts.push(isObject ? '{' : '[')
+      item.forEach((value: JsonTree, key: string | number) => {
+        if (parts.length > first) parts.push(', ')
+        if (isObject) parts.push(JSON.stringify(key), ': ')
+        this.#print(value, parts)
+      })
+      parts.push(isObject ? '}' : ']')
+    }
+    return parts
   }
 
   readonly #charge: Spend = (steps) => {
