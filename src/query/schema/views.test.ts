@@ -82,6 +82,29 @@ test('a whole row keeps its columns in `classic` and follows its table in `postg
   assert.deepEqual(await node.rows('SELECT * FROM a, b'), rows)
 })
 
+test('P10: a star that was one record before cluster version 17 stays one in a stored view', async () => {
+  const node = await withItems()
+  const session = new LocalSession(node)
+  const query = `SELECT x::text FROM item, LATERAL (VALUES (item.*)) v (x) WHERE id = 1`
+  const compared = `${query} AND ROW(item.*) IN (SELECT i FROM item i) AND (item.*, 1) = (SELECT item, 1)
+    AND ROW(item.*) <= ALL (SELECT i FROM item i) AND item IN (VALUES ((item).*))`
+  // The tables keep their token numbers, so with the other text this is the definition of a released version.
+  await session.query(`CREATE VIEW stored AS ${compared.replaceAll('item.*', '(item)').replace('.*', '')}`)
+  await session.query(`CREATE VIEW expanded AS ${query}`)
+  const { definitions } = node.executor.engine.tables
+  const view = Object.assign(definitions.member('default', 'stored') as ViewDefinition, { text: compared })
+  assert.deepEqual(await node.rows('SELECT * FROM stored, expanded'), [['(1,a)', '1']])
+  await session.query(`CREATE VIEW exported AS ${viewText(definitions, view)};
+    DO $$ BEGIN EXECUTE 'CREATE VIEW dumped AS ' || pg_get_viewdef('stored'); END $$`)
+  assert.deepEqual(await node.rows('SELECT * FROM exported, dumped'), [['(1,a)', '(1,a)']])
+})
+
+test('a view cannot expand a star in VALUES while older nodes would not', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: 16 }))
+  const answer = await session.query('CREATE VIEW v AS SELECT (VALUES (t.*))::text FROM (SELECT 1) t')
+  assert.match(JSON.stringify(answer), /0A000/)
+})
+
 test('Q12: a view shows its reader only their own rows, and no table that they may not read', async () => {
   const node = await withItems()
   await node.rows(`CREATE USER TABLE note (id INT PRIMARY KEY); INSERT INTO note VALUES (1);

@@ -17,10 +17,11 @@ import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
 import type { BindingObserver } from './statement.ts'
 import { foldViews, inputOf, sourceColumns } from './view-inputs.ts'
+import { ambiguousStars } from './view-stars.ts'
 
 export type ViewQuery = Pick<
   ViewDefinition,
-  'text' | 'queryDialect' | 'searchPath' | 'timeZone' | 'columns' | 'sources' | 'dependsOn'
+  'text' | 'queryDialect' | 'searchPath' | 'timeZone' | 'expandsStars' | 'columns' | 'sources' | 'dependsOn'
 >
 
 interface ViewContext {
@@ -54,10 +55,22 @@ export function defineView(
     queryDialect: dialect,
     searchPath,
     ...(timeZone !== (replaced?.timeZone ?? 'UTC') && { timeZone }),
+    ...(expandsStars(statement, context.environment) && { expandsStars: true }),
     columns: replaced === null ? named : inPlaceOf(replaced.columns, named),
     sources,
     dependsOn,
   }
+}
+
+/** Older nodes would take each of these stars for one record. */
+function expandsStars(
+  { text, textAt }: CreateViewSyntax,
+  { dialect, clusterVersion }: SqlEnvironment,
+): boolean {
+  const [star] = dialect === 'postgres' ? ambiguousStars(parseViewQuery(text, dialect).query) : []
+  if (star === undefined || clusterVersion >= VIEW_ROWS_LEVEL) return star !== undefined
+  const hint = 'list the columns, or finish the upgrade of the cluster'
+  throw new SqlFailure('NOT_SUPPORTED', ['this use of a star in a view', hint], textAt + star.at)
 }
 
 interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {

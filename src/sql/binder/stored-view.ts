@@ -5,11 +5,11 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
-import { parseViewQuery } from '../parser/parse.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { bindStatement } from './bind-query.ts'
 import type { BoundQuery } from './bound-query.ts'
+import { parseStoredView } from './view-stars.ts'
 import { CHARACTER_COST, viewEnvironment } from './views.ts'
 
 export interface StoredViewBinding extends Pick<BoundQuery, 'columns'> {
@@ -24,13 +24,13 @@ export function bindStoredView(
   around: SqlEnvironment,
   meter?: Meter,
 ): StoredViewBinding | SqlFailure {
-  const { text, queryDialect, namespace } = view
+  const { text, namespace } = view
   const groupingKeys = new Set<number>()
   const onGroupedByKey = ({ oid = 0 }: TableDefinition): void => void groupingKeys.add(oid)
   const sources = new Map(view.sources.map((source) => [source.at, source]))
   meter?.charge(CHARACTER_COST * text.length)
   try {
-    const { query, literals } = parseViewQuery(text, queryDialect)
+    const { query, literals } = parseStoredView(view)
     const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), definitions)
     const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
     const bound = bindStatement(query, context, ({ at }) => must(sources.get(at), 'source of a view'))

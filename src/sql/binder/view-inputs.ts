@@ -9,6 +9,7 @@ import { walkSyntax } from '../parser/walk.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type { SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+import { recordStars } from './view-stars.ts'
 
 export type ViewInput = TableDefinition | ViewDefinition
 
@@ -65,15 +66,19 @@ export const isIntact = foldViews(
 export function viewText(definitions: Definitions, view: ViewDefinition): string {
   const { text, queryDialect } = view
   const aliased = new Set<number>()
-  walkSyntax(parseViewQuery(text, queryDialect).query, null, (node) => {
+  const { query } = parseViewQuery(text, queryDialect)
+  walkSyntax(query, null, (node) => {
     const source = node as SourceSyntax
     if (source.kind === 'table' && source.alias !== '') aliased.add(source.table.at)
     return null
   })
   const tokens = new SqlTokens()
   tokens.read(text)
-  let result = ''
-  let from = 0
+  const edits = recordStars(view, query).map(({ at }) => {
+    let last = at
+    while (tokens.slice(last) !== '*') last++
+    return { first: last, last, replacement: '*::record' }
+  })
   for (const source of view.sources) {
     const input = inputOf(definitions, source)
     if (input === null) continue
@@ -83,9 +88,17 @@ export function viewText(definitions: Definitions, view: ViewDefinition): string
     const name = `${printName(schema)}.${printName(input.name)}`
     const list = changedColumns(source, input)
     const needsAlias = !aliased.has(source.at) && (list !== null || input.name !== source.name)
-    result += text.slice(from, tokens.starts[source.at])
-    result += list === null ? name : `(SELECT ${list} FROM ${name})`
-    if (needsAlias) result += ` AS ${tokens.slice(last)}`
+    const table = list === null ? name : `(SELECT ${list} FROM ${name})`
+    edits.push({
+      first: source.at,
+      last,
+      replacement: needsAlias ? `${table} AS ${tokens.slice(last)}` : table,
+    })
+  }
+  let result = ''
+  let from = 0
+  for (const { first, last, replacement } of edits.sort((a, b) => a.first - b.first)) {
+    result += text.slice(from, tokens.starts[first]) + replacement
     from = tokens.ends[last] as number
   }
   return result + text.slice(from)

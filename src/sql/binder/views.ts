@@ -7,11 +7,11 @@ import { must } from '../../lib/assert.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { addInputs, inputsOf, isLiteral } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
-import { parseViewQuery } from '../parser/parse.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
 import type { BoundSelect, Environment } from './statement.ts'
+import { parseStoredView } from './view-stars.ts'
 
 /** Units of the cost meter for parsing one character of a view. */
 export const CHARACTER_COST = 200
@@ -33,7 +33,7 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const around = statement.context
   const { meter } = around.inputs
   meter.charge(CHARACTER_COST * view.text.length)
-  const { query, literals } = parseViewQuery(view.text, view.queryDialect)
+  const { query, literals } = parseStoredView(view)
   const environment = viewEnvironment(view, around.inputs.environment)
   const { types, values } = inputsOf(literals, [], meter, environment)
   const firstLiteral = addInputs(around.inputs, types, values)

@@ -98,9 +98,13 @@ export function tableRow(scope: NameScope, syntax: Of<'star'>): WholeRow {
 
 /** Whether it casts a whole row to the type that it has. Dumps write t.*::t where t.* would be expanded. */
 export function isOwnRowCast(scope: NameScope, { operand, type }: Of<'cast'>): boolean {
-  if (operand.kind !== 'star' || type.isArray || scope.inputs.environment.dialect !== 'postgres') return false
+  if (!isExpanded(operand) || type.isArray || scope.inputs.environment.dialect !== 'postgres') return false
   if (type.name === 'record') return true
-  return type.name === tableRow(scope, operand).type?.name && builtinNamed(type) === null
+  return (
+    operand.kind === 'star' &&
+    type.name === tableRow(scope, operand).type?.name &&
+    builtinNamed(type) === null
+  )
 }
 
 /** A whole row as a value. It is NULL where an outer join has no row. */

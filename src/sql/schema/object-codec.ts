@@ -71,6 +71,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     searchPath: [20, listOf(STRING)],
     sources: [21, listOf(VIEW_SOURCE)],
     timeZone: [22, STRING],
+    expandsStars: [23, BOOLEAN],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

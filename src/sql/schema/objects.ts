@@ -63,6 +63,8 @@ export interface ViewDefinition extends ObjectBase {
   readonly searchPath: readonly string[]
   /** The zone in which the query's literals are read. The default is UTC. */
   readonly timeZone?: string
+  /** Without it, t.* in VALUES is one record (binder/view-stars.ts). */
+  readonly expandsStars?: boolean
 }
 
 /** P6. Its counter is not part of the schema. */

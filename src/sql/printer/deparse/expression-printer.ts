@@ -378,13 +378,15 @@ export class ExpressionPrinter implements TermPrinter {
     if (syntax.kind === 'field' && this.source.find(syntax.operand) === undefined)
       return this.#scope.column(syntax)
     const whole = this.term(syntax.operand)
+    // Where (x).* is not expanded, it is x.
+    if (syntax.kind === 'field' && syntax.name === null) return whole
     const isNamed =
       syntax.operand.kind === 'field' || (whole.kind === 'column' && syntax.kind === 'subscript')
     const bound = (index: ExpressionSyntax | null): TextLayout =>
       index === null ? '' : this.typed(index, whole.type.kind === 'array' ? { kind: 'int' } : TEXT).text
     const part =
       syntax.kind === 'field'
-        ? `.${syntax.name === null ? '*' : quoteIdentifier(syntax.name)}`
+        ? `.${quoteIdentifier(syntax.name ?? '')}`
         : syntax.subscripts.map(({ from, to, isSlice }) => [
             '[',
             bound(from),

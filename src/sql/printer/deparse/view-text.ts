@@ -6,13 +6,13 @@ import { outputName } from '../../binder/select-list.ts'
 import type { SourceNames } from '../../binder/source-names.ts'
 import { bindStoredView } from '../../binder/stored-view.ts'
 import { type ViewInput, viewText } from '../../binder/view-inputs.ts'
+import { parseStoredView } from '../../binder/view-stars.ts'
 import { CHARACTER_COST, viewEnvironment } from '../../binder/views.ts'
 import type { SqlEnvironment } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { commonType } from '../../expression-binder/coerce.ts'
 import { inputsOf } from '../../expression-binder/inputs.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
-import { parseViewQuery } from '../../parser/parse.ts'
 import type {
   ExpressionSyntax,
   GroupingElement,
@@ -103,7 +103,7 @@ class ViewPrinter {
     meter: Meter | undefined,
     style: ViewStyle,
   ) {
-    const { query, literals } = parseViewQuery(view.text, 'postgres')
+    const { query, literals } = parseStoredView(view)
     this.#view = view
     this.#query = query
     this.#source = new BoundText(
