@@ -355,3 +355,16 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
     })
   })
 }
+
+test('Q18: no row gets past a NOT VALID check that is added together with an index', async () => {
+  const node = new PausedNode({ clock: realClock })
+  const run = node.connect()
+  await run('CREATE TABLE t (n int)', 'INSERT INTO t VALUES (-1)')
+  const altered = node.connect()('ALTER TABLE t ADD CHECK (n > 0) NOT VALID, ADD UNIQUE (n)')
+  await until(() =>
+    node.executor.engine.tables.definitions.tables.some(({ pending, checks }) => pending ?? checks[0]),
+  )
+  assert.equal(await run('BEGIN', 'INSERT INTO t VALUES (-2)'), '23514')
+  await node.runJobs()
+  assert.equal(await altered, '')
+})

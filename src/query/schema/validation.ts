@@ -83,11 +83,14 @@ export function replaceTable(
   const changesTiming = foreignKeysOf(after).some(({ oid, timing }) =>
     foreignKeysOf(table).some((old) => old.oid === oid && old.timing !== timing),
   )
+  // Likewise, their rows would escape a NOT VALID check that took effect only then. A new check has no OID yet.
+  const addsNotValidCheck = after.checks.some(({ oid, state }) => oid === undefined && state === 'not valid')
   // Only the table's own definition can be pending, and writes must be able to check its new keys at once.
   if (
     convertsRows ||
     needsNewIndex ||
     changesTiming ||
+    addsNotValidCheck ||
     change.objects.length > 0 ||
     change.tables.length > 1
   ) {
