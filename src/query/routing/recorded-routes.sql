@@ -156,8 +156,8 @@ ROLLBACK
 
 -- Query writes.
 UPDATE t SET n = u.id FROM u WHERE u.id = t.id
---> classic 16    | 3 | lock lock held 9913fb61
---> postgres 16   | 3 | lock lock held 490340ed
+--> classic 16    | 3 | lock lock held e7e62561
+--> postgres 16   | 3 | lock lock held 8fece923
 --> connection 16 | UPDATE 3 | lock lock held f4aaaa7e
 --> classic 12    | UPGRADING | nothing
 --> postgres 12   | UPGRADING | nothing
@@ -177,8 +177,8 @@ WITH d AS (DELETE FROM u WHERE id = 2 RETURNING id) INSERT INTO u SELECT id + 10
 --> postgres 12   | UPGRADING | nothing
 --> connection 12 | 57P03 | nothing
 INSERT INTO u SELECT t.id + 20 FROM t JOIN u USING (id)
---> classic 16    | 1 | lock lock held 9207e854
---> postgres 16   | 1 | lock lock held 50b95d21
+--> classic 16    | 1 | lock lock held d7147a3f
+--> postgres 16   | 1 | lock lock held e6298d6c
 --> connection 16 | INSERT 0 1 | lock lock held 59851918
 --> classic 12    | UPGRADING | nothing
 --> postgres 12   | UPGRADING | nothing
