@@ -63,3 +63,18 @@ test('P27: thousands of accounts do not displace the most expensive statements',
   for (let user = 0; user < 3_000; user++) node.add(execution(`u${user}`, 1, 1))
   assert.equal(node.list('app').length, 100)
 })
+
+test('P27: a repeated statement is counted for each account and database, also after a reset', () => {
+  const node = new StatementStatistics()
+  for (let round = 0; round < 2; round++) {
+    for (const other of [{}, { owner: 'bob' }, {}, { database: 'e' }, {}].flatMap((one) => [one, one])) {
+      const { identity, counters } = execution('ann', 1, 1)
+      node.add({ identity: { ...identity, ...other }, counters })
+    }
+    assert.deepEqual(
+      node.list(null).map(({ counters }) => counters.calls),
+      [6, 2, 2],
+    )
+    node.reset({})
+  }
+})
