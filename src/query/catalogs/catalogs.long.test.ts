@@ -269,3 +269,8 @@ test('regprocedure is refused while a node may not know it', async () => {
   for (const text of ['CREATE TABLE t (p regprocedure[])', 'CREATE TABLE t AS SELECT regprocedure(750) AS p'])
     assert.match(JSON.stringify(await session.query(text)), /0A000.*regprocedure/)
 })
+
+test('a probe does not find a type that is refused', async () => {
+  const text = "SELECT to_regtype('tsvector'), to_regtype('money[]'), to_regtype('bit'), 'tsvector'::regtype"
+  assert.deepEqual(await rowsOf(new LocalSession(), text), [[null, null, 'bit', 'tsvector']])
+})

@@ -123,8 +123,10 @@ export class SchemaLookup implements CatalogLookup {
       return oidOfType(namedType(syntax, this.#objects.reader))
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      if (error.code === 'ROW_TYPE' && syntax !== undefined) return this.#rowTypeNamed(syntax, error)
+      if (error.code === 'ROW_TYPE' && syntax !== undefined) return this.#rowTypeNamed(syntax, error.values)
       if (error.code === 'NOT_SUPPORTED') {
+        if (syntax?.namespace !== undefined && syntax.namespace !== 'pg_catalog')
+          return this.#rowTypeNamed(syntax, [text])
         const oid = syntax && refusedTypeOid(syntax)
         if (oid) return oid
         // Drivers probe for the types of extensions, which must look as if they were not installed.
@@ -136,7 +138,7 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   /** Only tables have row types in pg_type, and those have no arrays. */
-  #rowTypeNamed({ namespace = '', name, isArray }: TypeSyntax, { values }: SqlFailure): number {
+  #rowTypeNamed({ namespace = '', name, isArray }: TypeSyntax, values: SqlFailure['values']): number {
     const table = lookUpRelation(this.#objects.reader, { namespace, name, at: -1 })
     if (table === null || !this.#objects.maySee(table)) throw new SqlFailure('TYPE_NOT_FOUND', values)
     const oid = (table.oid ?? 0) + TABLE_OIDS.rowType

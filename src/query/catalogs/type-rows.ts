@@ -5,7 +5,7 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { builtinOf, builtinTypes, oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
 import { isPreferred } from '../../sql/types/postgres/cast-rules.ts'
-import { missingTypes } from '../../sql/types/postgres/missing-types.ts'
+import { isHiddenFromProbes, missingTypes } from '../../sql/types/postgres/missing-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
@@ -107,8 +107,7 @@ export function* typeRows(objects: CatalogObjects): Generator<SystemRow[]> {
   for (const { oid, name, isPseudo } of missingTypes) {
     const named = { oid, typname: name, typnamespace: objects.namespaceOid(PG_CATALOG) }
     if (isPseudo) yield [commonColumns({ kind: 'void' }), named, { typtype: 'p', typcategory: 'P' }]
-    // Drivers probe pg_type for the types that they may use. But pgvector's adapter for psycopg fails without `bit`.
-    else if (name === 'bit')
+    else if (!isHiddenFromProbes(oid))
       yield [commonColumns({ kind: 'bytes' }), named, { typtype: 'b', typcategory: 'V' }]
   }
   for (const { oid, arrayOid, name, category, type } of builtinTypes) {

@@ -20,6 +20,16 @@ SELECT typname, typtype FROM pg_type WHERE oid IN ('trigger'::regtype, 'anyarray
 SELECT reltype = 'part'::regtype AS same, to_regtype('hstore') FROM pg_class WHERE relname = 'part';
 --> same boolean | to_regtype regtype
 --> t | NULL
+CREATE TABLE line (id int);
+SELECT 'public.line'::regtype = reltype AS same, to_regtype('public.point') FROM pg_class WHERE relname = 'line';
+--> same boolean | to_regtype regtype
+--> t | NULL
+DROP TABLE line;
+SELECT 'public.point'::regtype;
+--> error 42704
+SELECT * FROM "pg_catalog".generate_series(1, 1);
+--> generate_series integer
+--> 1
 SELECT NULL::part;
 --> refused
 
@@ -85,6 +95,7 @@ SET transform_null_equals = on;
 --> refused
 SET plpgsql.extra_errors = 'all';
 --> refused
+SET plpgsql.variable_conflict = use_column;
 SET ROLE 'root';
 SHOW role;
 --> role text

@@ -78,7 +78,8 @@ export const IGNORED_SETTINGS: Readonly<Record<string, SettingKind>> = {
   parallel_tuple_cost: real(0.1),
   plan_cache_mode: oneOf('auto', 'force_generic_plan', 'force_custom_plan'),
   'plpgsql.extra_errors': only(text('none')),
-  'plpgsql.variable_conflict': only(oneOf('error', 'use_variable', 'use_column')),
+  // An ambiguous name is always an error, so no value changes a result.
+  'plpgsql.variable_conflict': oneOf('error', 'use_variable', 'use_column'),
   quote_all_identifiers: only(flag('off')),
   random_page_cost: real(4),
   recursive_worktable_factor: real(10, 0.001, 1_000_000),

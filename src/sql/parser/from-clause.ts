@@ -91,8 +91,11 @@ function parseSource(reader: TokenReader): SourceSyntax {
   if (reader.dialect === 'postgres' && reader.peek(3) === '(' && reader.takeAll('pg_temp .'))
     return parseFunction(reader, TEMPORARY_PREFIX)
   if (reader.dialect === 'classic' && reader.takeAll('vector_search (')) return parseVectorSearch(reader, at)
-  if (reader.dialect === 'postgres' && reader.peek() === '.' && reader.peek(3) === '(')
-    reader.unsupported('a function outside pg_catalog in FROM')
+  if (reader.dialect === 'postgres' && reader.peek() === '.' && reader.peek(3) === '(') {
+    if (reader.anyName().text !== STANDARD_FUNCTIONS)
+      reader.unsupported('a function outside pg_catalog in FROM', '', at)
+    reader.expect('.')
+  }
   if (isCallNext(reader)) return parseFunction(reader)
   const isKeywordCall =
     isSpecialCall(reader) || (reader.peek() === '(' && (reader.is('cast') || isFunctionCall(reader)))

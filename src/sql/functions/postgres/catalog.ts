@@ -12,6 +12,7 @@ import type { CallExpression, StatementContext } from '../../expression/expressi
 import { NAME_BYTES } from '../../names/name-match.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
 import { regVariant } from '../../types/postgres/builtin-types.ts'
+import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
 import type { TypeVariant } from '../../types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
 import { define, type SqlFunction, strict } from '../function.ts'
@@ -65,7 +66,8 @@ const MISSING = ['42P01', '3F000', '42704']
 function toReg(number: number, variant: TypeVariant): SqlFunction {
   return catalogFunction<[string]>(number, `to_${variant}`, `text -> ${variant}`, (lookup, [text]) => {
     try {
-      return lookup.oidNamed(variant, text)
+      const oid = lookup.oidNamed(variant, text)
+      return variant === 'regtype' && isHiddenFromProbes(oid) ? null : oid
     } catch (error) {
       // Tools probe with these functions, so what we refuse counts as missing.
       if (

@@ -47,6 +47,16 @@ export function missingTypeOid(name: string): number {
 }
 
 export function missingTypeText(oid: number): string | null {
-  const found = missingTypes.find((type) => type.oid === oid || type.arrayOid === oid)
-  return found === undefined || oid === 0 ? null : `${found.sqlName}${found.oid === oid ? '' : '[]'}`
+  const found = missingTypeOf(oid)
+  return found === undefined ? null : `${found.sqlName}${found.oid === oid ? '' : '[]'}`
+}
+
+/** Drivers probe for the types that they may use. But pgvector's adapter for psycopg fails without `bit`. */
+export function isHiddenFromProbes(oid: number): boolean {
+  const found = missingTypeOf(oid)
+  return found !== undefined && !found.isPseudo && found.name !== 'bit'
+}
+
+function missingTypeOf(oid: number): MissingType | undefined {
+  return oid === 0 ? undefined : missingTypes.find((type) => type.oid === oid || type.arrayOid === oid)
 }
