@@ -129,3 +129,26 @@ SELECT objid::regclass::text, deptype FROM pg_depend WHERE refobjid = 'ticket'::
 --> objid text | deptype "char"
 --> ticket_id_seq | a
 --> ticket_id_seq1 | i
+
+-- A regclass constant names what the creator's search path has found.
+CREATE SCHEMA "Depot";
+CREATE TABLE "Depot".crate (stored int PRIMARY KEY);
+CREATE TABLE crate (shipped int);
+SET search_path = "Depot";
+CREATE VIEW public.crate_columns AS SELECT attname FROM pg_attribute WHERE attrelid = 'crate'::regclass AND attnum = 1;
+RESET search_path;
+SELECT * FROM crate_columns;
+--> attname name
+--> stored
+
+-- NULL as a row and as an offset.
+INSERT INTO crate VALUES (1), (2);
+--> INSERT 0 2
+SELECT to_jsonb(CASE WHEN shipped > 1 THEN crate END), crate IS DISTINCT FROM NULL AS present FROM crate ORDER BY shipped;
+--> to_jsonb jsonb | present boolean
+--> NULL | t
+--> {"shipped": 2} | t
+SELECT shipped FROM crate ORDER BY 1 OFFSET NULL;
+--> shipped integer
+--> 1
+--> 2

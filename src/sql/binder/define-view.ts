@@ -15,6 +15,7 @@ import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../sche
 import type { SessionClock } from '../types/postgres/text-settings.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
+import { qualifiedRelation } from './relation-literals.ts'
 import type { BindingObserver } from './statement.ts'
 import { foldViews, inputOf, sourceColumns } from './view-inputs.ts'
 import { ambiguousStars } from './view-stars.ts'
@@ -79,8 +80,8 @@ interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'depends
 }
 
 /**
- * Lets the whole rows in a view follow their tables, if no change of a table could break the view through them. That is
- * so if it also binds with opaque rows, which then shows the columns that it really needs. Otherwise returns null.
+ * Lets the whole rows in a view follow their tables, if the view neither takes them apart nor returns them. That is so
+ * if it also binds with opaque rows, which then shows the columns that it really needs. Otherwise returns null.
  */
 function withCurrentRows(
   bound: BoundViewText,
@@ -145,7 +146,12 @@ function bindText(
       ...inputsOf(literals, [], undefined, environment, definitions),
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = literals[index]
-        if (literal?.kind === 'text') typed.set(at, { literal: literal.text, type })
+        if (literal?.kind !== 'text') return
+        const isRelation = type.kind === 'oid' && type.variant === 'regclass'
+        const qualified = isRelation
+          ? qualifiedRelation({ definitions, environment }, literal.text)
+          : undefined
+        typed.set(at, { literal: literal.text, type, qualified })
       },
     }
     const bound = bindStatement(query, {

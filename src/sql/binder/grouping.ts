@@ -184,7 +184,7 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
         .map(({ expression: part }) => part.kind === 'column' && relationOf(part.column)),
     )
     for (const leaf of leavesOf(block.from))
-      if (leaf.kind === 'table' && used.has(leaf.relation)) onGroupedByKey(leaf.table)
+      if (leaf.kind === 'table' && used.has(leaf.relation)) onGroupedByKey(leaf.table, leaf.relation)
   }
   meter.hold(KEY_BYTES * sets.length * dependent.length)
   const isPlain = clauses.sets === null && groupings.size === 0

@@ -45,7 +45,7 @@ export interface PlanContext extends EstimateSource {
   /** Is told the types of the columns of each UNION, INTERSECT and EXCEPT. */
   readonly onSetOperation?: (syntax: QueryBody, types: readonly SqlType[]) => void
   /** Is told of a table with a column that needs no GROUP BY only because its primary key is there. */
-  readonly onGroupedByKey?: (table: TableDefinition) => void
+  readonly onGroupedByKey?: (table: TableDefinition, relation: number) => void
 }
 
 /** Learns what a query uses, for the dependencies of a view. It is not told what the views in that query use. */

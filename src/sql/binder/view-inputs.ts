@@ -73,7 +73,7 @@ export function viewText(definitions: Definitions, view: ViewDefinition): string
     return null
   })
   const tokens = new SqlTokens()
-  tokens.read(text)
+  tokens.read(text, queryDialect)
   const edits = recordStars(view, query).map(({ at }) => {
     let last = at
     while (tokens.slice(last) !== '*') last++
@@ -102,6 +102,16 @@ export function viewText(definitions: Definitions, view: ViewDefinition): string
     from = tokens.ends[last] as number
   }
   return result + text.slice(from)
+}
+
+/** Whether the table or view still has the name and the columns that `source` knows. */
+export function isUnchanged(definitions: Definitions, source: ViewSource): boolean {
+  const input = inputOf(definitions, source)
+  return (
+    input?.name === source.name &&
+    input.namespace === source.namespace &&
+    changedColumns(source, input) === null
+  )
 }
 
 /** A select list that restores the columns of `source`; null if `input` still has exactly those. */

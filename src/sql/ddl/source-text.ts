@@ -67,6 +67,8 @@ export interface TypedLiteral {
   readonly type: SqlType
   /** It must be written with its offset, because the definition does not record the zone. */
   readonly isInstant?: boolean
+  /** The name that it holds, with the schema in which the session has found it. */
+  readonly qualified?: string | undefined
 }
 
 /** Rewrites the literals that depend on the clock or the session, such as 'now'. Tokens keep their numbers. */
@@ -84,7 +86,8 @@ export function withFixedLiterals(
         isStandard && tokens.kinds[at] === TEXT && at > 0 && /^interval$/i.test(tokens.slice(at - 1))
       return isInterval ? printText(withStandardSigns(unquote(tokens.slice(at), at, 'postgres'))) : undefined
     }
-    const { literal, type, isInstant } = found
+    const { literal, type, isInstant, qualified } = found
+    if (qualified !== undefined) return printText(qualified)
     const varies =
       elementOf(type).kind === 'interval' ? isStandard : isTemporal(type) && CLOCK_WORDS.test(literal)
     if (!varies && !isInstant) return undefined

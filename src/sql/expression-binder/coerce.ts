@@ -126,13 +126,13 @@ function coerceInPostgres(
     )
   }
   const named = castOfName(expression, type, how, at, inputs)
+  if (from.kind === 'unknown' && expression.kind === 'value') inputs?.onLiteral?.(expression, type)
   if (named !== null) return named
   if (from instanceof OpenType) from.determine(withoutModifiers(asPostgresType(type)))
   if (!canCast(from, type, how)) {
     const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))
     throw new SqlFailure(how === 'assignment' ? 'CANNOT_ASSIGN' : 'CANNOT_CAST', names, at)
   }
-  if (from.kind === 'unknown' && expression.kind === 'value') inputs?.onLiteral?.(expression, type)
   const environment = inputs?.environment ?? CLASSIC
   const cast = styledCast(
     castTo(expression, type, at, how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast),

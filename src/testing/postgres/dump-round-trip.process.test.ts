@@ -19,6 +19,7 @@ const skip = skipWithoutApplication(
 const LENIENT = [
   "CREATE VIEW wide AS SELECT repeat('a', n), substring('abc' FROM n), lag(n, n) OVER () FROM (SELECT 2::bigint AS n)",
   "CREATE VIEW untyped AS SELECT '[1, 2]' ->> 1, mod('7', '2')",
+  "CREATE VIEW text_path AS SELECT '[1]'::jsonb @? path FROM (SELECT '$[0]' AS path)",
   "CREATE TABLE paths (j jsonb, CHECK (j @? '$.k' AND jsonb_path_exists(j, '$.k'::text)))",
 ]
 

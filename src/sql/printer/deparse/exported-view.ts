@@ -1,19 +1,39 @@
 /** The query of a view in the statements that `kvorum export` and `restore --missing` create it with. */
 
-import { viewText } from '../../binder/view-inputs.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { isUnchanged, viewText } from '../../binder/view-inputs.ts'
+import { viewEnvironment } from '../../binder/views.ts'
 import { POSTGRES, VIEW_ROWS_LEVEL } from '../../environment.ts'
 import { QueryMeter } from '../../expression-binder/query-meter.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { Definitions } from '../../schema/definition.ts'
 import { databaseOf } from '../../schema/namespace-names.ts'
 import type { ViewDefinition } from '../../schema/objects.ts'
+import { pathNamespaces } from '../../schema/resolver.ts'
 import { DdlPrinter } from '../expression-ddl.ts'
 import { unprintable } from './bound-text.ts'
 import { printView } from './view-text.ts'
 
-/** viewText() keeps the author's text, but it hides the changes of a table from whole rows too. */
 export function exportedQuery(definitions: Definitions, view: ViewDefinition): string {
-  if (!view.sources.some(({ hasCurrentRow }) => hasCurrentRow)) return viewText(definitions, view)
+  const printed = needsPrinting(definitions, view) ? printedQuery(definitions, view) : null
+  return printed !== null && printed.length <= limits.sqlViewLength ? printed : viewText(definitions, view)
+}
+
+/**
+ * The author's text depends on the time zone and the search path of its session. Also, viewText() replaces a changed
+ * table with a subquery, which has neither the table's primary key nor its current row.
+ */
+function needsPrinting(definitions: Definitions, view: ViewDefinition): boolean {
+  const { queryDialect, timeZone = 'UTC', sources } = view
+  if (queryDialect !== 'postgres') return false
+  return (
+    timeZone !== 'UTC' ||
+    pathNamespaces({ definitions, environment: viewEnvironment(view, POSTGRES) }).length > 1 ||
+    sources.some((source) => !isUnchanged(definitions, source))
+  )
+}
+
+function printedQuery(definitions: Definitions, view: ViewDefinition): string {
   const printer = new DdlPrinter(definitions, 'postgres', databaseOf(view.namespace))
   const environment = { ...POSTGRES, clusterVersion: VIEW_ROWS_LEVEL }
   return printView(view, { definitions, environment }, new QueryMeter(), {

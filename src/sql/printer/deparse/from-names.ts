@@ -3,6 +3,7 @@
  * columns, so a source gets column aliases where USING would otherwise miss a column or find two.
  */
 
+import { relationOf } from '../../binder/column-numbers.ts'
 import type { NamedColumn, SourceNames } from '../../binder/source-names.ts'
 import { inputOf, sourceColumns, type ViewInput } from '../../binder/view-inputs.ts'
 import type { Expression } from '../../expression/expression.ts'
@@ -66,14 +67,14 @@ export class FromNames {
 
   /**
    * `bound` is what the binder has found for each part of a FROM clause, with joins after their sides.
-   * `grouped` are the tables whose primary keys a GROUP BY relies on.
+   * `grouped` are the numbers of the relations whose primary keys a GROUP BY relies on.
    */
   constructor(
     view: ViewDefinition,
     definitions: Definitions,
     text: BoundText,
     bound: ReadonlyMap<SourceSyntax, SourceNames>,
-    grouped: ReadonlySet<ViewInput | null>,
+    grouped: ReadonlySet<number>,
   ) {
     this.#definitions = definitions
     this.#text = text
@@ -83,9 +84,11 @@ export class FromNames {
     const fixed = [...bound.keys()].filter(
       (source) => this.#rowNames.has(writtenName(source)) && !this.#storedOf(source)?.hasCurrentRow,
     )
+    const isGrouped = ({ expression }: NamedColumn): boolean =>
+      expression.kind === 'column' && grouped.has(relationOf(expression.column))
     // The subquery that restores the columns of a table would hide its primary key.
     for (const source of fixed.flatMap((each) => labeledIn(each, true)))
-      if (!grouped.has(this.inputOf(source))) this.#fixedRows.add(source)
+      if (source.kind !== 'table' || !this.starOf(source).some(isGrouped)) this.#fixedRows.add(source)
     for (const source of [...bound.keys()].reverse())
       if (!this.#columns.has(source) && !this.#using.has(source as Join)) this.#name(source, NO_USING)
   }

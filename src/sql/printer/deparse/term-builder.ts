@@ -6,7 +6,7 @@ import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText, readPostgresText } from '../../types/postgres/text-form.ts'
-import { BOOLEAN, hasKind, isJsonPath, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
+import { BOOLEAN, elementOf, hasKind, isJsonPath, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { isConversion, operatorTypes } from './operand-types.ts'
 import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'
@@ -70,6 +70,8 @@ export class TermBuilder {
   typed(term: PrintedTerm, type: SqlType = TEXT): PrintedTerm {
     const { literal } = term
     if (literal === undefined || type.kind === 'unknown') return term
+    // A row has the type of its table in PostgreSQL, which NULL::record would not match.
+    if (literal === null && elementOf(type).kind === 'record') return { kind: 'constant', type, text: 'NULL' }
     if (literal !== null && hasKind(type, 'oid')) return this.constant(this.#objectNames(literal, type), type)
     const isVerbatim = (type.kind === 'text' && type.variant !== 'jsonpath') || type.kind === 'enum'
     if (literal === null || isVerbatim) return this.constant(literal, type)
@@ -93,9 +95,10 @@ export class TermBuilder {
   /** An implicit cast. */
   coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
     const typed = this.typed(term, type)
-    if (hasKind(typed.type, 'record') || isSameType(baseOf(typed.type), baseOf(type))) return typed
+    if (elementOf(typed.type).kind === 'record' || isSameType(baseOf(typed.type), baseOf(type))) return typed
     // Replicas cannot cast text to a path, so a check with that cast could not be restored here.
-    if (isJsonPath(type) && typed.kind !== 'constant') return typed
+    const isInView = this.#inputs.environment.dependsOn !== undefined
+    if (isJsonPath(type) && typed.kind !== 'constant' && !isInView) return typed
     return { ...this.cast(typed, baseOf(type)), isImplicit: canCast(typed.type, type, 'implicit') }
   }
 

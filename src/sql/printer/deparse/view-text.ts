@@ -112,14 +112,14 @@ class ViewPrinter {
     )
     const { namespace, sources } = view
     const bound = new Map<SourceSyntax, SourceNames>()
-    const grouped = new Set<ViewInput>()
+    const grouped = new Set<number>()
     const context = { definitions, namespace, inputs: this.#source.inputs, rowsOf: () => 0, isInView: true }
     bindStatement(
       query,
       {
         ...context,
         onSource: (syntax, names) => bound.set(syntax, names),
-        onGroupedByKey: (table) => grouped.add(table),
+        onGroupedByKey: (_table, relation) => grouped.add(relation),
         onSetOperation: (body, types) => this.#types.set(body, types),
       },
       (name) => sources.find(({ at }) => at === name.at) ?? unprintable(),
@@ -177,7 +177,9 @@ class ViewPrinter {
   #limit({ limit, offset, withTies }: QuerySyntax): TextLayout {
     const count = (syntax: ExpressionSyntax): TextLayout => {
       const term = this.#printer.term(syntax)
-      return term.literal === null ? 'ALL' : this.#printer.build.typed(term, { kind: 'bigint' }).text
+      return term.literal === null && syntax === limit
+        ? 'ALL'
+        : this.#printer.build.typed(term, { kind: 'bigint' }).text
     }
     return [
       offset === null ? '' : clause([' OFFSET ', count(offset)], 0),
