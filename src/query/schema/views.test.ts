@@ -1,8 +1,10 @@
 /** Tests of views in `classic`, between the dialects, and between accounts. PostgreSQL's answers are in views.sql. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { viewText } from '../../sql/binder/view-inputs.ts'
+import { VIEW_ROWS_LEVEL } from '../../sql/environment.ts'
 import { exportedQuery } from '../../sql/printer/deparse/exported-view.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -103,6 +105,14 @@ test('a view cannot expand a star in VALUES while older nodes would not', async 
   const session = new LocalSession(new SqlNode({ engineLevel: 16 }))
   const answer = await session.query('CREATE VIEW v AS SELECT (VALUES (t.*))::text FROM (SELECT 1) t')
   assert.match(JSON.stringify(answer), /0A000/)
+})
+
+test('a whole row keeps its columns while a node may not know how to follow its table', async () => {
+  const node = new SqlNode({ engineLevel: VIEW_ROWS_LEVEL - 1 })
+  await node.rows('CREATE TABLE item (id INT PRIMARY KEY); INSERT INTO item VALUES (1)')
+  await new LocalSession(node).query('CREATE VIEW kept AS SELECT to_json(item)::text FROM item')
+  await node.rows('ALTER TABLE item ADD COLUMN more INT')
+  assert.deepEqual(await node.rows('SELECT * FROM kept'), [['{"id":1}']])
 })
 
 test('Q12: a view shows its reader only their own rows, and no table that they may not read', async () => {
