@@ -108,7 +108,7 @@ function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSynt
       locale = value
       continue
     }
-    const hint = 'every database has the encoding UTF8 and the collation C'
+    const hint = 'every database has the encoding UTF8 and the collation C, and can be a template'
     reader.unsupported(`CREATE DATABASE with ${option.toUpperCase()} ${value}`, hint, position)
   }
   return { kind: 'create database', name, locale, template, at }
