@@ -9,7 +9,7 @@ import { lookUp, lookUpRelation } from '../schema/resolver.ts'
 import { classicType } from '../types/classic-type.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
 import { builtinNamed, missingType, vectorType } from '../types/postgres/type-names.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { elementOf, type SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
 const TYPE_LEVELS: Readonly<Record<string, number>> = {
@@ -36,7 +36,7 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
 
 /** Any type can end up in a definition or a write plan, so every node must know it. Throws SqlFailure. */
 export function checkTypeVersion(type: SqlType, { clusterVersion }: SqlEnvironment, at = -1): void {
-  const name = builtinOf(type.kind === 'array' ? type.element : type)?.name ?? ''
+  const name = builtinOf(elementOf(type))?.name ?? ''
   if (clusterVersion >= (TYPE_LEVELS[name] ?? 0)) return
   throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
 }

@@ -137,10 +137,6 @@ function parseOwner(reader: TokenReader, at: number): NameStatementSyntax | null
   const kind = reader.peek() as 'table' | 'view' | 'schema' | 'database'
   reader.moveTo(at + 2)
   const ifExists = reader.takeAll('if exists')
-  if (reader.is('all')) {
-    reader.moveTo(at)
-    return null
-  }
   const target: ObjectName =
     kind === 'table' || kind === 'view'
       ? { kind, name: parseTableTarget(reader) }
