@@ -141,6 +141,25 @@ SELECT * FROM crate_columns;
 --> attname name
 --> stored
 
+-- It follows a rename, and keeps its table from being dropped. A view can name itself.
+ALTER TABLE "Depot".crate RENAME TO "Tom's box";
+CREATE TABLE "Depot".crate (other int);
+SELECT *, pg_get_viewdef('crate_columns') FROM crate_columns;
+--> attname name | pg_get_viewdef text
+--> stored | ' SELECT pg_attribute.attname\n   FROM pg_attribute\n  WHERE ((pg_attribute.attrelid = ('\"Depot\".\"Tom''s box\"'::regclass)::oid) AND (pg_attribute.attnum = 1));'
+DROP TABLE "Depot"."Tom's box";
+--> error 2BP01
+CREATE OR REPLACE VIEW crate_columns AS SELECT attname FROM pg_attribute WHERE attrelid = 'crate_columns'::regclass AND attnum = 1;
+DROP TABLE "Depot"."Tom's box";
+ALTER VIEW crate_columns RENAME TO own_columns;
+SELECT * FROM own_columns;
+--> attname name
+--> attname
+CREATE OR REPLACE VIEW own_columns AS SELECT attname FROM pg_attribute WHERE attname = 'shipped';
+SELECT * FROM own_columns;
+--> attname name
+--> shipped
+
 -- NULL as a row and as an offset.
 INSERT INTO crate VALUES (1), (2);
 --> INSERT 0 2

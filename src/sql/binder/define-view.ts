@@ -11,18 +11,26 @@ import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
-import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+import type { Dependency, ViewColumn, ViewDefinition, ViewReference, ViewSource } from '../schema/objects.ts'
 import type { SessionClock } from '../types/postgres/text-settings.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
-import { qualifiedRelation } from './relation-literals.ts'
+import { qualifiedRelation, relationInLiteral } from './relation-literals.ts'
 import type { BindingObserver } from './statement.ts'
-import { foldViews, inputOf, sourceColumns } from './view-inputs.ts'
+import { foldViews, sourceColumns } from './view-inputs.ts'
 import { ambiguousStars } from './view-stars.ts'
 
 export type ViewQuery = Pick<
   ViewDefinition,
-  'text' | 'queryDialect' | 'searchPath' | 'timeZone' | 'expandsStars' | 'columns' | 'sources' | 'dependsOn'
+  | 'text'
+  | 'queryDialect'
+  | 'searchPath'
+  | 'timeZone'
+  | 'expandsStars'
+  | 'columns'
+  | 'sources'
+  | 'references'
+  | 'dependsOn'
 >
 
 interface ViewContext {
@@ -47,10 +55,14 @@ export function defineView(
       textAt,
     )
   const bound = bindText(statement, context, false)
-  const { columns, sources, dependsOn, typed } = withCurrentRows(bound, statement, context) ?? bound
+  const final = withCurrentRows(bound, statement, context) ?? bound
+  const { columns, sources, references, typed } = final
+  // A view may name itself in a constant.
+  const isSource = sources.some(({ oid }) => oid === replaced?.oid)
+  const dependsOn = final.dependsOn.filter(({ oid }) => isSource || oid !== replaced?.oid)
   refuseTableRows(bound)
   const named = withNames(columns, statement, context.environment)
-  checkNesting(context.definitions, sources, replaced, statement.view.at)
+  checkNesting(context.definitions, dependsOn, replaced, statement.view.at)
   return {
     text: dialect === 'classic' ? text : withFixedLiterals(text, typed, { timeZone, intervalStyle, clock }),
     queryDialect: dialect,
@@ -59,6 +71,7 @@ export function defineView(
     ...(expandsStars(statement, context.environment) && { expandsStars: true }),
     columns: replaced === null ? named : inPlaceOf(replaced.columns, named),
     sources,
+    ...((references.length > 0 || replaced?.references !== undefined) && { references }),
     dependsOn,
   }
 }
@@ -75,6 +88,7 @@ function expandsStars(
 }
 
 interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
+  readonly references: readonly ViewReference[]
   readonly hasRecords: boolean
   readonly typed: ReadonlyMap<number, TypedLiteral>
 }
@@ -111,6 +125,7 @@ function bindText(
   let hasRecords = false
   const typed = new Map<number, TypedLiteral>()
   const sources = new Map<number, ViewSource>()
+  const references = new Map<number, ViewReference>()
   const tables = new Map<number, number>()
   const dependencies = new Map<string, Dependency>()
   const depend = (oid: number, column: number): void => {
@@ -148,10 +163,13 @@ function bindText(
         const literal = literals[index]
         if (literal?.kind !== 'text') return
         const isRelation = type.kind === 'oid' && type.variant === 'regclass'
-        const qualified = isRelation
-          ? qualifiedRelation({ definitions, environment }, literal.text)
-          : undefined
+        const named = isRelation ? relationInLiteral({ definitions, environment }, literal.text) : null
+        const qualified = named === null ? undefined : qualifiedRelation(definitions, named)
         typed.set(at, { literal: literal.text, type, qualified })
+        const isRecorded = environment.dialect === 'postgres' && environment.clusterVersion >= VIEW_ROWS_LEVEL
+        if (!isRecorded || named?.oid === undefined || named.kind === 'system') return
+        references.set(at, { at, oid: named.oid })
+        depend(named.oid, 0)
       },
     }
     const bound = bindStatement(query, {
@@ -165,6 +183,7 @@ function bindText(
     return {
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
       sources: [...sources.values()].sort((a, b) => a.at - b.at),
+      references: [...references.values()],
       dependsOn: [...dependencies.values()],
       hasRecords,
       typed,
@@ -226,12 +245,12 @@ const depthOf = foldViews(
 /** No chain of views may be longer than the limit, or lead back to its start. */
 function checkNesting(
   definitions: Definitions,
-  sources: readonly ViewSource[],
+  dependsOn: readonly Dependency[],
   replaced: ViewDefinition | null,
   at: number,
 ): void {
-  const inner = sources
-    .flatMap((source) => inputOf(definitions, source) ?? [])
+  const inner = dependsOn
+    .flatMap(({ oid }) => definitions.objectByOid(oid) ?? [])
     .filter((input) => input.kind === 'view')
   let nesting = Math.max(0, ...inner.map((view) => depthOf(definitions, view)))
   // Each round holds the views that are one step further from the new one.

@@ -30,7 +30,7 @@ export function bindStoredView(
   const sources = new Map(view.sources.map((source) => [source.at, source]))
   meter?.charge(CHARACTER_COST * text.length)
   try {
-    const { query, literals } = parseStoredView(view)
+    const { query, literals } = parseStoredView(view, definitions)
     const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), definitions)
     const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
     const bound = bindStatement(query, context, ({ at }) => must(sources.get(at), 'source of a view'))

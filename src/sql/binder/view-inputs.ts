@@ -9,6 +9,7 @@ import { walkSyntax } from '../parser/walk.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type { SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+import { withCurrentLiterals } from './relation-literals.ts'
 import { recordStars } from './view-stars.ts'
 
 export type ViewInput = TableDefinition | ViewDefinition
@@ -64,7 +65,8 @@ export const isIntact = foldViews(
 
 /** The view's query with the current, qualified name of each table. Creating a view from it gives the same view. */
 export function viewText(definitions: Definitions, view: ViewDefinition): string {
-  const { text, queryDialect } = view
+  const { queryDialect } = view
+  const text = withCurrentLiterals(view, definitions)
   const aliased = new Set<number>()
   const { query } = parseViewQuery(text, queryDialect)
   walkSyntax(query, null, (node) => {

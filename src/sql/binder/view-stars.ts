@@ -6,7 +6,9 @@
 import { parseViewQuery } from '../parser/parse.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import { isExpanded, walkSyntax } from '../parser/walk.ts'
+import type { Definitions } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
+import { withCurrentLiterals } from './relation-literals.ts'
 
 /** The stars whose meaning depends on ViewDefinition.expandsStars. */
 export function ambiguousStars(query: QuerySyntax): ExpressionSyntax[] {
@@ -42,8 +44,11 @@ export function recordStars(view: ViewDefinition, query: QuerySyntax): Expressio
   return mayHave ? ambiguousStars(query) : []
 }
 
-export function parseStoredView(view: ViewDefinition): ReturnType<typeof parseViewQuery> {
-  const parsed = parseViewQuery(view.text, view.queryDialect)
+export function parseStoredView(
+  view: ViewDefinition,
+  definitions: Definitions,
+): ReturnType<typeof parseViewQuery> {
+  const parsed = parseViewQuery(withCurrentLiterals(view, definitions), view.queryDialect)
   if (recordStars(view, parsed.query).length === 0) return parsed
   // The parser's cache shares its trees.
   const query = structuredClone(parsed.query)

@@ -10,10 +10,11 @@ import { namedType } from '../expression-binder/named-type.ts'
 import { CASTS } from '../functions/function-numbers.ts'
 import { matchName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
-import { SqlTokens, TEXT } from '../parser/lexer.ts'
+import { TEXT } from '../parser/lexer.ts'
 import { unquote } from '../parser/literals.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { replaceTokens } from '../parser/replace-tokens.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
 import { printText } from '../printer/expression.ts'
@@ -78,7 +79,7 @@ export function withFixedLiterals(
   settings: TextSettings,
 ): string {
   const isStandard = settings.intervalStyle === 'sql_standard'
-  return replaced(text, (at, tokens) => {
+  return replaceTokens(text, (at, tokens) => {
     const found = literals.get(at)
     if (found === undefined) {
       // INTERVAL '…' DAY TO HOUR is no cast.
@@ -156,7 +157,7 @@ export function currentSource(
   if (source !== undefined && references !== undefined) {
     const byToken = new Map(references.map((reference) => [reference.at, reference]))
     const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
-    return replaced(source, (at, tokens) => {
+    return replaceTokens(source, (at, tokens) => {
       const { column, oid, type } = byToken.get(at) ?? {}
       if (column !== undefined) return names.get(column)
       if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
@@ -201,21 +202,6 @@ function relabeled(literal: string, then: SqlType, definitions: Definitions): st
   const now = definitions.objectByOid(element.kind === 'enum' ? element.oid : 0)
   if (now?.kind !== 'enum') return undefined
   return printText(postgresText(readPostgresText(literal, then, 'UTC'), withElement(then, now), 'UTC'))
-}
-
-/** Replaces tokens. The first token of a qualified name stands for the whole name. */
-function replaced(text: string, replacement: (at: number, tokens: SqlTokens) => string | undefined): string {
-  const tokens = new SqlTokens()
-  tokens.read(text, 'postgres')
-  let [result, from] = ['', 0]
-  for (let at = 0; at < tokens.count; at++) {
-    const other = replacement(at, tokens)
-    if (other === undefined) continue
-    result += `${text.slice(from, tokens.starts[at])} ${other} `
-    while (at + 2 < tokens.count && tokens.slice(at + 1) === '.') at += 2
-    from = tokens.ends[at] as number
-  }
-  return (result + text.slice(from)).trim()
 }
 
 function withElement(type: SqlType, element: SqlType): SqlType {

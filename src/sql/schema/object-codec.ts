@@ -25,6 +25,7 @@ import {
   TOPIC_OPERATIONS,
   type TopicSource,
   type ViewColumn,
+  type ViewReference,
   type ViewSource,
 } from './objects.ts'
 
@@ -72,6 +73,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     sources: [21, listOf(VIEW_SOURCE)],
     timeZone: [22, STRING],
     expandsStars: [23, BOOLEAN],
+    references: [24, listOf(recordOf<ViewReference>({ at: [1, U32], oid: [2, U32] }))],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

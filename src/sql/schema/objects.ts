@@ -49,6 +49,12 @@ export interface ViewSource {
   readonly hasCurrentRow?: boolean
 }
 
+export interface ViewReference {
+  /** The number of the name's first token. */
+  readonly at: number
+  readonly oid: number
+}
+
 /** P10. */
 export interface ViewDefinition extends ObjectBase {
   readonly kind: 'view'
@@ -65,6 +71,8 @@ export interface ViewDefinition extends ObjectBase {
   readonly timeZone?: string
   /** Without it, t.* in VALUES is one record (binder/view-stars.ts). */
   readonly expandsStars?: boolean
+  /** What the text names apart from its sources. From cluster version 17 on. */
+  readonly references?: readonly ViewReference[]
 }
 
 /** P6. Its counter is not part of the schema. */

@@ -103,7 +103,7 @@ class ViewPrinter {
     meter: Meter | undefined,
     style: ViewStyle,
   ) {
-    const { query, literals } = parseStoredView(view)
+    const { query, literals } = parseStoredView(view, definitions)
     this.#view = view
     this.#query = query
     this.#source = new BoundText(
