@@ -92,6 +92,9 @@ export const REGPROCEDURE_LEVEL = 17
 /** The cluster version from which the whole rows in a new view follow the columns of their tables. */
 export const VIEW_ROWS_LEVEL = 17
 
+/** The cluster version that adds stored functions and procedures. */
+export const ROUTINES_LEVEL = 17
+
 /** The cluster version that adds topics. */
 export const TOPICS_LEVEL = 16
 

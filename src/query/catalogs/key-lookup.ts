@@ -3,7 +3,12 @@
  * lookup finds those that can have a matching row, and only their rows are built. The scan's filter drops the rest.
  */
 
-import type { ColumnDefinition, Definitions, NamespaceMember } from '../../sql/schema/definition.ts'
+import {
+  type ColumnDefinition,
+  type Definitions,
+  isMember,
+  type NamespaceMember,
+} from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
 import { CATALOGS, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
@@ -30,7 +35,7 @@ export function candidatesFor(
   const found = new Set<NamespaceMember>()
   const addOwner = (oid: number): void => {
     const owner = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
-    if (owner !== null && owner.kind !== 'database' && owner.kind !== 'topic') found.add(owner)
+    if (owner !== null && isMember(owner)) found.add(owner)
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))

@@ -17,6 +17,7 @@ import {
   type ForeignKeyDefinition,
   foreignKeysOf,
   type IndexDefinition,
+  isMember,
   isTable,
   liveColumns,
   type NamespaceMember,
@@ -157,9 +158,7 @@ export class CatalogObjects {
   owner(oid: number): NamespaceMember | null {
     const { definitions } = this.reader
     const found = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
-    return found !== null && found.kind !== 'database' && found.kind !== 'topic' && this.maySee(found)
-      ? found
-      : null
+    return found !== null && isMember(found) && this.maySee(found) ? found : null
   }
 
   *relations(): Generator<CatalogRelation> {

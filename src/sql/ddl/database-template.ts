@@ -42,6 +42,7 @@ const REFUSALS: Readonly<Record<Exclude<Definition['kind'], 'database' | 'system
   shared: null,
   view: null,
   sequence: null,
+  routine: null,
   enum: null,
   extension: null,
   user: 'is a USER table, whose rows belong to their users',
@@ -170,10 +171,13 @@ export function refuseCopy(definition: Definition, reason: string): never {
 /** Whether values of the type can be the OIDs of a database's own objects. */
 function namesObjects(type: SqlType): boolean {
   if (type.kind === 'array') return namesObjects(type.element)
-  return type.kind === 'oid' && ['regclass', 'regtype', 'regnamespace'].includes(type.variant ?? '')
+  return (
+    type.kind === 'oid' &&
+    ['regclass', 'regtype', 'regnamespace', 'regproc', 'regprocedure'].includes(type.variant ?? '')
+  )
 }
 
-/** Copies a part of a definition. OIDs are in the fields `oid` and `parent`, and in the constants of expressions. */
+/** Copies a part of a definition. OIDs are in the fields `oid`, `typeOid` and `parent`, and in the constants of expressions. */
 function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
   if (Array.isArray(part)) return part.map((item) => renumbered(item, newOid))
   if (typeof part !== 'object' || part?.constructor !== Object) return part
@@ -181,7 +185,7 @@ function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
     ...('expression' in part && 'values' in part ? withNewConstants(part as StoredExpression, newOid) : part),
   }
   for (const [field, value] of Object.entries(copy)) {
-    if (field === 'oid' || field === 'parent') copy[field] = newOid(value as number)
+    if (field === 'oid' || field === 'typeOid' || field === 'parent') copy[field] = newOid(value as number)
     else if (!VALUE_FIELDS.has(field)) copy[field] = renumbered(value, newOid)
   }
   return copy

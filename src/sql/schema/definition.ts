@@ -17,7 +17,7 @@ import type {
   StoredExpression,
   VectorMetric,
 } from './definition-parts.ts'
-import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
+import type { DatabaseDefinition, RoutineDefinition, SchemaObject, TopicDefinition } from './objects.ts'
 
 export type { SourceReference, StoredExpression }
 
@@ -215,7 +215,13 @@ export interface NamedIndex {
 }
 
 /** Tables and the other objects of a namespace share one set of names. */
-export type NamespaceMember = TableDefinition | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition>
+export type NamespaceMember =
+  | TableDefinition
+  | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition | RoutineDefinition>
+
+export function isMember(definition: TableDefinition | SchemaObject): definition is NamespaceMember {
+  return definition.kind !== 'database' && definition.kind !== 'topic' && definition.kind !== 'routine'
+}
 
 /** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
 export interface Definitions {
@@ -245,7 +251,7 @@ export interface Definitions {
   versionsOf(id: number): readonly TableDefinition[]
   /** The lowest OID that was never used; 0 before cluster version 12. */
   readonly nextOid: number
-  /** All databases, views, sequences, enums and topics, sorted by OID. */
+  /** All objects other than namespaces and tables, sorted by OID. */
   readonly objects: readonly SchemaObject[]
   /** Sorted by name. */
   membersOf(namespace: string): readonly NamespaceMember[]
@@ -257,6 +263,9 @@ export interface Definitions {
   /** `namespace` is the exact name. Topic names ignore case in both dialects. */
   topic(namespace: string, name: string): TopicDefinition | null
   readonly hasTopics: boolean
+  /** The overloads of a name, sorted by OID. Both names are exact. */
+  routines(namespace: string, name: string): readonly RoutineDefinition[]
+  readonly hasRoutines: boolean
   /** The table that has this OID, or whose row type, index or constraint has it. */
   tableByOid(oid: number): TableDefinition | null
   /** The OID of an enum's array type gives the enum. */

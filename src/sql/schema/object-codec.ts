@@ -18,8 +18,14 @@ import {
   U64,
 } from './field-codec.ts'
 import {
+  BODY_FORMS,
   type EnumDefinition,
+  PARALLEL_MODES,
+  PARAMETER_MODES,
   PAYLOAD_MODES,
+  ROUTINE_LANGUAGES,
+  type RoutineParameter,
+  type RoutineSetting,
   type SchemaObject,
   type SourceColumn,
   TOPIC_OPERATIONS,
@@ -27,12 +33,13 @@ import {
   type ViewColumn,
   type ViewReference,
   type ViewSource,
+  VOLATILITIES,
 } from './objects.ts'
 
 type Kind = SchemaObject['kind']
 type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
 
-export const OBJECT_KINDS = ['database', 'view', 'sequence', 'enum', 'extension', 'topic'] as const
+export const OBJECT_KINDS = ['database', 'view', 'sequence', 'enum', 'extension', 'topic', 'routine'] as const
 const KIND = oneOf<Kind>(OBJECT_KINDS)
 
 /** Tags below 16 are reserved for fields that all objects have. */
@@ -60,9 +67,40 @@ const TOPIC_SOURCE = recordOf<TopicSource>({
   payload: [3, oneOf(PAYLOAD_MODES)],
   filter: [4, STORED],
 })
+const PARAMETER = recordOf<RoutineParameter>({
+  name: [1, STRING],
+  mode: [2, oneOf(PARAMETER_MODES)],
+  typeOid: [3, U32],
+  default: [4, STRING],
+})
+const DOUBLE: FieldCodec<number> = {
+  write: (to, value) => to.shortText(`${value}`),
+  read: (from) => Number(from.shortText()),
+}
 
 const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
   database: recordOf<Fields<'database'>>(COMMON),
+  routine: recordOf<Fields<'routine'>>({
+    ...COMMON,
+    isProcedure: [16, BOOLEAN],
+    parameters: [17, listOf(PARAMETER)],
+    typeOid: [18, U32],
+    returnsSet: [19, BOOLEAN],
+    language: [20, oneOf(ROUTINE_LANGUAGES)],
+    body: [21, STRING],
+    bodyForm: [22, oneOf(BODY_FORMS)],
+    volatility: [23, oneOf(VOLATILITIES)],
+    isStrict: [24, BOOLEAN],
+    isSecurityDefiner: [25, BOOLEAN],
+    settings: [26, listOf(recordOf<RoutineSetting>({ name: [1, STRING], value: [2, STRING] }))],
+    author: [27, U32],
+    searchPath: [28, listOf(STRING)],
+    dependsOn: [29, listOf(DEPENDENCY)],
+    isLeakproof: [30, BOOLEAN],
+    parallel: [31, oneOf(PARALLEL_MODES)],
+    cost: [32, DOUBLE],
+    rows: [33, DOUBLE],
+  }),
   view: recordOf<Fields<'view'>>({
     ...COMMON,
     text: [16, STRING],

@@ -1,4 +1,4 @@
-/** Reverse lookups: the views, sequences and topics that depend on a table or object. */
+/** Reverse lookups: the objects that depend on a table or object. */
 
 import { columnsOf } from '../expression/expression.ts'
 import type { ColumnDefinition, Definitions, TableDefinition } from './definition.ts'
@@ -13,7 +13,7 @@ export function isIdentitySequence(
 }
 
 export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
-  if (object.kind === 'view') return object.dependsOn
+  if ('dependsOn' in object) return object.dependsOn
   if (object.kind === 'topic') return object.sources.flatMap(sourceDependencies)
   return object.kind === 'sequence' && object.owner !== undefined ? [object.owner] : []
 }

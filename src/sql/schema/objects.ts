@@ -1,6 +1,6 @@
 /**
- * Schema objects other than tables: databases, views, sequences, enums, extensions and topics. They exist from cluster
- * version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
+ * Schema objects other than tables: databases, views, sequences, types, routines, extensions and topics. They exist from
+ * cluster version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
  */
 
 import type { Dialect } from '../environment.ts'
@@ -134,7 +134,67 @@ export interface TopicDefinition extends ObjectBase {
   readonly updatedMs: number
 }
 
+/** Indexes into these lists are stored, so their order must never change. */
+export const ROUTINE_LANGUAGES = ['sql', 'plpgsql'] as const
+/** `table` is a column of RETURNS TABLE. */
+export const PARAMETER_MODES = ['in', 'out', 'inout', 'variadic', 'table'] as const
+export const VOLATILITIES = ['volatile', 'stable', 'immutable'] as const
+export const PARALLEL_MODES = ['unsafe', 'restricted', 'safe'] as const
+/** The body was a string, `RETURN expression`, or `BEGIN ATOMIC statements END`. */
+export const BODY_FORMS = ['string', 'return', 'atomic'] as const
+export type ParameterMode = (typeof PARAMETER_MODES)[number]
+
+/** F26: the OIDs of the roles that own and write code. Administrators act as root, and services as kvorum_service. */
+export const ROOT_AUTHOR = 10
+export const SERVICE_AUTHOR = 8100
+
+export interface RoutineParameter {
+  /** '' if it has none. */
+  readonly name: string
+  readonly mode: ParameterMode
+  /** Only the OID is stored, so that a routine follows the changes of its types. A VARIADIC parameter has the array type. */
+  readonly typeOid: number
+  /** The text of an expression. */
+  readonly default?: string
+}
+
+/** A SET clause, with the value as set_config() takes it. */
+export interface RoutineSetting {
+  readonly name: string
+  readonly value: string
+}
+
+/** F1: a function or procedure. Overloads share a name, so it is not a member of its namespace. From cluster version 17 on. */
+export interface RoutineDefinition extends ObjectBase {
+  readonly kind: 'routine'
+  readonly isProcedure: boolean
+  readonly parameters: readonly RoutineParameter[]
+  /** The type of the result. It is `record` for a function with several outputs, and for a procedure with any. */
+  readonly typeOid: number
+  readonly returnsSet: boolean
+  readonly language: (typeof ROUTINE_LANGUAGES)[number]
+  /** In the language `sql`, it is a list of statements in every form: `RETURN x` is stored as `SELECT x`. */
+  readonly body: string
+  readonly bodyForm: (typeof BODY_FORMS)[number]
+  readonly volatility: (typeof VOLATILITIES)[number]
+  readonly isStrict: boolean
+  readonly isSecurityDefiner: boolean
+  readonly settings: readonly RoutineSetting[]
+  /** The OID of the role that owns it (F26). */
+  readonly author: number
+  /** Resolves the names in its defaults, and in a body that is not a string. */
+  readonly searchPath: readonly string[]
+  /** What its types, its defaults and a body that is not a string use. */
+  readonly dependsOn: readonly Dependency[]
+  /** These four only appear in the catalogs. */
+  readonly isLeakproof: boolean
+  readonly parallel: (typeof PARALLEL_MODES)[number]
+  readonly cost: number
+  readonly rows: number
+}
+
 export type SchemaObject =
+  | RoutineDefinition
   | DatabaseDefinition
   | ViewDefinition
   | SequenceDefinition

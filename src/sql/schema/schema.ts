@@ -20,7 +20,7 @@ import { encodeTable } from './definition-codec.ts'
 import { finalDefinition, type SchemaApplyContext, seqsOf } from './final-definition.ts'
 import { NameMap } from './name-map.ts'
 import { encodeObject } from './object-codec.ts'
-import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
+import type { DatabaseDefinition, RoutineDefinition, SchemaObject, TopicDefinition } from './objects.ts'
 import {
   DEFAULT_NAMESPACE_OID,
   FIRST_OID,
@@ -30,6 +30,7 @@ import {
   oidsOfTable,
   withOids,
 } from './oids.ts'
+import { inputKey } from './routines.ts'
 import {
   SCHEMA_LIMITS,
   type SchemaChange,
@@ -95,6 +96,8 @@ export class Schema implements Definitions, SavedObjects {
   readonly #databases: SharedMap<string, DatabaseDefinition>
   /** Keyed by indexKey(). */
   readonly #topics: SharedMap<string, TopicDefinition>
+  /** Keyed by routineKey(). */
+  readonly #routines: SharedMap<string, readonly RoutineDefinition[]>
   /** Keyed by table id. */
   readonly #versions: SharedMap<number, Versions>
   readonly #objectsByOid: SharedMap<number, SchemaObject>
@@ -121,6 +124,7 @@ export class Schema implements Definitions, SavedObjects {
     this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
     this.#databases = new SharedMap(from === null ? null : from.#databases)
     this.#topics = new SharedMap(from === null ? null : from.#topics)
+    this.#routines = new SharedMap(from === null ? null : from.#routines)
     this.#versions = new SharedMap(from === null ? null : from.#versions)
     this.#objectsByOid = new SharedMap(from === null ? null : from.#objectsByOid)
     this.#byOid = new SharedMap(from === null ? null : from.#byOid)
@@ -209,6 +213,14 @@ export class Schema implements Definitions, SavedObjects {
 
   get hasTopics(): boolean {
     return this.#topics.size > 0
+  }
+
+  routines(namespace: string, name: string): readonly RoutineDefinition[] {
+    return this.#routines.get(routineKey({ namespace, name })) ?? []
+  }
+
+  get hasRoutines(): boolean {
+    return this.#routines.size > 0
   }
 
   membersOf(namespace: string): readonly NamespaceMember[] {
@@ -409,7 +421,7 @@ export class Schema implements Definitions, SavedObjects {
   /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
   #isIndependent(object: SchemaObject | null): boolean {
     if (object === null || this.objectByOid(object.oid) !== null) return false
-    if (object.kind === 'view' || object.kind === 'topic') return false
+    if (object.kind === 'view' || object.kind === 'topic' || object.kind === 'routine') return false
     // A database has an extension only once, in whichever schema.
     if (object.kind === 'extension') return false
     return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null
@@ -491,6 +503,13 @@ export class Schema implements Definitions, SavedObjects {
       this.#topics.set(indexKey(namespace, name), definition)
       return isFree && this.#namespaces.get(namespace, 'postgres') !== null
     }
+    if (definition.kind === 'routine') {
+      const others = this.routines(definition.namespace, definition.name)
+      const at = others.findLastIndex(({ oid }) => oid < definition.oid) + 1
+      this.#routines.set(routineKey(definition), others.toSpliced(at, 0, definition))
+      const isFree = others.every((other) => inputKey(other) !== inputKey(definition))
+      return isFree && this.#namespaces.get(definition.namespace, 'postgres') !== null
+    }
     const members = this.#mutableMembers(definition.namespace)
     if (members === null || members.clashWith(definition) !== null) return false
     members.set(definition)
@@ -501,7 +520,13 @@ export class Schema implements Definitions, SavedObjects {
     for (const oid of oids) this.#byOid.delete(oid)
     if (definition.kind === 'database') this.#databases.delete(definition.name)
     else if (definition.kind === 'topic') this.#topics.delete(indexKey(definition.namespace, definition.name))
-    else this.#mutableMembers(definition.namespace)?.delete(definition.name)
+    else if (definition.kind === 'routine') {
+      const others = this.routines(definition.namespace, definition.name).filter(
+        (each) => each !== definition,
+      )
+      if (others.length > 0) this.#routines.set(routineKey(definition), others)
+      else this.#routines.delete(routineKey(definition))
+    } else this.#mutableMembers(definition.namespace)?.delete(definition.name)
   }
 
   /** The members of a namespace are copied when they are first modified. */
@@ -533,6 +558,10 @@ function entryOf(definition: NamespaceDefinition, members: NameMap<NamespaceMemb
 
 function indexKey(namespace: string, name: string): string {
   return `${namespace}\0${foldName(name)}`
+}
+
+function routineKey({ namespace, name }: Pick<RoutineDefinition, 'namespace' | 'name'>): string {
+  return `${namespace}\0${name}`
 }
 
 function indexKeys(table: TableDefinition): ReadonlySet<string> {

@@ -1,0 +1,44 @@
+/** Routine lookups (F1): by name and by OID. */
+
+import type { QualifiedName } from '../names/object-name.ts'
+import type { Definitions } from './definition.ts'
+import type { RoutineDefinition, RoutineParameter } from './objects.ts'
+import { type NameResolution, searchedFor } from './resolver.ts'
+
+export function isInput({ mode }: Pick<RoutineParameter, 'mode'>): boolean {
+  return mode !== 'out' && mode !== 'table'
+}
+
+export function isOutput({ mode }: Pick<RoutineParameter, 'mode'>): boolean {
+  return mode !== 'in' && mode !== 'variadic'
+}
+
+const inputKeys = new WeakMap<object, string>()
+
+/** The OIDs of the input types, which distinguish the overloads of a name. */
+export function inputKey({ parameters }: Pick<RoutineDefinition, 'parameters'>): string {
+  let key = inputKeys.get(parameters)
+  if (key === undefined) {
+    key = parameters
+      .filter(isInput)
+      .map(({ typeOid }) => typeOid)
+      .join(' ')
+    inputKeys.set(parameters, key)
+  }
+  return key
+}
+
+export function routineOf(definitions: Definitions, oid: number): RoutineDefinition | null {
+  const object = definitions.objectByOid(oid)
+  return object?.kind === 'routine' ? object : null
+}
+
+/** All routines of this name, in the order of the search path. It includes those that an earlier one hides. */
+export function lookUpRoutines(
+  resolution: NameResolution,
+  name: QualifiedName,
+): readonly RoutineDefinition[] {
+  const { definitions } = resolution
+  if (!definitions.hasRoutines) return []
+  return searchedFor(resolution, name).flatMap((namespace) => definitions.routines(namespace.name, name.name))
+}
