@@ -22,10 +22,18 @@ import {
   type StoredExpression,
   type TableDefinition,
   type TableOptions,
+  type TriggerDefinition,
   withForeignKeys,
   withoutPending,
 } from './definition.ts'
-import { KEY_ACTIONS, KEY_TIMINGS, VECTOR_METRICS } from './definition-parts.ts'
+import {
+  type GatewayExpression,
+  KEY_ACTIONS,
+  KEY_TIMINGS,
+  TRIGGER_EVENTS,
+  TRIGGER_MODES,
+  VECTOR_METRICS,
+} from './definition-parts.ts'
 import {
   BOOLEAN,
   DEPENDENCY,
@@ -101,6 +109,25 @@ const FOREIGN_KEY = recordOf<ForeignKeyDefinition>({
   timing: [17, oneOf(KEY_TIMINGS)],
   state: [18, oneOf(['checking', 'ready', 'not valid'])],
 })
+const GATEWAY_EXPRESSION = recordOf<GatewayExpression>({
+  source: [1, STRING],
+  dependsOn: [2, listOf(DEPENDENCY)],
+  references: [3, listOf(REFERENCE)],
+})
+const TRIGGER = recordOf<TriggerDefinition>({
+  comment: NUMBERED.comment,
+  oid: NUMBERED.oid,
+  name: [8, STRING],
+  timing: [9, oneOf(['before', 'after'])],
+  level: [10, oneOf(['row', 'statement'])],
+  events: [11, listOf(oneOf(TRIGGER_EVENTS))],
+  columns: [12, listOf(U32)],
+  condition: [13, GATEWAY_EXPRESSION],
+  routine: [14, U32],
+  args: [15, listOf(STRING)],
+  mode: [16, oneOf(TRIGGER_MODES)],
+  author: [17, U32],
+})
 const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   ...NUMBERED,
   primaryKeyName: [8, STRING],
@@ -108,6 +135,8 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   primaryKeyIndexComment: [10, STRING, 'note'],
   foreignKeys: [11, listOf(FOREIGN_KEY)],
   primaryKeyIncluded: [12, listOf(U32)],
+  triggers: [13, listOf(TRIGGER)],
+  defersKeys: [14, BOOLEAN],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,

@@ -43,3 +43,14 @@ export type KeyAction = (typeof KEY_ACTIONS)[number]
 export type KeyTiming = (typeof KEY_TIMINGS)[number]
 
 export type VectorMetric = (typeof VECTOR_METRICS)[number]
+
+/** F1: an expression that only the gateway node evaluates. It is bound again from its text. */
+export type GatewayExpression = Required<Pick<StoredExpression, 'source' | 'references' | 'dependsOn'>>
+
+/** Indexes into these lists are stored too. */
+export const TRIGGER_EVENTS = ['insert', 'delete', 'update', 'truncate'] as const
+/** No session is a replica, so `origin` and `always` fire, and the others do not. */
+export const TRIGGER_MODES = ['origin', 'disabled', 'replica', 'always'] as const
+
+export type TriggerEvent = (typeof TRIGGER_EVENTS)[number]
+export type TriggerMode = (typeof TRIGGER_MODES)[number]

@@ -11,10 +11,13 @@ import type { Named } from '../names/name-match.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type {
+  GatewayExpression,
   KeyAction,
   KeyTiming,
   SourceReference,
   StoredExpression,
+  TriggerEvent,
+  TriggerMode,
   VectorMetric,
 } from './definition-parts.ts'
 import type { DatabaseDefinition, RoutineDefinition, SchemaObject, TopicDefinition } from './objects.ts'
@@ -141,6 +144,28 @@ export interface ForeignKeyDefinition extends Numbered {
   readonly state: 'checking' | 'ready' | 'not valid'
 }
 
+/** F1. Replicas store it, and only the gateway node fires it. From cluster version 17 on. */
+export interface TriggerDefinition {
+  readonly oid: number
+  /** Unique in its table. */
+  readonly name: string
+  readonly comment?: string
+  readonly timing: 'before' | 'after'
+  readonly level: 'row' | 'statement'
+  /** In the order of TRIGGER_EVENTS. */
+  readonly events: readonly TriggerEvent[]
+  /** The column ids of UPDATE OF. If empty, every update fires it. */
+  readonly columns: readonly number[]
+  /** WHEN. */
+  readonly condition?: GatewayExpression
+  /** The OID of its function. */
+  readonly routine: number
+  readonly args: readonly string[]
+  readonly mode: TriggerMode
+  /** F26: who created it. */
+  readonly author: number
+}
+
 /** Indexes into this list are stored, so its order must never change. */
 export const ACCESS_LEVELS = ['public', 'private', 'restricted', 'dba'] as const
 export type AccessLevel = (typeof ACCESS_LEVELS)[number]
@@ -187,6 +212,10 @@ export interface TableDefinition extends Numbered {
   readonly checks: readonly CheckDefinition[]
   /** Absent if there are none. Read it with foreignKeysOf(). */
   readonly foreignKeys?: readonly ForeignKeyDefinition[]
+  /** Sorted by name, which is the order in which they fire. Absent if there are none. Read it with triggersOf(). */
+  readonly triggers?: readonly TriggerDefinition[]
+  /** F7: DISABLE TRIGGER ALL is in force. From cluster version 17 on. */
+  readonly defersKeys?: boolean
   readonly options: TableOptions
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
@@ -302,6 +331,22 @@ export function withForeignKeys(
 ): TableDefinition {
   const { foreignKeys: _old, ...rest } = table
   return foreignKeys.length === 0 ? rest : { ...rest, foreignKeys }
+}
+
+export function triggersOf({ triggers = [] }: TableDefinition): readonly TriggerDefinition[] {
+  return triggers
+}
+
+export function withTriggers(
+  table: TableDefinition,
+  triggers: readonly TriggerDefinition[],
+): TableDefinition {
+  const { triggers: _old, ...rest } = table
+  return triggers.length === 0 ? rest : { ...rest, triggers }
+}
+
+export function isTriggerEnabled({ mode }: TriggerDefinition): boolean {
+  return mode === 'origin' || mode === 'always'
 }
 
 export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {

@@ -54,12 +54,18 @@ export function withOids(
     : { ...numbered, pending: withOids(table.pending, numbered, take) }
 }
 
-/** The OIDs of a table and of its indexes and constraints. */
-export function oidsOfTable({ oid, indexes, checks, foreignKeys = [] }: TableDefinition): readonly number[] {
+/** The OIDs of a table and of its indexes, constraints and triggers. */
+export function oidsOfTable({
+  oid,
+  indexes,
+  checks,
+  foreignKeys = [],
+  triggers = [],
+}: TableDefinition): readonly number[] {
   return [
     ...consecutive(oid, TABLE_OIDS.count),
     ...indexes.flatMap((index) => consecutive(index.oid, INDEX_OIDS.count)),
-    ...[...checks, ...foreignKeys].flatMap((constraint) => consecutive(constraint.oid, 1)),
+    ...[...checks, ...foreignKeys, ...triggers].flatMap((part) => consecutive(part.oid, 1)),
   ]
 }
 
