@@ -69,6 +69,8 @@ export interface StatementContext {
   readonly gateway?: object | undefined
   /** Present only on the gateway node. */
   readonly catalogs?: CatalogLookup | undefined
+  /** Likewise. Read it with routinesOf(). */
+  readonly routines?: object | undefined
   /** Present only while a query that calls their functions runs. */
   advisoryLocks?: AdvisoryAccess | undefined
   backends?: BackendAccess | undefined

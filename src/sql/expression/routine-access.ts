@@ -1,0 +1,53 @@
+/** RoutineAccess (F5): how operators and triggers invoke a stored routine from a running statement. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
+import type { RowType, SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+import type { StatementContext } from './expression.ts'
+
+/** A routine with the types of one call site. Its plan keeps this object, so a language can cache by its identity. */
+export interface ResolvedRoutine {
+  readonly definition: RoutineDefinition
+  /** Those of the IN, INOUT and VARIADIC parameters, in their order. None is polymorphic. */
+  readonly argumentTypes: readonly SqlType[]
+  /**
+   * The type of the result, or of each row of a set. It is a record for several OUT parameters and for those of a
+   * procedure, and the row type of the table for a trigger.
+   */
+  readonly resultType: SqlType
+}
+
+/** Why a trigger function is called. The rows have the fields of `rowType`. */
+export interface TriggerData {
+  readonly name: string
+  readonly timing: 'BEFORE' | 'AFTER'
+  readonly level: 'ROW' | 'STATEMENT'
+  readonly operation: 'INSERT' | 'UPDATE' | 'DELETE' | 'TRUNCATE'
+  readonly table: TableDefinition
+  readonly args: readonly string[]
+  /** F26: the author of the trigger, who need not be that of its function. */
+  readonly author: RoutineDefinition['author']
+  readonly rowType: RowType
+  readonly oldRow: readonly Value[] | null
+  readonly newRow: readonly Value[] | null
+}
+
+export interface RoutineAccess {
+  /**
+   * Pauses like an operator, and wakes the task of its statement after 'waiting'. The caller has supplied the defaults
+   * and handled STRICT. A set is returned as an array of its rows, whose memory the caller must count. An error is not
+   * a SqlFailure, and must be passed on unchanged.
+   */
+  invoke(
+    routine: ResolvedRoutine,
+    args: readonly Value[],
+    trigger?: TriggerData,
+  ): Generator<'again' | 'waiting', Value, void>
+}
+
+export function routinesOf({ routines }: StatementContext): RoutineAccess {
+  if (routines !== undefined) return routines as RoutineAccess
+  throw new SqlFailure('NOT_SUPPORTED', ['a call of a stored function outside a statement', ''])
+}
