@@ -119,7 +119,7 @@ export class SelectRun {
   }
 
   /** Runs the plan on the rows of `sources`. */
-  over(sources: RowSources, writer?: RowWriter): QueryExecution {
+  over(sources: RowSources, ready: () => void, writer?: RowWriter): QueryExecution {
     const { counts } = this
     const frame = this.frame as Execution['frame']
     const scanMemory =
@@ -134,6 +134,7 @@ export class SelectRun {
       sources,
       writer,
       counts,
+      ready,
     }
     const result = this.#begin()
     const work = this.#compiled.start(options, {

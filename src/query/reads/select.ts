@@ -30,6 +30,8 @@ import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
 
 const FETCHED_ROW_BYTES = 192
+/** A query on rows that were fetched for it has no call that waits. */
+const NEVER_WAITS = (): void => {}
 
 export type SelectPlans = PlanCache<CompiledPlan>
 
@@ -185,25 +187,33 @@ function readTables(
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || storedSystemTable(table, call.actor))
   const { meta } = host.hosts
-  const over = (sourceOf: (table: TableDefinition) => RowSource, writer?: RowWriter): QueryExecution => {
+  const over = (
+    sourceOf: (table: TableDefinition) => RowSource,
+    ready: () => void,
+    writer?: RowWriter,
+  ): QueryExecution => {
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
-    return run.over((table) => must(sources.get(table), 'source of a table'), writer)
+    return run.over((table) => must(sources.get(table), 'source of a table'), ready, writer)
   }
   if (stored.length > 0) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
       const writer = run.openWriter?.({ ready, releaseSnapshot, heldBytes: () => run.heldBytes })
-      return over((table) => {
-        const pinned = { state: stateOf(table), ready }
-        if (table.kind === 'system')
-          return activitySource(table, meta, run) ?? systemSource(table, meta, call, pinned)
-        return storedSource(
-          table,
-          call.actor.owner,
-          call.tables.rowsOf(table.id),
-          pinned,
-          call.transaction?.snapshot?.reads,
-        )
-      }, writer)
+      return over(
+        (table) => {
+          const pinned = { state: stateOf(table), ready }
+          if (table.kind === 'system')
+            return activitySource(table, meta, run) ?? systemSource(table, meta, call, pinned)
+          return storedSource(
+            table,
+            call.actor.owner,
+            call.tables.rowsOf(table.id),
+            pinned,
+            call.transaction?.snapshot?.reads,
+          )
+        },
+        ready,
+        writer,
+      )
     }
     // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
     return reads.pinnedTables(call, call.transaction?.snapshot ? stored : tables, begin, end)
@@ -211,7 +221,8 @@ function readTables(
   const begin = (): void =>
     reads.run(
       call,
-      () => over((table) => activitySource(table, meta, run) ?? systemSource(table, meta, call, null)),
+      (ready) =>
+        over((table) => activitySource(table, meta, run) ?? systemSource(table, meta, call, null), ready),
       end,
     )
   // The functions that only the gateway has may read the schema.
@@ -232,7 +243,8 @@ function readOneTable(
   const { table } = query
   const { tables, transaction } = call
   if (transaction?.allowsFastPath(table.id) === false) return readTables(host, reads, run, end)
-  const answer = (source: RowSource): void => reads.runAtOnce(call, () => run.over(() => source), end)
+  const answer = (source: RowSource): void =>
+    reads.runAtOnce(call, () => run.over(() => source, NEVER_WAITS), end)
   if (query.isCounted) {
     return reads.confirm(call.options, (error) => {
       if (error !== null) end({ kind: 'error', error })

@@ -132,7 +132,11 @@ export class SqlReads {
   }
 
   /** Runs in time slices on data that is already in memory. */
-  run(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
+  run(
+    caller: QueryCaller,
+    begin: (ready: () => void) => QueryExecution,
+    done: (outcome: SqlReadOutcome) => void,
+  ): void {
     new QueryTask(this.#host, this.paused, caller, false, (error) =>
       done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
     ).start(begin)

@@ -187,6 +187,7 @@ export class StatementBinding {
     }
     const addCall = (call: CallExpression, level: number): void => {
       isVolatile ||= functionOf(call.function).stability === 'never'
+      this.mayWait ||= functionOf(call.function).waits
       if (call.subquery !== undefined)
         addQuery((this.subqueries[call.subquery] as Subquery).query, level + QUERY_DEPTH)
       for (const arg of call.args) add(arg, level + 1)

@@ -55,7 +55,7 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
       rowCount: rows.length,
       read: ({ access }, visit) => new InMemoryRows(access.isReverse ? tuples.toReversed() : tuples, visit),
     }
-    const options = { frame, memory, batchMemory: memory, sources: () => source, counts: null }
+    const options = { frame, memory, batchMemory: memory, sources: () => source, counts: null, ready() {} }
     const work = new CompiledPlan(plan, inputs).start(options, answer)
     while (work.step(new CountedSlice(random.below(40))) !== 'done') assert(bytes >= 0)
   }

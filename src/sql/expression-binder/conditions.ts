@@ -85,6 +85,7 @@ export function isSameExpression(
       return (
         b.kind === 'call' &&
         a.function === b.function &&
+        a.routine?.oid === b.routine?.oid &&
         a.isImplied === b.isImplied &&
         (a.subquery === b.subquery || isSameSyntax(a.syntax, b.syntax, inputs)) &&
         a.args.length === b.args.length &&

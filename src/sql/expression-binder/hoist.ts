@@ -154,8 +154,9 @@ export function isVolatile(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).stability === 'never')
 }
 
+/** F4: whether it has a subquery or another call that may wait, which only some operators can evaluate. */
 export function hasSubquery(expression: Expression): boolean {
-  return hasCall(expression, ({ subquery }) => subquery !== undefined)
+  return hasCall(expression, ({ function: number }) => functionOf(number).waits)
 }
 
 function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {

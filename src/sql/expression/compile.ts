@@ -24,13 +24,18 @@ import { isVectorKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import { isList, lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
 import { type CallExpression, type EvalFrame, type Evaluate, type Expression, nodesOf } from './expression.ts'
+import { kept } from './suspension.ts'
 
 /** Wraps the closure of each call. */
 type CallWrapper = (evaluate: Evaluate, call: CallExpression) => Evaluate
 
 /** A long result that was read or computed stays held in the cost meter until the caller releases it. */
 export function compile(expression: Expression): Evaluate {
-  const evaluate = compileAround(expression, null)
+  return compileCharged(expression, null)
+}
+
+function compileCharged(expression: Expression, around: CallWrapper | null): Evaluate {
+  const evaluate = compileAround(expression, around)
   if (expression.kind !== 'call') return evaluate
   const steps = callSteps(expression)
   const surcharge = callSurcharge(expression)
@@ -71,7 +76,9 @@ function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate
     const { kind } = must(call.args[at], 'argument').type
     return LONG_KINDS.has(kind) ? charged(arg, call, at) : arg
   })
-  const evaluate = functionOf(call.function).compile(call, given, compile)
+  const callee = functionOf(call.function)
+  const compiled = callee.compile(call, given, compile)
+  const evaluate = callee.stability === 'always' || callee.waits ? compiled : kept(compiled)
   if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate, call.type)
   return call.args.some(({ type }) => LONG_KINDS.has(type.kind)) ? withShortResult(evaluate) : evaluate
 }
@@ -165,22 +172,32 @@ export const NO_ROW: Tuple = { at: () => null }
 
 /**
  * Like compile(), but errors carry the source position of the call that failed. The position is found after a failure
- * by evaluating the expression again, so it costs nothing on the success path.
+ * by evaluating the expression again, so it costs nothing on the success path. An expression that waits or has effects
+ * cannot be repeated, so it catches the error in each call.
  */
 export function compileWithPositions(expression: Expression): Evaluate {
+  if (!hasPosition(expression)) return compile(expression)
+  if (!isRepeatable(expression)) return compileCharged(expression, addPosition)
   const evaluate = compile(expression)
-  if (!hasPosition(expression)) return evaluate
   return (row, frame) => {
     try {
       return evaluate(row, frame)
     } catch (error) {
-      // A statement-level limit has no position, and evaluating again would only exceed it further.
-      const needsPosition =
-        error instanceof SqlFailure && error.at === -1 && error.form.isStatementLevel !== true
-      if (needsPosition) compileAround(expression, addPosition)(row, frame)
+      if (needsPosition(error)) compileAround(expression, addPosition)(row, frame)
       throw error
     }
   }
+}
+
+/** A statement-level limit has no position, and evaluating again would only exceed it further. */
+function needsPosition(error: unknown): error is SqlFailure {
+  return error instanceof SqlFailure && error.at === -1 && error.form.isStatementLevel !== true
+}
+
+function isRepeatable(expression: Expression): boolean {
+  if (expression.kind !== 'call') return true
+  const { stability, waits } = functionOf(expression.function)
+  return stability !== 'never' && !waits && expression.args.every(isRepeatable)
 }
 
 function hasPosition(expression: Expression): boolean {
@@ -194,7 +211,7 @@ const addPosition: CallWrapper =
     try {
       return evaluate(row, frame)
     } catch (error) {
-      throw error instanceof SqlFailure ? error.withPosition(at) : error
+      throw needsPosition(error) ? error.withPosition(at) : error
     }
   }
 

@@ -12,6 +12,7 @@ import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
 import type { AdvisoryAccess, BackendAccess } from './lock-access.ts'
 import type { SequenceAccess } from './sequence-access.ts'
+import type { WaitingCall } from './suspension.ts'
 
 export type Expression =
   /** A value supplied for each execution: a literal, a parameter or a hoisted subexpression. */
@@ -41,10 +42,20 @@ export interface CallExpression {
   readonly subquery?: number
   /** For FUNCTION.subquery: its syntax tree, by which GROUP BY and DISTINCT recognize it when it is repeated. */
   readonly syntax?: object
+  /** For FUNCTION.routine and FUNCTION.volatileRoutine. */
+  readonly routine?: CalledRoutine
   /** For x = ANY (array): about how many elements the array has. It is at least 2. */
   readonly elements?: number
   /** With grouping sets: it is implied, like x IS NULL by x IS NOT NULL, and differs from a written one. */
   readonly isImplied?: boolean
+}
+
+/** The routine of a call. It is cached with its plan, so it must reach the statement through the waiter's frame. */
+export interface CalledRoutine {
+  readonly oid: number
+  readonly name: string
+  /** It is also called with NULL arguments. */
+  readonly run: WaitingCall
 }
 
 /** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */

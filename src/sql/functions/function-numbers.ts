@@ -39,6 +39,9 @@ export const FUNCTION = {
   jsonObject: 313,
   currentSchema: 351,
   subquery: 900,
+  /** A call of a stable or immutable routine. */
+  routine: 901,
+  volatileRoutine: 902,
   explicitCast: 1000,
   assignmentCast: 1001,
   zonedCast: 1002,

@@ -12,7 +12,7 @@ import { embeddingFunctions } from './embeddings.ts'
 import type { SqlFunction } from './function.ts'
 import { jsonFunctions } from './json.ts'
 import { likeFunctions } from './like.ts'
-import { logicFunctions, subqueryFunction } from './logic.ts'
+import { logicFunctions } from './logic.ts'
 import { mathematicalFunctions } from './mathematics.ts'
 import { arraySet } from './postgres/arrays.ts'
 import { catalogSet } from './postgres/catalog.ts'
@@ -34,6 +34,7 @@ import { timeFieldFunctions } from './time-fields.ts'
 import { timeFunctions } from './times.ts'
 import { toCharFunctions } from './to-char.ts'
 import { numberTextFunctions } from './to-char-number.ts'
+import { waitingFunctions } from './waiting-calls.ts'
 import { type WindowFunction, windowFunctions } from './window-functions.ts'
 
 /** The functions grouped by topic. */
@@ -73,7 +74,7 @@ export const postgresSets: readonly FunctionSet[] = [
 
 export const postgresFunctions = postgresSets.flatMap(({ functions }) => functions)
 
-const numbered = [...allFunctions, ...postgresFunctions, subqueryFunction]
+const numbered = [...allFunctions, ...postgresFunctions, ...waitingFunctions]
 const byNumber = new Map(numbered.map((each) => [each.number, each]))
 assert(byNumber.size === numbered.length, 'Two functions have the same number')
 

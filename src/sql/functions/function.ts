@@ -43,7 +43,7 @@ export type ConstantArgument = (argument: number) => Value | undefined
 
 /**
  * When equal arguments give equal results: always (immutable), within a statement (stable) or never (volatile). A
- * subquery is stable, but only a running query can evaluate it.
+ * subquery is stable, but only a running query can evaluate it. The same holds for a routine that is not volatile.
  */
 export type Stability = 'always' | 'statement' | 'never' | 'subquery'
 
@@ -65,6 +65,8 @@ export interface SqlFunction {
   /** Q2: the result is identical on every Node version, so the function may appear in a write plan. */
   readonly isFrozen: boolean
   readonly stability: Stability
+  /** F4: in a query, it may suspend its expression. */
+  readonly waits: boolean
   readonly compile: CompileCall
   /** Its cost in steps, if it is slower than most functions (costs.ts). */
   readonly steps?: FunctionSteps | undefined
@@ -159,6 +161,7 @@ interface Traits {
   readonly isSpecialForm?: boolean
   readonly isFrozen?: boolean
   readonly stability?: Stability
+  readonly waits?: boolean
   readonly steps?: FunctionSteps
 }
 
@@ -168,7 +171,7 @@ export function define(
   called: string,
   signatures: string | readonly FunctionSignature[],
   compile: CompileCall,
-  { isSpecialForm = false, isFrozen = true, stability = 'always', steps }: Traits = {},
+  { isSpecialForm = false, isFrozen = true, stability = 'always', waits = false, steps }: Traits = {},
 ): SqlFunction {
   const all =
     typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
@@ -180,6 +183,7 @@ export function define(
     signatures: all,
     isFrozen,
     stability,
+    waits,
     compile,
     steps,
   }

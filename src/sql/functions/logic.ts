@@ -95,20 +95,6 @@ const not: CompileCall = (_call, [arg]) => {
   }
 }
 
-/** A subquery is run by the operator that supplies the row, so it is never part of a write plan (P8). */
-export const subqueryFunction = define(
-  FUNCTION.subquery,
-  'subquery',
-  [],
-  (call, args) => (row, frame) =>
-    must(row.subquery, 'operator of a subquery').call(
-      row,
-      call,
-      args.map((arg) => arg(row, frame)),
-    ),
-  { ...specialForm, isFrozen: false, stability: 'subquery' },
-)
-
 export const logicFunctions: readonly SqlFunction[] = [
   define(FUNCTION.and, 'and', 'boolean boolean* -> boolean', connective(false), specialForm),
   define(FUNCTION.or, 'or', 'boolean boolean* -> boolean', connective(true), specialForm),

@@ -5,6 +5,7 @@
 
 import type { IntervalStyle } from '../environment.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
+import type { Pauses, Waiter } from '../expression/suspension.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { type FunctionSignature, signature } from './function.ts'
@@ -34,6 +35,8 @@ export interface SetFunction {
     context: StatementContext,
     keep: (bytes: number) => void,
   ) => SetRows
+  /** F4: a routine has this in place of `rows`. It computes all its rows first, and reports their memory to `keep`. */
+  readonly run?: (waiter: Waiter, args: readonly Value[], keep: (bytes: number) => void) => Pauses<SetRows>
 }
 
 export interface SetColumn {

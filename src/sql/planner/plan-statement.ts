@@ -54,7 +54,8 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
   const hasSubqueries = statement.subqueries.length > 0
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
   // What write plans and live queries accept must not depend on rewrites.
-  const isFlat = query.from.kind === 'table' && !hasSubqueries && views.length + locked.length === 0
+  const isFlat =
+    query.from.kind === 'table' && !hasSubqueries && !statement.mayWait && views.length + locked.length === 0
   return {
     columns: query.columns,
     uses,

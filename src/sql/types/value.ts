@@ -122,6 +122,6 @@ export interface Tuple {
   at(column: number): Value
   /** Whether the column equals `text` (`encoded` in UTF-8); null if it is NULL. Present only if faster than at(). */
   hasText?(column: number, text: string, encoded: Buffer): boolean | null
-  /** The result of a subquery for this row. `call` identifies the place where it is used. Only queries have this. */
-  subquery?(call: { readonly subquery?: number }, args: readonly Value[]): Value
+  /** Its RowCalls (expression/suspension.ts, a higher layer). Present only where an expression can wait. */
+  readonly calls?: object | undefined
 }

@@ -63,7 +63,7 @@ export function startSelect(
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, queryMemoryPool())
   run.counts = counts
-  return { plan, values, rows: result.rows, work: run.over(sources) }
+  return { plan, values, rows: result.rows, work: run.over(sources, () => {}) }
 }
 
 /** A SELECT from one table. */

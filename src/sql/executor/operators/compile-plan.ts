@@ -59,7 +59,7 @@ export class CompiledPlan {
     options: ExecutionOptions,
     output: Operator<ComputedRow>,
   ): { step(slice: Slice): PauseReason | 'done' } {
-    const { frame, memory, batchMemory, scanMemory, sources, writer, counts } = options
+    const { frame, memory, batchMemory, scanMemory, sources, writer, counts, ready } = options
     const subqueries = this.#subqueries
     const execution: Execution = {
       frame,
@@ -69,6 +69,7 @@ export class CompiledPlan {
       sources,
       writer,
       counts,
+      ready,
       subqueries,
       state: new Map(),
       slice: NO_TIME,

@@ -1,9 +1,10 @@
 /** The operator for set-returning functions: it repeats each row of its input for each row that its calls return. */
 
 import { columnNumber } from '../../binder/column-numbers.ts'
-import type { Evaluate, StatementContext } from '../../expression/expression.ts'
+import type { Evaluate } from '../../expression/expression.ts'
+import { type Pauses, Suspension } from '../../expression/suspension.ts'
 import { detachedText } from '../../functions/characters.ts'
-import type { SetCall, Spend } from '../../functions/set-function.ts'
+import type { SetCall, SetRows } from '../../functions/set-function.ts'
 import { type ExpandNode, expressionsOf } from '../../planner/plan.ts'
 import { Jsonb } from '../../types/jsonb.ts'
 import { extentOf, type Value } from '../../types/value.ts'
@@ -39,7 +40,10 @@ export function compileExpand(node: ExpandNode, needed: Needed, compile: Compile
     let running: RunningCalls | null = null
 
     const step = (): boolean => {
-      running ??= new RunningCalls(calls, closures.map(evaluate), operator)
+      if (running === null) {
+        running = new RunningCalls(calls, closures.map(evaluate), operator)
+        if (running.routines.length > 0) throw new Suspension(running.runRoutines())
+      }
       const state = running.advance()
       if (state === 'done') {
         running = null
@@ -74,8 +78,10 @@ class RunningCalls {
   /** The columns of all calls in the current row. */
   readonly values: Value[] = []
   returned = 0
+  /** The routines among the calls that have not run yet. */
+  readonly routines: { readonly at: number; readonly work: Pauses<SetRows> }[] = []
   readonly #calls: readonly SetCall[]
-  readonly #iterators: readonly RowIterator[]
+  readonly #iterators: RowIterator[]
   readonly #operator: OperatorRun
   readonly #argumentBytes: number
   #keptBytes = 0
@@ -95,10 +101,19 @@ class RunningCalls {
       operator.take(more, OPERATOR)
       this.#keptBytes += more
     }
-    this.#iterators = calls.map((call, i) =>
-      rowsOf(call, args[i] as readonly Value[], spend, operator.execution.frame.context, keep),
-    )
+    this.#iterators = calls.map((call, at) => {
+      const { isStrict, rows, run } = call.callee
+      const values = args[at] as readonly Value[]
+      if (isStrict && values.includes(null)) return NO_ROWS.values()
+      if (run === undefined) return rows(values, call, spend, operator.frame.context, keep)[Symbol.iterator]()
+      this.routines.push({ at, work: run(operator.execution, values, keep) })
+      return NO_ROWS.values()
+    })
     this.#operator = operator
+  }
+
+  *runRoutines(): Pauses {
+    for (const { at, work } of this.routines.splice(0)) this.#iterators[at] = (yield* work)[Symbol.iterator]()
   }
 
   /** Advances only one call, because each may have to scan a whole argument for its next row. */
@@ -119,19 +134,6 @@ class RunningCalls {
     this.returned++
     return 'row'
   }
-}
-
-function rowsOf(
-  call: SetCall,
-  args: readonly Value[],
-  spend: Spend,
-  context: StatementContext,
-  keep: (bytes: number) => void,
-): RowIterator {
-  const { isStrict, rows } = call.callee
-  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call, spend, context, keep))[
-    Symbol.iterator
-  ]()
 }
 
 /** A part of a string would keep the whole argument in memory, where no operator counts it. */

@@ -8,6 +8,7 @@ import { GrowingMap } from '../../../lib/growing-map.ts'
 import { StepSort } from '../../../lib/step-sort.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Evaluate } from '../../expression/expression.ts'
+import type { RowCalls } from '../../expression/suspension.ts'
 import {
   expressionsOf,
   type JoinLookups,
@@ -32,7 +33,6 @@ import {
   type OperatorRun,
   type Pauses,
   type Steps,
-  type SubqueryCall,
   stateOf,
 } from './operator-run.ts'
 import { picked, rowsBetween } from './streaming.ts'
@@ -364,8 +364,8 @@ class JoinedRow implements Tuple {
     this.stored = stored
   }
 
-  subquery(call: SubqueryCall, args: readonly Value[]): Value {
-    return this.#operator.subquery(call, args)
+  get calls(): RowCalls {
+    return this.#operator.calls
   }
 
   at(position: number): Value {

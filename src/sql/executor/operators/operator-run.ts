@@ -12,10 +12,17 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
+import {
+  type PauseReason,
+  type Pauses,
+  RowCalls,
+  Suspension,
+  type Waiter,
+} from '../../expression/suspension.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { IndexDefinition } from '../../schema/definition.ts'
-import { extentOf, type Tuple, type Value } from '../../types/value.ts'
+import type { Tuple, Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../pipeline/operator.ts'
 import { type Batch, type BatchBuilder, type Column, emptyBatch, ROW_BY_ROW } from './batch.ts'
@@ -24,10 +31,8 @@ import { filtersBelow, type KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
 import type { RowWriter } from './row-writer.ts'
 
-export type PauseReason = 'again' | 'waiting'
+export type { PauseReason, Pauses }
 export type Steps<Result = void> = Generator<Batch | PauseReason, Result, void>
-/** Work that can pause, and yields no rows. */
-export type Pauses<Result = void> = Generator<PauseReason, Result, void>
 export type Input = Iterable<Batch | PauseReason>
 
 /** A plan node with its expressions compiled, once for all executions. */
@@ -75,7 +80,7 @@ export interface NodeCounts {
 }
 
 /** The state of one execution of a plan. */
-export interface Execution {
+export interface Execution extends Waiter {
   /** Operators write the slots of outer columns. */
   readonly frame: EvalFrame & { readonly values: Value[] }
   /** For what operators keep. */
@@ -102,20 +107,8 @@ export function stateOf<State>({ state }: Execution, key: unknown, create: () =>
   return state.get(key) as State
 }
 
-/** Thrown through an expression whose subquery has to pause. The row is evaluated again once `rest` has run. */
-class Suspension {
-  readonly rest: Pauses
-
-  constructor(rest: Pauses) {
-    this.rest = rest
-  }
-}
-
-export type SubqueryCall = Parameters<NonNullable<Tuple['subquery']>>[0]
-
 const NO_FILTERS: readonly KeyFilter[] = []
 const CELL_BYTES = 8
-const UNFINISHED_ROW = 'A row with subqueries'
 const AGAIN = { done: false, value: 'again' } as const
 
 /** One run of an operator: the context that it works in, and the iterator that its consumer pulls. */
@@ -135,9 +128,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   #batch: Batch | null = null
   #batchBytes = 0
   #inputBytes = 0
-  /** The subquery results of the current step. */
-  #results: Map<SubqueryCall, Value | Error> | null = null
-  #resultBytes = 0
+  #calls: RowCalls | null = null
 
   constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: InputOptions) {
     this.execution = execution
@@ -156,6 +147,12 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
 
   get memory(): MemoryAccount {
     return this
+  }
+
+  /** The calls of the current step. */
+  get calls(): RowCalls {
+    this.#calls ??= new RowCalls(this.execution)
+    return this.#calls
   }
 
   get filters(): readonly KeyFilter[] {
@@ -238,7 +235,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
 
   /**
    * Calls `step` until it returns false, and yields what it adds to `out`. A step evaluates expressions for one row. If
-   * one of them has a subquery, the step must change nothing before that is evaluated, because it may be repeated.
+   * one of them may wait (F4), the step must change nothing before that is evaluated, because it may be repeated.
    */
   drive(out: null, step: () => boolean): Pauses
   drive(out: BatchBuilder | null, step: () => boolean): Steps
@@ -264,60 +261,16 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
       while (slice.shouldContinue()) {
         context.beginRow?.()
         const hasMore = step()
-        if (this.#results !== null) {
-          this.#results = null
-          this.#resultBytes = 0
-        }
+        this.#calls?.endRow()
         if (!hasMore) return 'done'
         if (out?.isFull === true) break
       }
       return 'again'
     } catch (error) {
+      if (!(error instanceof Suspension)) this.#calls?.endRow()
       return error
     }
   }
-
-  /** Runs a subquery when an expression reaches it, so that it never runs under a CASE branch that is not taken. */
-  subquery(call: SubqueryCall, args: readonly Value[]): Value {
-    this.#results ??= new Map()
-    const known = this.#results.get(call)
-    if (known instanceof Error) throw known
-    if (known !== undefined) return known
-    const { meter } = this.frame.context
-    const held = meter?.heldBytes ?? 0
-    const work = this.#remember(call, args, this.#results, held + this.#resultBytes)
-    const { done, value } = work.next()
-    if (done !== true) throw new Suspension(afterPause(value, work))
-    meter?.release(meter.heldBytes - held)
-    return this.subquery(call, args)
-  }
-
-  /**
-   * An error is kept too, because an expression that fails is evaluated again to find the position. `heldBytes` is what
-   * the unfinished row holds. It is counted while the subquery runs, because nested subqueries add it up.
-   */
-  *#remember(
-    call: SubqueryCall,
-    args: readonly Value[],
-    results: Map<SubqueryCall, Value | Error>,
-    heldBytes: number,
-  ): Pauses {
-    const { subqueries, batchMemory } = this.execution
-    batchMemory.take(heldBytes, UNFINISHED_ROW)
-    try {
-      const value = yield* (subqueries.get(call.subquery as number) as RunSubquery)(this.execution, args)
-      results.set(call, value)
-      this.#resultBytes += extentOf(value)
-    } catch (error) {
-      results.set(call, error as Error)
-    }
-    batchMemory.take(-heldBytes, UNFINISHED_ROW)
-  }
-}
-
-function* afterPause(pause: PauseReason, work: Pauses): Pauses {
-  yield pause
-  yield* work
 }
 
 /** One row of a batch, as expressions see it. Columns are numbered by their positions in the batch. */
@@ -336,8 +289,8 @@ export class BatchRow implements Tuple {
     return (this.columns[position] as Column)[this.index] as Value
   }
 
-  subquery(call: SubqueryCall, args: readonly Value[]): Value {
-    return this.#operator.subquery(call, args)
+  get calls(): RowCalls {
+    return this.#operator.calls
   }
 }
 
@@ -379,7 +332,7 @@ export function* eachRow(
   }
 }
 
-/** Evaluates expressions that may have subqueries for one row. */
+/** Evaluates expressions that may wait, for one row. */
 export function* evaluateAll(
   operator: OperatorRun,
   items: readonly Evaluate[],

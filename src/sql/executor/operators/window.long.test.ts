@@ -42,7 +42,14 @@ function run(text: string, count: number, steps = 1_000) {
     result.peakBytes = Math.max(result.peakBytes, result.bytes)
   }
   const work = new CompiledPlan(plan, inputs).start(
-    { frame, memory: { take }, batchMemory: { take: () => {} }, sources: () => source, counts: null },
+    {
+      frame,
+      memory: { take },
+      batchMemory: { take: () => {} },
+      sources: () => source,
+      counts: null,
+      ready: () => {},
+    },
     { add: ({ values }: ComputedRow) => result.rows.push([...values]) > 0, finish: () => true },
   )
   while (work.step(new CountedSlice(steps)) !== 'done') result.slices++
