@@ -102,6 +102,8 @@ export class StatementBinding {
   readonly bindQuery: (syntax: QuerySyntax | WriteSyntax, environment: Environment) => BoundSelect
   readonly used: RelationUse[] = []
   readonly subqueries: Subquery[] = []
+  /** F4: an expression has a subquery or another call that may wait. */
+  mayWait = false
   readonly labels = new Map<number, RelationLabel>()
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
   readonly markers = new Map<number, ColumnExpression>()
