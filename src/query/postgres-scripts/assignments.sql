@@ -90,3 +90,29 @@ EXECUTE many('{40,41}', '{"a":1}');
 --> id integer | j jsonb
 --> 40 | {"a": 1}
 --> 41 | {"a": 1}
+
+-- A query can fill subscripts too.
+CREATE TABLE filled (id serial PRIMARY KEY, days date[], doc jsonb, n int);
+INSERT INTO filled (days[1], n, days[2], doc['a']) SELECT '2026-01-01', g, date '2026-01-01' + g, to_jsonb(g) FROM generate_series(1, 3) g ORDER BY 2 DESC LIMIT 2;
+--> INSERT 0 2
+INSERT INTO filled (days[1:2], n, doc['b']) SELECT days, NULL, '[1]' FROM filled WHERE id = 1;
+--> INSERT 0 1
+INSERT INTO filled (n, days[1]) SELECT * FROM (VALUES (7, date '2026-02-01')) v UNION ALL SELECT 8, NULL;
+--> INSERT 0 2
+INSERT INTO filled (doc[0], n) VALUES (jsonb_array_elements('[1, 2]'), 9);
+--> INSERT 0 2
+PREPARE fill AS INSERT INTO filled (days[1], n) SELECT $1, $2;
+EXECUTE fill('2026-03-01', 10);
+--> INSERT 0 1
+INSERT INTO filled (days[1]) SELECT date '2026-01-01', 2;
+--> error 42601
+SELECT * FROM filled ORDER BY id;
+--> id integer | days date[] | doc jsonb | n integer
+--> 1 | {2026-01-01,2026-01-04} | {"a": 3} | 3
+--> 2 | {2026-01-01,2026-01-03} | {"a": 2} | 2
+--> 3 | {2026-01-01,2026-01-04} | {"b": [1]} | NULL
+--> 4 | {2026-02-01} | NULL | 7
+--> 5 | {NULL} | NULL | 8
+--> 6 | NULL | [1] | 9
+--> 7 | NULL | [2] | 9
+--> 8 | {2026-03-01} | NULL | 10

@@ -34,6 +34,7 @@ import { columnAt, columnNumber, indexOf, renumbered } from './column-numbers.ts
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
+import { checkTargetCount, withAssignedTypes } from './selected-subscripts.ts'
 import { joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
@@ -262,8 +263,9 @@ class WriteBinder {
     const environment = this.#environment
     const { statement } = environment
     const isPostgres = statement.dialect === 'postgres'
-    let syntax = insert.source as QuerySyntax
+    let syntax = withAssignedTypes(insert, named)
     let select = statement.bindQuery(syntax, environment)
+    checkTargetCount(insert, select.query)
     // P1: in `classic`, `*` has the system columns only if the statement has room for them.
     if (select.items.length > named.length && !isPostgres) {
       syntax = { ...syntax, omitsSystemColumns: true }

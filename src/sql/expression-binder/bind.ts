@@ -146,6 +146,7 @@ class ExpressionBinder implements Binder {
       case 'case':
         return this.#case(syntax)
       case 'assigned column':
+        if (syntax.typeOf !== undefined) return { kind: 'constant', type: syntax.typeOf(), value: null }
         return must(this.scope.assignedColumn, 'assigned column')
       case 'subscript':
         return bindSubscript(this, syntax)

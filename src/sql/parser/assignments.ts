@@ -5,7 +5,15 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { parseSubscripts } from './operands.ts'
-import type { Assignment, ExpressionSyntax, InsertSyntax, Name, SubscriptSyntax } from './query-syntax.ts'
+import { NO_TABLES, plainSelect, queryOf } from './queries.ts'
+import type {
+  Assignment,
+  ExpressionSyntax,
+  InsertSyntax,
+  Name,
+  QuerySyntax,
+  SubscriptSyntax,
+} from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { isExpanded, needsSelectList, valuesOf } from './walk.ts'
 
@@ -13,6 +21,8 @@ interface AssignmentTarget {
   readonly column: Name
   readonly subscripts: readonly SubscriptSyntax[]
 }
+
+type InsertedRows = Pick<InsertSyntax, 'columns' | 'source' | 'targetCount'>
 
 /** Each assignment to an element of the same column adds one level of nesting. */
 const MOST_ELEMENTS = 50
@@ -109,12 +119,14 @@ export function withWholeColumns(
   reader: TokenReader,
   targets: readonly AssignmentTarget[],
   source: InsertSyntax['source'],
-): Pick<InsertSyntax, 'columns' | 'source'> {
+): InsertedRows {
   const at = targets.find(hasSubscripts)?.column.at
   if (at === undefined) return { columns: targets.map(({ column }) => column), source }
   const given = valuesOf({ source })
-  if (source === 'default' || given === null || given.some(needsSelectList))
-    return reader.unsupported('a subscript in the column list of an INSERT without plain VALUES', '', at)
+  if (source === 'default') return reader.fail('DEFAULT VALUES takes no column list')
+  if (given?.length === 1 && given.some(needsSelectList))
+    return overSubquery(reader, targets, { ...source, body: plainSelect(given.flat(), null, source.at) })
+  if (given === null || given.some(needsSelectList)) return overSubquery(reader, targets, source)
   // Every row repeats the subscripts, so the tree must stay in proportion to the text.
   if ((source.at - at) * given.length > MOST_GROWTH * (reader.at - at))
     reader.unsupported('such long subscripts for so many rows', '', at)
@@ -130,5 +142,41 @@ export function withWholeColumns(
   return {
     columns: (assignments[0] ?? []).map(({ column }) => column),
     source: { ...source, body: { kind: 'values', rows, at: source.body.at } },
+  }
+}
+
+/** Makes `query` the subquery of a SELECT that does the assignments. */
+function overSubquery(
+  reader: TokenReader,
+  targets: readonly AssignmentTarget[],
+  query: QuerySyntax,
+): InsertedRows {
+  const { body, at } = query
+  const written = body.kind === 'select' ? body.items.map(({ expression }) => expression) : []
+  const items = written.some(isExpanded) ? [] : written
+  const valueAt = (i: number): ExpressionSyntax => {
+    const item = items[i]
+    // These take the type of their target, and would leave a subquery as text.
+    if (item?.kind === 'literal' || item?.kind === 'parameter') return item
+    return { kind: 'column', table: '', name: `${i}`, isQuoted: true, at }
+  }
+  const assignments = merged(
+    reader,
+    targets.map((target, i) => ({ ...target, value: valueAt(i) })),
+  )
+  const columns = targets.map((_target, i) => ({ text: `${i}`, at }))
+  const from = { kind: 'query', query, isLateral: false, alias: 'selected', columns, at } as const
+  return {
+    columns: assignments.map(({ column }) => column),
+    source: queryOf(
+      NO_TABLES,
+      plainSelect(
+        assignments.map(({ value }) => value),
+        from,
+        at,
+      ),
+      at,
+    ),
+    targetCount: targets.length,
   }
 }

@@ -43,7 +43,7 @@ function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
   const isOverriding = reader.takeAll('overriding system value')
   if (reader.word === 'overriding') reader.unsupported('OVERRIDING USER VALUE', 'omit the column')
   const given = reader.takeAll('default values') ? 'default' : parseSource(reader)
-  const { columns, source } = withWholeColumns(reader, targets, given)
+  const rows = withWholeColumns(reader, targets, given)
   const user = parseUser(reader)
   const conflict = reader.word === 'on' ? parseConflict(reader) : null
   const returning = parseReturning(reader)
@@ -52,8 +52,7 @@ function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
     ...tables,
     table,
     alias,
-    columns,
-    source,
+    ...rows,
     isOverriding,
     conflict,
     returning,

@@ -60,7 +60,7 @@ export function parseQueryRest(reader: TokenReader, first: QuerySyntax, tables =
   return parseEnd(reader, { ...first, ...tables })
 }
 
-function queryOf(tables: WithClause, body: QueryBody, at: number): QuerySyntax {
+export function queryOf(tables: WithClause, body: QueryBody, at: number): QuerySyntax {
   const { with: names, isRecursive } = tables
   return {
     kind: 'query',

@@ -5,6 +5,7 @@
  */
 
 import type { QualifiedName } from '../names/object-name.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
 export interface Name {
@@ -127,8 +128,11 @@ export type ExpressionSyntax = Positioned &
         readonly subscripts: readonly SubscriptSyntax[]
         readonly assigned: ExpressionSyntax | null
       }
-    /** The operand of that subscript: the column's value before the write, which is NULL in an INSERT. */
-    | { readonly kind: 'assigned column' }
+    /**
+     * The operand of that subscript: the column's value before the write, which is NULL in an INSERT. The binder adds
+     * `typeOf` in the query of an INSERT, because that may be planned by itself.
+     */
+    | { readonly kind: 'assigned column'; readonly typeOf?: () => SqlType }
     /** (x).f, or (x).* if `name` is null. */
     | { readonly kind: 'field'; readonly operand: ExpressionSyntax; readonly name: string | null }
     /** EXISTS (SELECT …), (SELECT …) and ARRAY (SELECT …). */
@@ -347,6 +351,8 @@ export interface InsertSyntax extends Positioned, WithClause {
   readonly columns: readonly Name[]
   /** 'default' stands for DEFAULT VALUES. */
   readonly source: QuerySyntax | 'default'
+  /** Set if `source` assigns the columns of its subquery to subscripts: how many columns that must have. */
+  readonly targetCount?: number
   /** OVERRIDING SYSTEM VALUE */
   readonly isOverriding: boolean
   readonly conflict: ConflictSyntax | null
