@@ -36,9 +36,11 @@ export function hasPrivilege(
   if (user !== null && user !== actor.user)
     throw new SqlFailure('NOT_SUPPORTED', ["asking for another user's privileges", 'read system.users'])
   const found = findObject(question, objects, lookup)
-  const required = privileges.split(',').map((written): AccountRole => {
+  const required = privileges.split(',').flatMap((written): AccountRole | [] => {
     const text = written.trim().toUpperCase()
     const name = text.endsWith(GRANT_OPTION) ? text.slice(0, -GRANT_OPTION.length) : text
+    // PostgreSQL 15 still accepts this former privilege, which nobody has.
+    if (kind === 'table' && name === 'RULE') return []
     const holder = HOLDERS[kind][name]
     if (holder === undefined)
       throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized privilege type: "${written.trim()}"`])

@@ -196,3 +196,22 @@ ALTER SCHEMA former RENAME TO public;
 SELECT * FROM t;
 --> id integer
 --> 9
+
+-- Rare forms that are valid.
+CREATE TABLE rare (id int PRIMARY KEY, n int UNIQUE);
+ANALYZE rare_pkey, rare_n_key;
+SELECT has_table_privilege('rare', 'rule') AS alone, has_table_privilege('rare', 'rule, select') AS either;
+--> alone boolean | either boolean
+--> f | t
+SELECT count(*) like, count(*) in, count(*) is, count(*) between FROM rare;
+--> like bigint | in bigint | is bigint | between bigint
+--> 0 | 0 | 0 | 0
+SELECT set_config('lock_timeout', '0x1F', true);
+--> set_config text
+--> 31ms
+UPDATE pg_settings SET setting = '1s' WHERE name = 'lock_timeout';
+--> refused
+SELECT 'pg_class_oid_index'::regclass;
+--> refused
+SELECT timestamp 'Y2026M03D01H04';
+--> refused

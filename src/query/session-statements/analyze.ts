@@ -2,8 +2,10 @@
 
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
+import { lookUpIndex, lookUpPrimaryKey, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorizeRelationUse, mayWrite } from '../authorization.ts'
 import type { RunnerOf } from '../call.ts'
 import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
@@ -13,12 +15,14 @@ export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, 
   // For this role, a hidden table must fail like a missing one.
   if (actor.role === 'user')
     for (const name of statement.tables) authorizeRelationUse(actor.role, call, name, 'read')
-  const named = statement.tables.map((name) => findRelation(call, name))
+  const isIndex = (name: QualifiedName): boolean =>
+    lookUpRelation(call, name) === null && (lookUpIndex(call, name) ?? lookUpPrimaryKey(call, name)) !== null
+  const named = statement.tables.flatMap((name) => (isIndex(name) ? [] : findRelation(call, name)))
   const result = messageResult(statement.kind.toUpperCase())
   if (!statement.analyzes) return done(result)
   const database = canonicalDatabase(environment.database)
   const all =
-    named.length > 0
+    statement.tables.length > 0
       ? named.filter(isTable)
       : definitions.tables.filter(({ namespace }) => databaseOf(namespace) === database)
   // As in PostgreSQL, a table that the user may not maintain is skipped, and so is any other kind of relation.

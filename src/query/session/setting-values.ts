@@ -16,7 +16,7 @@ type BaseUnit = keyof typeof UNITS
 export function readQuantity(text: string, base: BaseUnit | undefined): number | null {
   if (text.length > LONGEST_SHORT_TEXT) return null
   const [, digits, unit = ''] =
-    /^([+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?) *([A-Za-z]*)$/.exec(text.trim()) ?? []
+    /^(0x[\da-f]+|[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?) *([a-z]*)$/i.exec(text.trim()) ?? []
   const factor =
     unit === '' ? 1 : Object.entries(base ? UNITS[base] : {}).find(([name]) => name === unit)?.[1]
   return digits === undefined || factor === undefined ? null : Number(digits) * Number(factor)

@@ -16,6 +16,8 @@ const IN_CATALOG = new WordList(`pg_available_extension_versions pg_backend_memo
   pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats_ext pg_stats_ext_exprs pg_subscription_rel
   pg_ts_config_map`)
 
+const CATALOG_INDEX = /^pg_\w+_index$/
+
 const IN_INFORMATION_SCHEMA =
   new WordList(`_pg_foreign_data_wrappers _pg_foreign_servers _pg_foreign_table_columns
   _pg_foreign_tables _pg_user_mappings administrable_role_authorizations applicable_roles
@@ -33,7 +35,7 @@ export function refuseMissingCatalog(resolution: NameResolution, name: Qualified
   if (resolution.environment.dialect !== 'postgres') return
   const isMissing = searchedFor(resolution, name).some(
     (schema) =>
-      (schema.name === PG_CATALOG && IN_CATALOG.has(name.name)) ||
+      (schema.name === PG_CATALOG && (IN_CATALOG.has(name.name) || CATALOG_INDEX.test(name.name))) ||
       (schema.name === POSTGRES_INFORMATION_SCHEMA && IN_INFORMATION_SCHEMA.has(name.name)),
   )
   if (isMissing) throw new SqlFailure('NOT_SUPPORTED', [`the catalog ${name.name}`, ''], name.at)

@@ -18,5 +18,7 @@ export function writableTable(
   if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
   if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
   if (table.kind !== 'system') return table
+  if (command === 'update' && table.name === 'pg_settings')
+    throw new SqlFailure('NOT_SUPPORTED', ['UPDATE of pg_settings', 'use SET or set_config()'], name.at)
   throw new SqlFailure('SYSTEM_TABLE', [command, `${table.namespace}.${table.name}`], name.at)
 }

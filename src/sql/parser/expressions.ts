@@ -1,7 +1,7 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
 import { isVectorName } from '../functions/postgres/vectors.ts'
-import { STANDARD_FUNCTIONS } from '../names/keywords.ts'
+import { isBareAlias, STANDARD_FUNCTIONS } from '../names/keywords.ts'
 import { plainCall } from './calls.ts'
 import { SYMBOL } from './lexer.ts'
 import { parseGroup, parseOperand } from './operands.ts'
@@ -63,6 +63,8 @@ const LIKE_SYMBOLS: ReadonlyMap<string, Like> = new Map([
   ['~~*', 'ilike'],
   ['!~~*', 'ilike'],
 ])
+/** What can follow an item of a select list, but not an operator. */
+const AFTER_ITEM: ReadonlySet<string> = new Set([',', 'from'])
 const LIKE_WORDS = ['between', 'in', 'like', 'ilike', 'similar']
 
 export function parseExpression(
@@ -94,6 +96,7 @@ export function parseExpression(
 
 /** Whether a word that could begin an operator does not, as in SELECT now() at FROM t. */
 function isPlainWord(reader: TokenReader): boolean {
+  if (reader.kind !== SYMBOL && isBareAlias(reader.word) && AFTER_ITEM.has(reader.peek())) return true
   if (reader.word === 'similar') return reader.peek() !== 'to'
   return reader.word === 'at' && reader.peek() !== 'time' && reader.peek() !== 'local'
 }

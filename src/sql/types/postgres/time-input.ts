@@ -73,6 +73,8 @@ const FIELD = new RegExp(
     .join('|'),
   'y',
 )
+/** PostgreSQL 15 also reads Y2001M12D27, and a Julian day that a negative offset follows directly. */
+const LABELED_FIELDS = /^(?:y\d{1,7}m\d\d?d|j\d{1,10}-)\d/i
 const ISO = /^(\d{4})-(\d\d)-(\d\d)(?:[ T](\d\d:\d\d:\d\d(?:\.\d{1,9})?)(Z|[+-]\d\d(?::\d\d)?)?)?$/
 
 /** Reads a value of one of TEMPORAL_KINDS. */
@@ -358,6 +360,8 @@ class TimeFields {
   }
 
   #fail(): never {
+    if (!this.#settings.isReplicated && LABELED_FIELDS.test(this.#text))
+      throw new SqlFailure('NOT_SUPPORTED', [`the time format of '${shortened(this.#text)}'`, 'use ISO 8601'])
     const name = postgresTypeText({ kind: this.#type.kind } as SqlType).replace(' without time zone', '')
     throw new SqlFailure('INVALID_TIME_TEXT', [name, shortened(this.#text)])
   }
