@@ -239,7 +239,7 @@ export const limits = {
   sqlNamespaces: 1_000,
   /** Tables in a cluster. The role `user` can use half of this limit. */
   sqlTables: 10_000,
-  /** Databases, views, sequences and enum types in a cluster. */
+  /** Databases, views, sequences, types, functions and procedures in a cluster. */
   sqlObjects: 20_000,
   /** Partitions of a topic. */
   topicPartitions: 256,
@@ -249,6 +249,12 @@ export const limits = {
   topicPayloadBytes: 8 * MiB,
   /** Characters in the query of a view. */
   sqlViewLength: 100_000,
+  /** Characters in the body, defaults and settings of a function or procedure. */
+  sqlRoutineLength: 100_000,
+  /** Input parameters of a function or procedure. */
+  sqlRoutineInputs: 100,
+  /** Functions and procedures with one name in a schema. */
+  sqlRoutineOverloads: 100,
   /** Views in a chain in which each reads the next. */
   sqlViewNesting: 32,
   /** Size of a comment on a table or another object. */

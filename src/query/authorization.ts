@@ -31,7 +31,7 @@ import {
   type TableDefinition,
   type TableKind,
 } from '../sql/schema/definition.ts'
-import type { SequenceDefinition, ViewDefinition } from '../sql/schema/objects.ts'
+import { SERVICE_AUTHOR, type SequenceDefinition, type ViewDefinition } from '../sql/schema/objects.ts'
 import {
   lookUpIndex,
   lookUpPrimaryKey,
@@ -228,6 +228,12 @@ export function authorizeSchemaChange(
   // CASCADE drops the sources whose filters use a column.
   if (objects.some(({ after }) => after?.kind === 'topic'))
     throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)
+  // F25: services change only their own routines, also through CASCADE.
+  for (const { oid } of objects) {
+    const old = definitions.objectByOid(oid)
+    if (old?.kind === 'routine' && old.author !== SERVICE_AUTHOR)
+      throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
+  }
   for (const { id, after } of tables) {
     const table = definitions.tableById(id)
     if (after !== null) authorizeDefaults(role, definitions, table, after, at)

@@ -11,6 +11,7 @@ import { foldName, namedIn, namesClash } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import {
   type Definitions,
+  isMember,
   isTable,
   type NamespaceDefinition,
   type NamespaceMember,
@@ -28,11 +29,10 @@ import {
   PUBLIC_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-import type { SchemaObject, TopicDefinition } from '../../sql/schema/objects.ts'
+import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
-import { topicsOf } from '../../sql/schema/topics.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
@@ -195,10 +195,10 @@ export function dropNamespaces(
 function contentsOf(
   definitions: Definitions,
   { name }: Pick<NamespaceDefinition, 'name'>,
-): readonly (NamespaceMember | TopicDefinition)[] {
+): readonly (NamespaceMember | SchemaObject)[] {
   return [
     ...definitions.membersOf(name),
-    ...topicsOf(definitions).filter(({ namespace }) => namespace === name),
+    ...definitions.objects.filter((object) => object.namespace === name && !isMember(object)),
   ]
 }
 

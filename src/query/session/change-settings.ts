@@ -6,10 +6,12 @@ import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { SessionState } from './session-state.ts'
 
 export function changeSettings(session: SessionState, changes: readonly SettingChange[]): void {
-  for (const { name, values, isLocal } of changes) session.set(name, values && joined(name, values), isLocal)
+  for (const { name, values, isLocal } of changes)
+    session.set(name, values && settingText(name, values), isLocal)
 }
 
-function joined(name: string, values: readonly string[]): string {
+/** The values of SET as the one text that set_config() takes. */
+export function settingText(name: string, values: readonly string[]): string {
   const key = name.toLowerCase()
   if (key === 'search_path') return values.map(quoteName).join(', ')
   if (values.length > 1 && key !== 'datestyle') throw new SqlFailure('SETTING_TAKES_ONE', [name])

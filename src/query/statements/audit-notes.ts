@@ -10,6 +10,7 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUp, lookUpIndex, type NameResolution, searchedName } from '../../sql/schema/resolver.ts'
+import { lookUpRoutines } from '../../sql/schema/routines.ts'
 import { lookUpTopic } from '../../sql/schema/topics.ts'
 import type { StatementKind, SyntaxOf } from '../call.ts'
 
@@ -20,7 +21,7 @@ export interface AuditSpec<K extends StatementKind> {
   /** The objects that the statement affects. */
   readonly targets: (statement: SyntaxOf<K>) => readonly (Name | QualifiedName)[]
   /** What they are. By default, a qualified name is looked up in its schema, and any other is logged as it is. */
-  readonly of?: 'new object' | 'schema' | 'topic' | 'user'
+  readonly of?: 'new object' | 'schema' | 'routine' | 'topic' | 'user'
   readonly details?: (statement: SyntaxOf<K>) => string
 }
 
@@ -56,7 +57,11 @@ function targetName(
     return of === 'schema' ? [database, target.text].map(printName).join('.') : target.text
   const find = of === 'topic' ? lookUpTopic : lookUp
   const found =
-    of === 'new object' ? null : (find(resolution, target) ?? lookUpIndex(resolution, target)?.table)
+    of === 'new object'
+      ? null
+      : of === 'routine'
+        ? lookUpRoutines(resolution, target)[0]
+        : (find(resolution, target) ?? lookUpIndex(resolution, target)?.table)
   const schema = found
     ? schemaName(resolution.definitions, found.namespace)
     : searchedName(resolution, target)

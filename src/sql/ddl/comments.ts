@@ -26,6 +26,7 @@ import {
   type NameResolution,
 } from '../schema/resolver.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
+import { findRoutine } from './routine-names.ts'
 
 export type Commented = NamespaceDefinition | TableDefinition | SchemaObject
 
@@ -44,6 +45,8 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
         target.name.at,
       )
     }
+    case 'routine':
+      return noted(findRoutine(resolution, target), 'comment', text)
     case 'index':
       return withIndexComment(resolution, target.name, text)
     case 'column':

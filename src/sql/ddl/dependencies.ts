@@ -26,6 +26,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import { writeType } from '../types/type-codec.ts'
 import { withoutColumn, withoutIndex } from './alter-table.ts'
 import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
+import { routineLabel } from './routine-names.ts'
 
 type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
 
@@ -144,7 +145,7 @@ class Cascade {
     const current = replacement === undefined ? object : replacement.after
     if (current === null || !uses(current, gone)) return
     if (current.kind === 'topic') return this.#dropSources(current, gone)
-    if (current.kind === 'view') this.#blame(`view ${current.name}`, gone)
+    if (current.kind !== 'sequence') this.#blame(describe(this.#definitions, { oid, column: 0 }), gone)
     this.#objects.set(oid, { oid, after: null })
     this.dropped.push({ oid, column: 0 })
   }
@@ -247,6 +248,7 @@ export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 function describe(definitions: Definitions, { oid, column }: Dependency): string {
   const found = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
   if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
+  if (found.kind === 'routine') return `function ${routineLabel(definitions, found)}`
   if (!isTable(found)) return `${found.kind === 'enum' ? 'type' : found.kind} ${found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name
   return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`

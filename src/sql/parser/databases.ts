@@ -4,6 +4,7 @@ import { VECTOR_EXTENSION } from '../schema/extensions.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
+import { parseRoutineName } from './routine-signatures.ts'
 import { withoutEffect } from './schema-objects.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
@@ -33,8 +34,7 @@ const ABSENT_KINDS = [
   'trigger',
   'policy',
   'rule',
-  'function',
-  'procedure',
+
   'aggregate',
   'statistics',
   'publication',
@@ -164,6 +164,10 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'database':
     case 'extension':
       return { kind, name: reader.namespace() }
+    case 'function':
+    case 'procedure':
+    case 'routine':
+      return parseRoutineName(reader, kind)
     case 'column':
       return parseColumnName(reader)
     case 'constraint': {

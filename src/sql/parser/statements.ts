@@ -16,6 +16,7 @@ import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from '.
 import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
+import { parseRoutineStatement } from './routine-statements.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import {
@@ -97,7 +98,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
     reader.unsupported('ALL IN TABLESPACE')
   const session =
     reader.dialect === 'postgres'
-      ? (parseSessionStatement(reader) ?? parseObjectStatement(reader))
+      ? (parseSessionStatement(reader) ?? parseRoutineStatement(reader) ?? parseObjectStatement(reader))
       : parseSavepoint(reader)
   const statement =
     session ??

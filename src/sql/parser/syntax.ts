@@ -20,6 +20,7 @@ import type {
   QuerySyntax,
   WriteSyntax,
 } from './query-syntax.ts'
+import type { RoutineStatementSyntax } from './routine-syntax.ts'
 import type { SessionAction, SettingChange } from './session-syntax.ts'
 
 /** An expression that a definition keeps, with its source text. */
@@ -227,6 +228,7 @@ export type StatementSyntax = Positioned &
     | CreateTableSyntax
     | ObjectStatementSyntax
     | NameStatementSyntax
+    | RoutineStatementSyntax
     | TopicStatementSyntax
     | {
         readonly kind: 'drop table'

@@ -28,9 +28,9 @@ const OBJECTS: Hints = {
   'default privileges': ACCOUNTS,
   'recursive view': 'use CREATE VIEW … AS WITH RECURSIVE …',
   'materialized view': VIEWS,
-  function: CODE,
-  procedure: CODE,
-  routine: CODE,
+  function: '',
+  procedure: '',
+  routine: '',
   aggregate: CODE,
   trigger: CODE,
   'event trigger': CODE,
@@ -116,7 +116,15 @@ const STATEMENTS: Hints = {
 }
 
 /** What only `postgres` has. There, the forms that remain unsupported need no substitute from `classic`. */
-const IN_POSTGRES: ReadonlySet<string> = new Set(['type', 'sequence', 'database', 'comment'])
+const IN_POSTGRES: ReadonlySet<string> = new Set([
+  'type',
+  'sequence',
+  'database',
+  'comment',
+  'function',
+  'procedure',
+  'routine',
+])
 
 /** Recognizes an unsupported statement by its first words, and skips the rest. Returns null for others. */
 export function parseUnsupported(reader: TokenReader): StatementSyntax | null {

@@ -147,6 +147,7 @@ export type ParameterMode = (typeof PARAMETER_MODES)[number]
 /** F26: the OIDs of the roles that own and write code. Administrators act as root, and services as kvorum_service. */
 export const ROOT_AUTHOR = 10
 export const SERVICE_AUTHOR = 8100
+export const SERVICE_ROLE = 'kvorum_service'
 
 export interface RoutineParameter {
   /** '' if it has none. */

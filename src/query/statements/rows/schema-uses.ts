@@ -27,6 +27,13 @@ export function alterSequenceUses({ name, change }: SyntaxOf<'alter sequence'>):
   return [{ name, use: 'alter' }, ...(change.kind === 'rename' ? [] : ownerUses(change.options))]
 }
 
+/** %TYPE reveals the type of a column. */
+export function createRoutineUses({ parameters, result }: SyntaxOf<'create routine'>): NamedUse[] {
+  return [result, ...parameters.map(({ type }) => type)].flatMap((type) =>
+    type !== null && 'column' in type ? { name: type.table, use: 'read' } : [],
+  )
+}
+
 export function ownerUses({ owner }: SequenceOptions): NamedUse[] {
   return owner ? [{ name: owner.table, use: 'alter' }] : []
 }

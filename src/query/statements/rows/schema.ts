@@ -8,6 +8,7 @@ import { alterType, createType } from '../../schema/enums.ts'
 import { createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
 import { dropObjects } from '../../schema/objects.ts'
+import { alterRoutine, createRoutine, dropRoutine } from '../../schema/routines.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'
@@ -16,7 +17,13 @@ import { alterView, createView, dropView } from '../../schema/views.ts'
 import { alterTopic, clearTopic, createTopic, dropTopic } from '../../topic-statements/topic-ddl.ts'
 import { BY_NAME } from '../audit-notes.ts'
 import type { StatementRows } from '../spec.ts'
-import { alterSequenceUses, alterTableUses, createTableUses, ownerUses } from './schema-uses.ts'
+import {
+  alterSequenceUses,
+  alterTableUses,
+  createRoutineUses,
+  createTableUses,
+  ownerUses,
+} from './schema-uses.ts'
 
 const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
 
@@ -175,6 +182,29 @@ export const SCHEMA_ROWS = {
   },
   'drop extension': { ...OBJECT, role: ['dba', 'DROP EXTENSION'], audit: BY_NAME, run: dropExtension },
 
+  'create routine': {
+    ...OBJECT,
+    role: ['service', 'create functions'],
+    tag: ({ word }) => `CREATE ${word.toUpperCase()}`,
+    audit: { ...BY_NAME, of: 'new object' },
+    uses: createRoutineUses,
+    run: createRoutine,
+  },
+  'alter routine': {
+    ...OBJECT,
+    role: ['service', 'alter functions'],
+    tag: ({ word }) => `ALTER ${word.toUpperCase()}`,
+    audit: { targets: ({ target }) => [target.name], of: 'routine', details: ({ change }) => change.kind },
+    run: alterRoutine,
+  },
+  'drop routine': {
+    ...OBJECT,
+    role: ['service', 'drop functions'],
+    tag: ({ word }) => `DROP ${word.toUpperCase()}`,
+    audit: { targets: ({ targets }) => targets.map(({ name }) => name), of: 'routine' },
+    run: dropRoutine,
+  },
+
   'create topic': {
     role: ['dba', 'CREATE TOPIC'],
     changes: 'schema',
@@ -209,7 +239,8 @@ export const SCHEMA_ROWS = {
     role: ['service', 'set comments'],
     changes: 'schema',
     audit: { targets: ({ target }) => [target.name] },
-    uses: ({ target: { name } }) => ('namespace' in name ? [{ name, use: 'alter' }] : []),
+    uses: ({ target: { kind, name } }) =>
+      'namespace' in name && kind !== 'routine' ? [{ name, use: 'alter' }] : [],
     run: comment,
   },
   owner: {

@@ -1,0 +1,142 @@
+/** CREATE, ALTER and DROP for functions and procedures (F1). */
+
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { limits } from '../../protocol/limits.ts'
+import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
+import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
+import { ROUTINES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import { schemaName } from '../../sql/schema/namespace-names.ts'
+import {
+  ROOT_AUTHOR,
+  type RoutineDefinition,
+  type RoutineSetting,
+  SERVICE_AUTHOR,
+  SERVICE_ROLE,
+} from '../../sql/schema/objects.ts'
+import { creationNamespace } from '../../sql/schema/resolver.ts'
+import { inputKey } from '../../sql/schema/routines.ts'
+import type { Schema } from '../../sql/schema/schema.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { settingText } from '../session/change-settings.ts'
+import { SessionState } from '../session/session-state.ts'
+import { SETTINGS } from '../session/setting-table.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
+import { checkRoutineBody } from './routine-check.ts'
+
+export const createRoutine: RunnerOf<'create routine'> = (host, call, statement, done) => {
+  const { definitions, environment, actor, session } = call
+  if (environment.clusterVersion < ROUTINES_LEVEL)
+    throw new SqlFailure('NOT_SUPPORTED', [
+      `CREATE ${statement.word.toUpperCase()}`,
+      'finish the upgrade of the cluster',
+    ])
+  let after = defineRoutine(call, statement, {
+    oid: definitions.nextOid,
+    namespace: creationNamespace(call, statement.name).name,
+    author: isAtLeast(actor.role, 'dba') ? ROOT_AUTHOR : SERVICE_AUTHOR,
+    settings: routineSettings(session, [], statement.settings),
+  })
+  const old = overloadLike(definitions, after)
+  if (old !== undefined) {
+    if (!statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [after.name])
+    after = inPlaceOfRoutine(definitions, old, after)
+  }
+  const objects = [{ oid: after.oid, after }]
+  if (after.bodyForm !== 'string' || session.setting('check_function_bodies') === 'on') {
+    const changed = (definitions as Schema).overlaid(
+      { namespaces: [], tables: [], objects },
+      definitions.nextOid + 1,
+    )
+    try {
+      checkRoutineBody({ ...call, definitions: changed ?? definitions }, after)
+    } catch (error) {
+      // A position in the body would be taken for one in the statement.
+      throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error
+    }
+  }
+  const message = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
+  changeObjects(host, call, { objects }, message, done)
+}
+
+export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }, done) => {
+  const old = findRoutine(call, target)
+  const after = altered(call, old, change)
+  const message = `Altered ${word} ${routineLabel(call.definitions, old)}`
+  if (after === old) confirmUnchanged(host, call, message, done)
+  else changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
+}
+
+export const dropRoutine: RunnerOf<'drop routine'> = (
+  host,
+  call,
+  { word, targets, ifExists, isCascade },
+  done,
+) => {
+  const found = targets.map((target) => (ifExists ? routineIfExists : findRoutine)(call, target))
+  const oids = new Set(found.flatMap((each) => (each instanceof SqlFailure ? [] : each.oid)))
+  if (oids.size === 0)
+    return confirmUnchanged(host, call, `${(found[0] as SqlFailure).message}, skipping`, done)
+  const objects = [...oids].map((oid) => ({ oid, after: null }))
+  changeObjects(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, done, isCascade)
+}
+
+function altered(call: StatementCall, old: RoutineDefinition, change: RoutineChange): RoutineDefinition {
+  const { definitions, session, actor } = call
+  if (change.kind === 'options')
+    return withAttributes(
+      { ...old, settings: routineSettings(session, old.settings, change.settings) },
+      change.attributes,
+    )
+  const { text, at } = change.to
+  if (change.kind === 'owner') {
+    // F25: a dump names these two roles, so that restoring it gives no code more privileges than it had.
+    const author = text === SERVICE_ROLE ? SERVICE_AUTHOR : text === 'root' ? ROOT_AUTHOR : old.author
+    return author === old.author || !isAtLeast(actor.role, 'dba') ? old : { ...old, author }
+  }
+  const after =
+    change.kind === 'rename'
+      ? { ...old, name: text }
+      : { ...old, namespace: creationNamespace(call, { namespace: text, name: old.name, at }).name }
+  if (change.kind === 'set schema' && after.namespace === old.namespace) return old
+  if (overloadLike(definitions, after) === undefined) return after
+  throw new SqlFailure('ROUTINE_NAME_TAKEN', [
+    routineLabel(definitions, after, ', '),
+    schemaName(definitions, after.namespace),
+  ])
+}
+
+/** The routine with the same name and inputs. Throws SqlFailure if there is none, and no room for another overload. */
+function overloadLike(definitions: Definitions, routine: RoutineDefinition): RoutineDefinition | undefined {
+  const overloads = definitions.routines(routine.namespace, routine.name)
+  const found = overloads.find((other) => inputKey(other) === inputKey(routine))
+  if (found !== undefined || overloads.length < limits.sqlRoutineOverloads) return found
+  throw new SqlFailure('SCHEMA_LIMIT', [
+    'functions with one name',
+    `${limits.sqlRoutineOverloads}`,
+    'sqlRoutineOverloads',
+  ])
+}
+
+/** Applies SET and RESET clauses. Throws SqlFailure for a value that the session could not set. */
+export function routineSettings(
+  session: SessionState,
+  old: readonly RoutineSetting[],
+  clauses: readonly SettingClause[],
+): readonly RoutineSetting[] {
+  const settings = new Map(old.map(({ name, value }) => [name, value]))
+  for (const { name: written, values } of clauses) {
+    const key = written?.toLowerCase()
+    const name = SETTINGS.get(key ?? '')?.name ?? key
+    if (name === undefined) settings.clear()
+    else if (values === null) settings.delete(name)
+    else {
+      const value = values === 'current' ? session.show(name) : settingText(name, values)
+      new SessionState(session.principal, session).set(name, value, true)
+      settings.set(name, value)
+    }
+  }
+  return Array.from(settings, ([name, value]) => ({ name, value }))
+}

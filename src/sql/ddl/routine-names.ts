@@ -1,0 +1,123 @@
+/** Routine names in DDL: resolves the types of a signature, and finds the routine that it names. */
+
+import { findRelation } from '../binder/find-table.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { namedType } from '../expression-binder/named-type.ts'
+import { matchName } from '../names/name-match.ts'
+import { printName } from '../names/print-name.ts'
+import type { RoutineName, SignatureTypeSyntax } from '../parser/routine-syntax.ts'
+import { type Definitions, isTable, liveColumns } from '../schema/definition.ts'
+import { PG_CATALOG } from '../schema/namespace-names.ts'
+import type { RoutineDefinition, ViewColumn } from '../schema/objects.ts'
+import { type NameResolution, searchedFor } from '../schema/resolver.ts'
+import { PSEUDO_TYPES, pseudoTypeOf } from '../schema/routine-signature.ts'
+import { inputKey, isInput, lookUpRoutines } from '../schema/routines.ts'
+import { typeByOid } from '../schema/user-types.ts'
+import { oidOfType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+
+const MISSING_PSEUDO_TYPES =
+  /^(any|any(compatible)?(multi)?range|cstring|internal|event_trigger|\w+_handler)$/
+
+/** As in PostgreSQL, a signature ignores modifiers such as the length of a VARCHAR. Throws SqlFailure. */
+export function signatureTypeOid(resolution: NameResolution, syntax: SignatureTypeSyntax): number {
+  if ('column' in syntax) {
+    const relation = findRelation(resolution, syntax.table)
+    const columns = isTable(relation)
+      ? liveColumns(relation)
+      : relation.kind === 'view'
+        ? relation.columns
+        : []
+    const column = matchName<ViewColumn>(columns, syntax.column.text, 'postgres')
+    if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [syntax.column.text], syntax.column.at)
+    return oidOfType(column.type)
+  }
+  const { name, namespace = PG_CATALOG, isArray, at } = syntax
+  if (namespace === PG_CATALOG && !isArray && Object.hasOwn(PSEUDO_TYPES, name))
+    return PSEUDO_TYPES[name as keyof typeof PSEUDO_TYPES]
+  try {
+    return oidOfType(namedType(syntax, resolution))
+  } catch (error) {
+    const isMissing = error instanceof SqlFailure && MISSING_PSEUDO_TYPES.test(name)
+    throw isMissing ? new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, ''], at) : error
+  }
+}
+
+export function signatureTypeText(definitions: Definitions, oid: number): string {
+  const type = typeByOid(definitions, oid)
+  return pseudoTypeOf(oid)?.name ?? (type === null ? `${oid}` : postgresTypeText(type))
+}
+
+/** The name and the input types, as in PostgreSQL's messages. */
+export function routineLabel(
+  definitions: Definitions,
+  { name, parameters }: RoutineDefinition,
+  separator = ',',
+): string {
+  const types = parameters.filter(isInput).map(({ typeOid }) => signatureTypeText(definitions, typeOid))
+  return `${printName(name)}(${types.join(separator)})`
+}
+
+export function routineWord({ isProcedure }: RoutineDefinition): 'function' | 'procedure' {
+  return isProcedure ? 'procedure' : 'function'
+}
+
+/** The routines of this name that no routine with the same inputs hides. */
+function visibleRoutines(resolution: NameResolution, { name }: RoutineName): readonly RoutineDefinition[] {
+  if (searchedFor(resolution, name).length === 0)
+    throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
+  const all = lookUpRoutines(resolution, name).toReversed()
+  return [...new Map(all.map((routine) => [inputKey(routine), routine])).values()]
+}
+
+/** Throws SqlFailure unless the name means exactly one routine of the right kind. */
+export function findRoutine(resolution: NameResolution, target: RoutineName): RoutineDefinition {
+  const { word, name, parameters } = target
+  const written = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
+  const noun = word === 'procedure' ? word : 'function'
+  const isRightKind = (routine: RoutineDefinition): boolean =>
+    word === 'routine' || word === routineWord(routine)
+  const only = ([first, second]: readonly RoutineDefinition[], missing: string): RoutineDefinition => {
+    if (first === undefined) throw new SqlFailure('ROUTINE_NOT_FOUND', [missing])
+    if (second !== undefined) throw new SqlFailure('ROUTINE_NOT_UNIQUE', [word, written])
+    return first
+  }
+  const candidates = visibleRoutines(resolution, target)
+  if (parameters === null)
+    return only(candidates.filter(isRightKind), `could not find a ${noun} named "${written}"`)
+  const oids = parameters
+    .filter(({ mode }) => mode !== 'out')
+    .map(({ type }) => signatureTypeOid(resolution, type))
+  const key = oids.join(' ')
+  // The standard lists the OUT parameters of a procedure too, without their mode.
+  const mayListOutputs = word !== 'function' && parameters.every(({ mode }) => mode === null)
+  const matches = (routine: RoutineDefinition): boolean =>
+    inputKey(routine) === key ||
+    (mayListOutputs &&
+      isRightKind(routine) &&
+      routine.parameters.map(({ typeOid }) => typeOid).join(' ') === key)
+  const shown = `${written}(${oids.map((oid) => signatureTypeText(resolution.definitions, oid)).join(', ')})`
+  const found = only(candidates.filter(matches), `${noun} ${shown} does not exist`)
+  if (isRightKind(found)) return found
+  throw new SqlFailure('WRONG_ROUTINE_KIND', [`${shown} is not a ${word}`])
+}
+
+/** Like findRoutine(), but returns the failure if the routine, its schema or one of its types does not exist. */
+export function routineIfExists(
+  resolution: NameResolution,
+  target: RoutineName,
+): RoutineDefinition | SqlFailure {
+  try {
+    return findRoutine(resolution, target)
+  } catch (error) {
+    // No routine can have a type that is not supported.
+    const missing = [
+      'ROUTINE_NOT_FOUND',
+      'SCHEMA_NOT_FOUND',
+      'TYPE_NOT_FOUND',
+      'TABLE_NOT_FOUND',
+      'NOT_SUPPORTED',
+    ]
+    if (error instanceof SqlFailure && missing.includes(error.code)) return error
+    throw error
+  }
+}
