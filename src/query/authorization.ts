@@ -15,11 +15,12 @@ import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.t
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { sequencesIn } from '../sql/expression-binder/bind-sequence-call.ts'
+import { lookUpType } from '../sql/expression-binder/named-type.ts'
 import { foldName } from '../sql/names/name-match.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { WriteSyntax } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax } from '../sql/parser/syntax.ts'
-import { callsFunction, tablesInFrom, writesInWith } from '../sql/parser/walk.ts'
+import { callsFunction, tablesInFrom, typesNamedIn, writesInWith } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
   type Definitions,
@@ -42,6 +43,8 @@ import {
 } from '../sql/schema/resolver.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
 import { copiesNote } from '../sql/schema/schema-change.ts'
+import { builtinNamed, missingType } from '../sql/types/postgres/type-names.ts'
+import type { TypeSyntax } from '../sql/types/type-syntax.ts'
 
 /** The lowest role that may read a shared table. */
 const READERS: Readonly<Record<AccessLevel, AccountRole>> = {
@@ -114,6 +117,20 @@ export function authorizeStatement(
   if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
   for (const { name, use } of [...declared, ...queryUses(statement, resolution.environment.dialect)])
     authorizeRelationUse(role, resolution, name, use, isEarly)
+  if (resolution.environment.dialect === 'postgres')
+    for (const type of typesNamedIn(statement)) authorizeTypeName(role, resolution, type)
+}
+
+/** Throws the SqlFailure for a type that does not exist, if the role may not use it. */
+export function authorizeTypeName(role: AccountRole, resolution: NameResolution, type: TypeSyntax): void {
+  const found = builtinNamed({ ...type, parameters: [] }) === null ? lookUpType(type, resolution) : null
+  if (found !== null && !mayUseType(role, resolution.definitions, found.member)) throw missingType(type)
+}
+
+/** F10: a row type shows the columns of its table or view, so only their readers may use it. */
+export function mayUseType(role: AccountRole, definitions: Definitions, owner: NamespaceMember): boolean {
+  if (isTable(owner)) return mayRead(role, owner)
+  return owner.kind !== 'view' || mayReadView(role, definitions, owner)
 }
 
 /** Throws SqlFailure. */
@@ -196,7 +213,6 @@ const readsShared = foldViews(
 /** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
 export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailure {
   if (role !== 'user') return failure
-  if (failure.code === 'ROW_TYPE') return new SqlFailure('TYPE_NOT_FOUND', failure.values, failure.at)
   return failure.code === 'TABLE_NOT_FOUND' ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 

@@ -112,3 +112,6 @@ export const DATABASE_COPIES_LEVEL = 17
 
 /** The cluster version that adds CHECK … NOT VALID, and INCLUDE in primary keys. */
 export const CONSTRAINT_FORMS_LEVEL = 17
+
+/** The cluster version that adds composite types, row types and domains (F10). */
+export const USER_TYPES_LEVEL = 17

@@ -50,7 +50,8 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
       for (const { id, type } of columnsOf({ member }))
         if (hasKind(type, 'enum') || hasKind(type, 'vector'))
           yield dependency(['pg_class', oid, id], ['pg_type', oidOfType(type)])
-      yield* isTable(member) ? ofTable(objects, member) : ofView(objects, member)
+      if (isTable(member)) yield* ofTable(objects, member)
+      else if (member.kind === 'view') yield* ofView(objects, member)
     }
   }
 }

@@ -21,7 +21,6 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
-import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import {
   isVisible,
   lookUpIndex,
@@ -30,8 +29,10 @@ import {
   lookUpRelation,
   searchedFor,
 } from '../../sql/schema/resolver.ts'
+import { isTypeOwner, typeIdentity, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import {
   builtinTypes,
+  declaredOid,
   isVectorOid,
   modifierOf,
   oidOfType,
@@ -43,6 +44,7 @@ import { missingTypeOid, missingTypeText } from '../../sql/types/postgres/missin
 import { catalogName } from '../../sql/types/postgres/type-names.ts'
 import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
+import { authorizeTypeName } from '../authorization.ts'
 import { descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
@@ -120,14 +122,14 @@ export class SchemaLookup implements CatalogLookup {
     let syntax: TypeSyntax | undefined
     try {
       syntax = parseTypeName(text)
-      return oidOfType(namedType(syntax, this.#objects.reader))
+      const { reader } = this.#objects
+      authorizeTypeName(reader.actor.role, reader, syntax)
+      return declaredOid(namedType(syntax, reader))
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      if (error.code === 'ROW_TYPE' && syntax !== undefined) return this.#rowTypeNamed(syntax, error.values)
       if (error.code === 'NOT_SUPPORTED') {
-        if (syntax?.namespace !== undefined && syntax.namespace !== 'pg_catalog')
-          return this.#rowTypeNamed(syntax, [text])
-        const oid = syntax && refusedTypeOid(syntax)
+        if (syntax?.namespace === 'information_schema') throw new SqlFailure(error.code, error.values)
+        const oid = syntax && (syntax.namespace ?? 'pg_catalog') === 'pg_catalog' && refusedTypeOid(syntax)
         if (oid) return oid
         // Drivers probe for the types of extensions, which must look as if they were not installed.
         throw new SqlFailure('TYPE_NOT_FOUND', [text])
@@ -135,16 +137,6 @@ export class SchemaLookup implements CatalogLookup {
       // Its position is in the name, not in the statement.
       throw new SqlFailure(error.code, error.values)
     }
-  }
-
-  /** Only tables have row types in pg_type, and those have no arrays. */
-  #rowTypeNamed({ namespace = '', name, isArray }: TypeSyntax, values: SqlFailure['values']): number {
-    const table = lookUpRelation(this.#objects.reader, { namespace, name, at: -1 })
-    if (table === null || !this.#objects.maySee(table)) throw new SqlFailure('TYPE_NOT_FOUND', values)
-    const oid = (table.oid ?? 0) + TABLE_OIDS.rowType
-    if (isArray || this.#typeOwner(oid) !== table)
-      throw new SqlFailure('NOT_SUPPORTED', [`the regtype of ${name}${isArray ? '[]' : ''}`, ''])
-    return oid
   }
 
   #primaryKeyNamed(name: QualifiedName): number | undefined {
@@ -201,15 +193,14 @@ export class SchemaLookup implements CatalogLookup {
     }
     const owner = this.#typeOwner(oid)
     if (owner === null) return missingTypeText(oid)
-    return `${this.#qualified(owner)}${owner.kind === 'enum' && oid !== owner.oid ? '[]' : ''}`
+    return `${this.#qualified(owner)}${isTypeOwner(owner) && oid === typeIdentity(owner).arrayOid ? '[]' : ''}`
   }
 
   #typeOwner(oid: number): NamespaceMember | null {
     const { definitions, environment } = this.#objects.reader
     if (isVectorOid(oid)) return vectorExtension(definitions, environment.database)
-    const owner = this.#objects.owner(oid)
-    const isRowType = owner !== null && isTable(owner) && oid === (owner.oid ?? 0) + TABLE_OIDS.rowType
-    return isRowType || owner?.kind === 'enum' ? owner : null
+    const owner = typeOwnerOf(definitions, oid)
+    return owner !== null && this.#objects.maySee(owner) ? owner : null
   }
 
   isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null {
@@ -259,7 +250,7 @@ export class SchemaLookup implements CatalogLookup {
   #style(isPretty: boolean): ViewStyle {
     return {
       isPretty,
-      type: (type) => this.typeText(oidOfType(type), modifierOf(type)) ?? postgresTypeText(type),
+      type: (type) => this.typeText(declaredOid(type), modifierOf(type)) ?? postgresTypeText(type),
       relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
       object: (name, type, environment) => this.#objectName(name, type, environment) ?? name,
       input: (input, isHidden) => this.#qualified(input, isHidden),

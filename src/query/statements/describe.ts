@@ -5,7 +5,6 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { planGeneric } from '../../sql/binder/parameters.ts'
-import { enumTypeOf } from '../../sql/ddl/enums.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
@@ -15,8 +14,9 @@ import { CacheAdmission } from '../../sql/parser/parse-cache.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
-import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import { typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { hasKind, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
+import { mayUseType } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { planColumn } from '../reads/explain.ts'
 import { messageResult, type StatementOutcome } from '../runtime/outcome.ts'
@@ -139,13 +139,15 @@ export class Describer {
 
 /** One for each parameter; null where the client has left the type open. */
 function declaredTypes(
-  { parsed, definitions, environment }: StatementCall,
+  { parsed, definitions, environment, actor }: StatementCall,
   oids: readonly number[],
 ): (SqlType | null)[] {
   return Array.from({ length: Math.max(parsed.parameters, oids.length) }, (_, at) => {
     const oid = oids[at] ?? 0
     if (oid === 0 || oid === UNKNOWN_OID) return null
-    const type = typeOfOid(oid) ?? enumOfOid(definitions, oid)
+    const owner = typeOwnerOf(definitions, oid)
+    const type =
+      owner === null || mayUseType(actor.role, definitions, owner) ? typeByOid(definitions, oid) : null
     if (type !== null) checkTypeVersion(type, environment)
     // Without the extension, the cluster version may not have the type yet.
     if (
@@ -153,13 +155,6 @@ function declaredTypes(
       (!hasKind(type, 'vector') || vectorExtension(definitions, environment.database) !== null)
     )
       return type
-    const element = enumOfOid(definitions, oid - 1)
-    if (element === null) throw new SqlFailure('UNKNOWN_TYPE_OID', [`${oid}`])
-    return { kind: 'array', element }
+    throw new SqlFailure('UNKNOWN_TYPE_OID', [`${oid}`])
   })
-}
-
-function enumOfOid(definitions: Definitions, oid: number): SqlType | null {
-  const object = definitions.objectByOid(oid)
-  return object?.kind === 'enum' && object.oid === oid ? enumTypeOf(object) : null
 }

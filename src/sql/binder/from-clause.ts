@@ -139,7 +139,7 @@ class FromBinder {
     const names = tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns)
     statement.rowTypes.set(
       names,
-      rowTypeOf(syntax.table, relation, () => tableFields(table, relation), this.#environment),
+      rowTypeOf(syntax.table, table, relation, () => tableFields(table, relation), this.#environment),
     )
     return this.#labeled(source, alias, names)
   }
@@ -178,7 +178,7 @@ class FromBinder {
     const names = referencedNames(view, this.#reference(view, syntax), renamed(columns, syntax))
     statement.rowTypes.set(
       names,
-      rowTypeOf(syntax.table, relation, () => viewFields(view, all), this.#environment),
+      rowTypeOf(syntax.table, view, relation, () => viewFields(view, all), this.#environment),
     )
     return this.#labeled({ kind: 'query', relation, query }, syntax.alias || syntax.table.name, names)
   }

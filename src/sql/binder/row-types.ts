@@ -8,6 +8,7 @@ import type { RelationRowType, WholeRow } from '../expression-binder/scope.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import { liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
+import { rowIdentityIn } from '../schema/user-types.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { NamedColumn } from './source-names.ts'
 import type { Environment } from './statement.ts'
@@ -28,14 +29,15 @@ export function viewFields(view: ViewDefinition, outputs: readonly NamedColumn[]
 /** `current` returns the fields that the relation has now. */
 export function rowTypeOf(
   written: QualifiedName,
+  owner: TableDefinition | ViewDefinition,
   relation: number,
   current: () => Fields,
   { statement, viewSource }: Environment,
 ): RelationRowType {
-  const { name } = written
+  const own = { name: written.name, named: rowIdentityIn(statement.context.inputs.environment, owner) }
   if (statement.context.observer?.hasOpaqueRows === true) {
     const expression = columnAt({ kind: 'bigint' }, columnNumber(relation, SEQ_COLUMN))
-    return { name, fields: [{ name: OPAQUE_FIELD, expression }] }
+    return { ...own, fields: [{ name: OPAQUE_FIELD, expression }] }
   }
-  return viewSource?.(written).hasCurrentRow === true ? { name, fields: current() } : { name }
+  return viewSource?.(written).hasCurrentRow === true ? { ...own, fields: current() } : own
 }

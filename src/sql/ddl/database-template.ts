@@ -32,6 +32,7 @@ import { oidsOfObject, oidsOfTable } from '../schema/oids.ts'
 import { schemasOf } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
+import { typeOwnerOf } from '../schema/user-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 
@@ -44,6 +45,8 @@ const REFUSALS: Readonly<Record<Exclude<Definition['kind'], 'database' | 'system
   sequence: null,
   routine: null,
   enum: null,
+  composite: null,
+  domain: null,
   extension: null,
   user: 'is a USER table, whose rows belong to their users',
   stream: 'is a STREAM table, whose rows belong to their users',
@@ -94,7 +97,10 @@ export class DatabaseTemplate {
   /** The OID in a copy that starts at `firstOid`. Built-in objects keep theirs. */
   oidInCopy(oid: number, firstOid: number): number {
     const rank = this.#ranks.get(oid)
-    return rank === undefined ? oid : firstOid + rank
+    if (rank !== undefined) return firstOid + rank
+    // The OIDs of some row types are offsets from that of their relation.
+    const owner = typeOwnerOf(this.#definitions, oid)?.oid ?? oid
+    return owner === oid ? oid : this.oidInCopy(owner, firstOid) + oid - owner
   }
 
   /** The change that creates a copy. Throws SqlFailure. */
@@ -177,7 +183,7 @@ function namesObjects(type: SqlType): boolean {
   )
 }
 
-/** Copies a part of a definition. OIDs are in the fields `oid`, `typeOid` and `parent`, and in the constants of expressions. */
+/** Copies a part of a definition. OIDs are in OID_FIELDS, and in the constants of expressions. */
 function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
   if (Array.isArray(part)) return part.map((item) => renumbered(item, newOid))
   if (typeof part !== 'object' || part?.constructor !== Object) return part
@@ -185,11 +191,13 @@ function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
     ...('expression' in part && 'values' in part ? withNewConstants(part as StoredExpression, newOid) : part),
   }
   for (const [field, value] of Object.entries(copy)) {
-    if (field === 'oid' || field === 'typeOid' || field === 'parent') copy[field] = newOid(value as number)
+    if (OID_FIELDS.has(field) && typeof value === 'number') copy[field] = newOid(value)
     else if (!VALUE_FIELDS.has(field)) copy[field] = renumbered(value, newOid)
   }
   return copy
 }
+
+const OID_FIELDS: ReadonlySet<string> = new Set(['oid', 'typeOid', 'parent', 'arrayOid', 'owner'])
 
 /** These hold SQL values, whose contents are up to the user. */
 const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'values', 'initial'])

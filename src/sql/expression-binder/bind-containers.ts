@@ -12,10 +12,13 @@ import { multidimensional } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { BOOLEAN, type RowType, type SqlType, TEXT } from '../types/sql-type.ts'
+import { BOOLEAN, type RowType, type SqlType, TEXT, type TypeIdentity } from '../types/sql-type.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
+import { checkWeight, weightOf } from '../types/type-weight.ts'
 import { unifyTypes } from './call.ts'
-import { coerce, condition, resolveUnknown } from './coerce.ts'
+import { asField, coerce, condition } from './coerce.ts'
 import type { StatementInputs } from './inputs.ts'
+import { lookUpType } from './named-type.ts'
 import { chargeNodes } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, WholeRow } from './scope.ts'
@@ -50,7 +53,7 @@ export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, el
 
 /** ROW(a, t.*) has the fields f1, f2 and so on. */
 export function bindRow(binder: Binder, { items, at }: Of<'array' | 'row'>): Expression {
-  const values = bindList(binder, items).map(resolveUnknown)
+  const values = bindList(binder, items).map(asField)
   return recordOf(
     values.map((expression, i) => ({ name: `f${i + 1}`, expression })),
     at,
@@ -87,7 +90,7 @@ export function rowNamed(scope: NameScope, table: string): WholeRow | null {
     expression: must(scope.column(table, name), 'column'),
   }))
   chargeNodes(scope.inputs, fields.length)
-  return { fields, marker: null, isScalar: false }
+  return { fields, marker: null, isScalar: false, type: scope.rowType?.() }
 }
 
 export function tableRow(scope: NameScope, syntax: Of<'star'>): WholeRow {
@@ -103,13 +106,21 @@ export function isOwnRowCast(scope: NameScope, { operand, type }: Of<'cast'>): b
   return (
     operand.kind === 'star' &&
     type.name === tableRow(scope, operand).type?.name &&
-    builtinNamed(type) === null
+    builtinNamed(type) === null &&
+    isOwnSchema(scope, type, tableRow(scope, operand))
   )
+}
+
+/** Another schema may have a type of the same name. In a view, the table may have been renamed since. */
+function isOwnSchema({ inputs }: NameScope, type: TypeSyntax, row: WholeRow): boolean {
+  const named = row.type?.named
+  if (named === undefined || inputs.environment.dependsOn !== undefined) return true
+  return (lookUpType(type, inputs)?.member.oid ?? named.owner) === named.owner
 }
 
 /** A whole row as a value. It is NULL where an outer join has no row. */
 export function recordOfRow({ fields, marker, type: own }: WholeRow, at: number): Expression {
-  const record = recordOf(own?.fields ?? fields, at)
+  const record = recordOf(own?.fields ?? fields, at, own?.named)
   if (marker === null) return record
   const { type } = record
   const args = [
@@ -120,18 +131,15 @@ export function recordOfRow({ fields, marker, type: own }: WholeRow, at: number)
   return { kind: 'call', type, function: FUNCTION.case, args }
 }
 
-export function recordOf(fields: Fields, at: number): Expression {
+export function recordOf(fields: Fields, at: number, named?: TypeIdentity): Expression {
   const type: RowType = {
     kind: 'record',
+    ...(named && { named }),
     fields: fields.map(({ name, expression }) => ({ name, type: expression.type })),
   }
-  if (weightOf(type) > HEAVIEST_TYPE)
-    throw new SqlFailure('NOT_SUPPORTED', ['a record with so many nested fields', ''], at)
+  checkWeight(type, at)
   return { kind: 'call', type, function: CONTAINER.row, args: fields.map(({ expression }) => expression), at }
 }
-
-/** Each subquery can double the size of a record type. Counting each field once for each level bounds the depth too. */
-const HEAVIEST_TYPE = 10_000
 
 /** Units of the cost meter for each field. Binding, planning and compiling a call walk the types of its operands. */
 const FIELD_COST = 500
@@ -139,15 +147,6 @@ const FIELD_COST = 500
 export function chargeFields({ meter }: StatementInputs, type: SqlType): void {
   const weight = weightOf(type)
   if (weight > 0) meter.charge(FIELD_COST * weight)
-}
-
-function weightOf(type: SqlType, depth = 1): number {
-  if (type.kind === 'array') return weightOf(type.element, depth)
-  if (type.kind !== 'record') return 0
-  let weight = 0
-  for (const field of type.fields)
-    if (weight <= HEAVIEST_TYPE) weight += depth + weightOf(field.type, depth + 1)
-  return weight
 }
 
 export function bindField(binder: Binder, { operand, name, at }: Of<'field'>): Expression {

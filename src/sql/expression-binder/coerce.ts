@@ -6,7 +6,13 @@ import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { isCastable } from '../types/cast.ts'
-import { isBinaryCoercible, isDeclared, isSameType, NUMERIC } from '../types/compatibility.ts'
+import {
+  isBinaryCoercible,
+  isDeclared,
+  isIdenticalType,
+  isSameType,
+  NUMERIC,
+} from '../types/compatibility.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
 import {
   asPostgresType,
@@ -17,6 +23,7 @@ import {
 import {
   type CastContext,
   canCast,
+  isAnyRecord,
   isPostgresOnly,
   postgresCommonType,
   withoutModifiers,
@@ -27,11 +34,15 @@ import { typeText } from '../types/print.ts'
 import {
   BOOLEAN,
   elementOf,
+  hasDomain,
+  isComposite,
   isJsonPath,
+  type RowType,
   type SqlType,
   TEXT,
   type TypeKind,
   UNKNOWN,
+  withoutDomain,
 } from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
 import { literalStyle, styledCast } from './interval-style.ts'
@@ -72,7 +83,18 @@ export function coerce(
   inputs?: CoercionInputs,
 ): Expression {
   const from = expression.type
-  if (isSameType(from, type)) return expression
+  if (from === type) return expression
+  if (type.kind === 'record' || type.kind === 'array' || type.domain !== undefined) {
+    if (isIdenticalType(from, type)) return expression
+    if (isComposite(elementOf(type)) || (type.domain ?? elementOf(type).domain) !== undefined)
+      return coerceToUserType(expression, type, how, at, inputs)
+    if (from.kind === type.kind && elementOf(from).kind === 'record' && isAnyRecord(elementOf(type)))
+      return expression
+  }
+  if (isSameType(from, type))
+    return (from.domain ?? elementOf(from).domain) === undefined
+      ? expression
+      : relabeled(expression, type, at)
   if (dialectFor([from, type], inputs) === 'postgres')
     return coerceInPostgres(expression, type, how, at, inputs)
   if (isDeclared(type))
@@ -85,6 +107,71 @@ export function coerce(
   const isStrict = how === 'assignment' && INTEGER_DIGITS[type.kind] !== undefined
   const isWhole = isStrict && FRACTIONAL.includes(from.kind)
   return castTo(expression, type, at, isWhole ? FUNCTION.castWhole : FUNCTION.cast)
+}
+
+/** F10: a cast to a domain or a composite type, or to an array of one. */
+function coerceToUserType(
+  expression: Expression,
+  type: SqlType,
+  how: CastContext,
+  at: number,
+  inputs?: CoercionInputs,
+): Expression {
+  const checked = (value: Expression): Expression =>
+    hasDomain(type) ? castTo(value, type, at, FUNCTION.domainCheck) : value
+  if (type.domain !== undefined) return checked(coerce(expression, withoutDomain(type), how, at, inputs))
+  const [from, to] = [elementOf(expression.type), elementOf(type)]
+  if (from.kind !== 'record' || to.kind !== 'record' || !canCast(expression.type, type, how))
+    return checked(coerceInPostgres(expression, type, how, at, inputs))
+  if (expression.kind === 'call' && expression.function === CONTAINER.array)
+    return { ...expression, type, args: expression.args.map((arg) => coerce(arg, to, how, at, inputs)) }
+  if (expression.kind === 'call' && expression.function === CONTAINER.row)
+    return { ...expression, type, args: coerceFields(expression.args, to, how, at, inputs) }
+  // This only verifies that each field has a cast.
+  coerceFields(
+    from.fields.map((field) => ({ kind: 'constant', type: field.type, value: null })),
+    to,
+    how,
+    at,
+    inputs,
+  )
+  const cast = castTo(
+    expression,
+    type,
+    at,
+    how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast,
+  )
+  return checked(castInZone(cast, inputs?.environment.timeZone ?? 'UTC'))
+}
+
+function coerceFields(
+  values: readonly Expression[],
+  to: RowType,
+  how: CastContext,
+  at: number,
+  inputs?: CoercionInputs,
+): Expression[] {
+  const failure = (detail: string): SqlFailure =>
+    new SqlFailure('CANNOT_CAST_RECORD', [postgresTypeText(to), detail], at)
+  if (values.length !== to.fields.length)
+    throw failure(`Input has too ${values.length < to.fields.length ? 'few' : 'many'} columns.`)
+  return to.fields.map(({ type }, index) => {
+    const given = values[index] as Expression
+    const value = untypedFields.get(given) ?? given
+    if (canCast(value.type, type, how)) return coerce(value, type, how, at, inputs)
+    throw failure(
+      `Cannot cast type ${postgresTypeText(value.type)} to ${postgresTypeText(type)} in column ${index + 1}.`,
+    )
+  })
+}
+
+const untypedFields = new WeakMap<Expression, Expression>()
+
+/** A literal in ROW(…) is text, unless the row is cast to a composite type, which then decides. */
+export function asField(expression: Expression): Expression {
+  const field = resolveUnknown(expression)
+  if (field !== expression) untypedFields.set(field, expression)
+  return field
 }
 
 function relabeled(expression: Expression, type: SqlType, at: number): Expression {

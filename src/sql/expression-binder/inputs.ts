@@ -8,7 +8,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions } from '../schema/definition.ts'
-import { isSameType } from '../types/compatibility.ts'
+import { isIdenticalType } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
@@ -193,7 +193,7 @@ export function fitsInputs(
     types.length === inputs.types.length &&
     types.every(
       (type, at) =>
-        isSameType(type, inputs.types[at] as SqlType) &&
+        isIdenticalType(type, inputs.types[at] as SqlType) &&
         (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
     ) &&
     assumptions.every(({ index, probe, found }) => probe(values[index] as Value, values) === found)

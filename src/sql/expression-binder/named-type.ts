@@ -1,15 +1,16 @@
 /** Type name resolution, in either dialect. */
 
-import { enumTypeOf } from '../ddl/enums.ts'
-import { JSON_PATH_LEVEL, REGPROCEDURE_LEVEL, type SqlEnvironment } from '../environment.ts'
+import { JSON_PATH_LEVEL, REGPROCEDURE_LEVEL, type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Definitions } from '../schema/definition.ts'
-import { isTypeObject } from '../schema/objects.ts'
-import { lookUp, lookUpRelation } from '../schema/resolver.ts'
+import type { Definitions, NamespaceMember } from '../schema/definition.ts'
+import { type ExtensionDefinition, isTypeObject } from '../schema/objects.ts'
+import { lookUp } from '../schema/resolver.ts'
+import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.ts'
 import { classicType } from '../types/classic-type.ts'
+import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
 import { builtinNamed, missingType, vectorType } from '../types/postgres/type-names.ts'
-import { elementOf, type SqlType } from '../types/sql-type.ts'
+import { elementOf, identityOf, type SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
 const TYPE_LEVELS: Readonly<Record<string, number>> = {
@@ -26,8 +27,9 @@ export interface TypeScope {
 export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
   if (syntax.resolved !== undefined) return syntax.resolved
   if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
-  const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax, scope)
+  const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
   checkTypeVersion(type, scope.environment, syntax.at)
+  if (syntax.isArray && type.kind === 'array' && type.domain !== undefined) throw multidimensional(syntax.at)
   if (!syntax.isArray || (type.kind === 'array' && type.variant === undefined)) return type
   if (type.kind === 'enum' || (builtinOf(type)?.arrayOid && type.kind !== 'array' && type.kind !== 'file'))
     return { kind: 'array', element: type }
@@ -36,26 +38,51 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
 
 /** Any type can end up in a definition or a write plan, so every node must know it. Throws SqlFailure. */
 export function checkTypeVersion(type: SqlType, { clusterVersion }: SqlEnvironment, at = -1): void {
-  const name = builtinOf(elementOf(type))?.name ?? ''
-  if (clusterVersion >= (TYPE_LEVELS[name] ?? 0)) return
+  const element = elementOf(type)
+  const name = identityOf(element)?.name ?? builtinOf(element)?.name ?? ''
+  if (clusterVersion >= (identityOf(element) ? USER_TYPES_LEVEL : (TYPE_LEVELS[name] ?? 0))) return
   throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
 }
 
-/** The enum or the extension's type of that name, or null. */
-function userType(syntax: TypeSyntax, { definitions, environment }: TypeScope): SqlType | null {
-  const { namespace = '', name, at } = syntax
-  const found = definitions && lookUp({ definitions, environment }, { namespace, name, at }, isTypeObject)
-  if (found?.kind === 'extension') return vectorType(syntax)
-  return found?.kind === 'enum' ? enumTypeOf(found) : null
+export interface NamedTypeOwner {
+  readonly member: TypeOwner | ExtensionDefinition
+  /** The name is that of its array type, such as _mood. */
+  readonly isArray: boolean
+}
+
+/** What defines the type of this name, unless that is a built-in one. A row type hides no other type. */
+export function lookUpType(
+  syntax: Pick<TypeSyntax, 'namespace' | 'name' | 'at'>,
+  { definitions, environment }: TypeScope,
+): NamedTypeOwner | null {
+  const { namespace = '', name: written, at } = syntax
+  if (definitions === null) return null
+  const hasRowTypes =
+    environment.clusterVersion >= USER_TYPES_LEVEL && (namespace !== '' || !OWN_TYPES.includes(written))
+  for (const name of written.startsWith('_') ? [written, written.slice(1)] : [written]) {
+    const find = (accepts: (member: NamespaceMember) => boolean): NamespaceMember | null =>
+      lookUp({ definitions, environment }, { namespace, name, at }, accepts)
+    const member = find(isTypeObject) ?? (hasRowTypes ? find(isTypeOwner) : null)
+    if (member !== null) return { member: member as NamedTypeOwner['member'], isArray: name !== written }
+  }
+  return null
+}
+
+function userType(syntax: TypeSyntax, scope: TypeScope): SqlType | null {
+  const found = lookUpType(syntax, scope)
+  if (found === null || scope.definitions === null) return null
+  const { member, isArray } = found
+  if (syntax.parameters.length > 0 && member.kind !== 'extension' && member.kind !== 'enum')
+    throw new SqlFailure('MODIFIER_NOT_ALLOWED', [syntax.name], syntax.at)
+  const element = member.kind === 'extension' ? vectorType(syntax) : definedType(member, scope.definitions)
+  if (isArray && element.kind === 'array') throw multidimensional(syntax.at)
+  return isArray ? { kind: 'array', element } : element
 }
 
 /** The classic types that PostgreSQL has nothing like. */
-function ownType(syntax: TypeSyntax, { definitions, environment }: TypeScope): SqlType {
-  const { namespace = '', name, at } = syntax
-  if (name === 'embedding' || name === 'file') return classicType({ ...syntax, isArray: false })
-  const failure = missingType(syntax)
-  const relation = definitions && lookUpRelation({ definitions, environment }, { namespace, name, at })
-  throw relation && failure.code === 'TYPE_NOT_FOUND'
-    ? new SqlFailure('ROW_TYPE', failure.values, at)
-    : failure
+const OWN_TYPES = ['embedding', 'file']
+
+function ownType(syntax: TypeSyntax): SqlType {
+  if (OWN_TYPES.includes(syntax.name)) return classicType({ ...syntax, isArray: false })
+  throw missingType(syntax)
 }

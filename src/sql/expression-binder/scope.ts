@@ -13,6 +13,8 @@ import {
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { rowIdentityIn } from '../schema/user-types.ts'
+import type { TypeIdentity } from '../types/sql-type.ts'
 import type { StatementInputs } from './inputs.ts'
 
 export interface NameScope {
@@ -46,6 +48,8 @@ export interface NameScope {
   readonly setCall?: ((call: SetCall) => Expression) | undefined
   /** Resolves the name of a table or alias. Absent where whole rows are not allowed. */
   row?(name: string): WholeRow | null
+  /** In the scope of one table: the type of its rows. */
+  readonly rowType?: (() => RelationRowType) | undefined
 }
 
 export interface WholeRow {
@@ -61,6 +65,7 @@ export interface WholeRow {
 export interface RelationRowType {
   /** The name of the table or view, as the query writes it. */
   readonly name: string
+  readonly named?: TypeIdentity | undefined
   /** Those of the row as one value, if they may differ from what `t.*` expands to in a list. */
   readonly fields?: WholeRow['fields']
 }
@@ -107,6 +112,7 @@ export function tableScope(
       return (columns.get(name, dialect) ?? SYSTEM_COLUMNS.get(name, dialect))?.expression ?? null
     },
     columnNames: () => names,
+    rowType: () => ({ name: table.name, named: rowIdentityIn(inputs.environment, table) }),
     inputs,
     aggregate,
   }

@@ -47,6 +47,7 @@ export const FUNCTION = {
   zonedCast: 1002,
   zonedAssignmentCast: 1003,
   postgresTryCast: 1004,
+  domainCheck: 3600,
   nameToOid: 1950,
   oidToName: 1951,
   nameByte: 3020,

@@ -5,6 +5,7 @@ import type { Dialect } from '../environment.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { localName } from '../names/name-match.ts'
 import type { QualifiedName } from '../names/object-name.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 import type {
   ExpressionSyntax,
   InsertSyntax,
@@ -232,4 +233,19 @@ export function depthOfSyntax(root: object): number {
     return depth + 1
   })
   return deepest
+}
+
+const typeNames = new WeakMap<object, readonly TypeSyntax[]>()
+
+/** The names of types anywhere in a statement. */
+export function typesNamedIn(statement: object): readonly TypeSyntax[] {
+  const known = typeNames.get(statement)
+  if (known !== undefined) return known
+  const found: TypeSyntax[] = []
+  walkSyntax(statement, null, (node) => {
+    if ('isArray' in node && 'parameters' in node) found.push(node as unknown as TypeSyntax)
+    return null
+  })
+  typeNames.set(statement, found)
+  return found
 }

@@ -1,7 +1,7 @@
 /** The schema objects that a definition needs: the types and sequences in its columns and expressions. */
 
 import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
-import { hasKind, type SqlType } from '../types/sql-type.ts'
+import { elementOf, hasKind, identityOf, type SqlType } from '../types/sql-type.ts'
 import {
   type IndexDefinition,
   liveColumns,
@@ -47,7 +47,9 @@ export function enumOf(type: SqlType): number {
   return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
 }
 
-/** The OID that a definition with this type depends on: that of an enum or of `vector`; otherwise 0. */
+/** The OID that a definition with this type depends on: that of the type's definition or of `vector`, or 0. */
 export function typeDependency(type: SqlType): number {
+  const identity = type.domain ?? identityOf(elementOf(type))
+  if (identity !== undefined) return identity.owner
   return hasKind(type, 'vector') ? VECTOR_TYPE.oid : enumOf(type)
 }

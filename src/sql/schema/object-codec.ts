@@ -19,6 +19,7 @@ import {
 } from './field-codec.ts'
 import {
   BODY_FORMS,
+  type DomainCheck,
   type EnumDefinition,
   PARALLEL_MODES,
   PARAMETER_MODES,
@@ -39,7 +40,17 @@ import {
 type Kind = SchemaObject['kind']
 type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
 
-export const OBJECT_KINDS = ['database', 'view', 'sequence', 'enum', 'extension', 'topic', 'routine'] as const
+export const OBJECT_KINDS = [
+  'database',
+  'view',
+  'sequence',
+  'enum',
+  'extension',
+  'topic',
+  'routine',
+  'composite',
+  'domain',
+] as const
 const KIND = oneOf<Kind>(OBJECT_KINDS)
 
 /** Tags below 16 are reserved for fields that all objects have. */
@@ -61,6 +72,13 @@ const VIEW_SOURCE = recordOf<ViewSource>({
   hasCurrentRow: [6, BOOLEAN],
 })
 const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
+const DOMAIN_CHECK = recordOf<DomainCheck>({
+  oid: [1, U32],
+  name: [2, STRING],
+  condition: [3, STORED],
+  isValid: [4, BOOLEAN],
+  comment: [5, STRING],
+})
 const TOPIC_SOURCE = recordOf<TopicSource>({
   table: [1, U32],
   op: [2, oneOf(TOPIC_OPERATIONS)],
@@ -127,6 +145,14 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     restarts: [25, U32],
   }),
   enum: recordOf<Fields<'enum'>>({ ...COMMON, labels: [16, listOf(LABEL)] }),
+  composite: recordOf<Fields<'composite'>>({ ...COMMON, columns: [16, listOf(VIEW_COLUMN)] }),
+  domain: recordOf<Fields<'domain'>>({
+    ...COMMON,
+    base: [16, TYPE],
+    isNullable: [17, BOOLEAN],
+    default: [18, STORED],
+    checks: [19, listOf(DOMAIN_CHECK)],
+  }),
   extension: recordOf<Fields<'extension'>>(COMMON),
   topic: recordOf<Fields<'topic'>>({
     ...COMMON,

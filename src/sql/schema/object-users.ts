@@ -1,7 +1,9 @@
 /** Reverse lookups: the objects that depend on a table or object. */
 
 import { columnsOf } from '../expression/expression.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { ColumnDefinition, Definitions, TableDefinition } from './definition.ts'
+import { typeDependency } from './needed-objects.ts'
 import type { Dependency, SchemaObject, SequenceDefinition, TopicSource } from './objects.ts'
 
 /** An identity column can own other sequences too, such as the one that it had as a serial column. */
@@ -14,8 +16,18 @@ export function isIdentitySequence(
 
 export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
   if ('dependsOn' in object) return object.dependsOn
+  if (object.kind === 'composite') return object.columns.flatMap(({ type }) => typeDependencies(type))
+  if (object.kind === 'domain') {
+    const expressions = [object.default, ...object.checks.map(({ condition }) => condition)]
+    return [...typeDependencies(object.base), ...expressions.flatMap((stored) => stored?.dependsOn ?? [])]
+  }
   if (object.kind === 'topic') return object.sources.flatMap(sourceDependencies)
   return object.kind === 'sequence' && object.owner !== undefined ? [object.owner] : []
+}
+
+function typeDependencies(type: SqlType): readonly Dependency[] {
+  const oid = typeDependency(type)
+  return oid === 0 ? [] : [{ oid, column: 0 }]
 }
 
 export function sourceDependencies({ table: oid, filter }: TopicSource): readonly Dependency[] {

@@ -98,6 +98,36 @@ export interface EnumDefinition extends ObjectBase {
   readonly labels: EnumType['labels']
 }
 
+/** F10. From cluster version 17 on. It takes three OIDs (oids.ts). */
+export interface CompositeDefinition extends ObjectBase {
+  readonly kind: 'composite'
+  /** Their types only refer to other user-defined types. Read them with currentType(). */
+  readonly columns: readonly ViewColumn[]
+}
+
+export interface DomainCheck {
+  readonly oid: number
+  readonly name: string
+  /** VALUE is its only column. */
+  readonly condition: StoredExpression
+  /** False if columns may hold older values that violate it. */
+  readonly isValid: boolean
+  readonly comment?: string
+}
+
+/** F10. From cluster version 17 on. The next OID is that of its array type. */
+export interface DomainDefinition extends ObjectBase {
+  readonly kind: 'domain'
+  /** It may be another domain. Read it with currentType(). */
+  readonly base: SqlType
+  readonly isNullable: boolean
+  readonly default?: StoredExpression | undefined
+  /** Sorted by name, which is the order in which they are tested. */
+  readonly checks: readonly DomainCheck[]
+}
+
+export type UserTypeDefinition = EnumDefinition | CompositeDefinition | DomainDefinition
+
 /** It stands for its type too, which has the same name. From cluster version 16 on. */
 export interface ExtensionDefinition extends ObjectBase {
   readonly kind: 'extension'
@@ -199,13 +229,17 @@ export type SchemaObject =
   | DatabaseDefinition
   | ViewDefinition
   | SequenceDefinition
-  | EnumDefinition
+  | UserTypeDefinition
   | TopicDefinition
   | ExtensionDefinition
 
 /** Whether a member of a namespace is a type, and not a relation. */
 export function isTypeObject(member: {
   readonly kind: string
-}): member is EnumDefinition | ExtensionDefinition {
-  return member.kind === 'enum' || member.kind === 'extension'
+}): member is UserTypeDefinition | ExtensionDefinition {
+  return isUserType(member) || member.kind === 'extension'
+}
+
+export function isUserType(member: { readonly kind: string }): member is UserTypeDefinition {
+  return member.kind === 'enum' || member.kind === 'composite' || member.kind === 'domain'
 }

@@ -16,6 +16,9 @@ export const TABLE_OIDS = { rowType: 1, primaryKeyIndex: 2, primaryKeyConstraint
 /** The same for an index, whether or not it is a constraint. */
 export const INDEX_OIDS = { constraint: 1, count: 2 } as const
 
+/** The same for a composite type, which also has a row in pg_class. */
+export const COMPOSITE_OIDS = { relation: 2, count: 3 } as const
+
 /** Reserves `count` consecutive OIDs, and returns the first. */
 export type TakeOids = (count: number) => number
 
@@ -69,7 +72,10 @@ export function oidsOfTable({
   ]
 }
 
-export function oidsOfObject({ kind, oid }: SchemaObject): readonly number[] {
+export function oidsOfObject(object: SchemaObject): readonly number[] {
+  const { kind, oid } = object
+  if (kind === 'domain') return [oid, oid + 1, ...object.checks.map((check) => check.oid)]
+  if (kind === 'composite') return consecutive(oid, COMPOSITE_OIDS.count)
   return consecutive(oid, kind === 'enum' ? 2 : 1)
 }
 

@@ -422,6 +422,7 @@ export class Schema implements Definitions, SavedObjects {
   #isIndependent(object: SchemaObject | null): boolean {
     if (object === null || this.objectByOid(object.oid) !== null) return false
     if (object.kind === 'view' || object.kind === 'topic' || object.kind === 'routine') return false
+    if (object.kind === 'composite' || object.kind === 'domain') return false
     // A database has an extension only once, in whichever schema.
     if (object.kind === 'extension') return false
     return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null

@@ -1,11 +1,13 @@
 /** Type compatibility: whether two types are the same, and whether a cast between them leaves the values unchanged. */
 
 import { isPostgresOnly } from './postgres/cast-rules.ts'
-import { type SqlType, type TypeKind, UNKNOWN } from './sql-type.ts'
+import { elementOf, type SqlType, type TypeKind, UNKNOWN } from './sql-type.ts'
 import { isSameRepresentation } from './widening.ts'
 
 /** From narrow to wide. */
 export const NUMERIC: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'float', 'double']
+
+/** A domain counts as its base type, and the names of fields are ignored. */
 export function isSameType(a: SqlType, b: SqlType): boolean {
   if (a === b) return true
   if (a.kind !== b.kind) return false
@@ -20,8 +22,9 @@ export function isSameType(a: SqlType, b: SqlType): boolean {
     case 'enum':
       return a.oid === other(a).oid
     case 'record': {
-      const { fields } = other(a)
+      const { fields, named } = other(a)
       return (
+        named?.oid === a.named?.oid &&
         fields.length === a.fields.length &&
         fields.every(({ type }, at) => isSameType(type, a.fields[at]?.type ?? UNKNOWN))
       )
@@ -29,6 +32,20 @@ export function isSameType(a: SqlType, b: SqlType): boolean {
     default:
       return a.variant === other(a).variant && a.modifiers?.join() === other(a).modifiers?.join()
   }
+}
+
+/** Like isSameType(), but domains and the names of fields must match too. */
+export function isIdenticalType(a: SqlType, b: SqlType): boolean {
+  return a === b || (isSameType(a, b) && hasSameNames(a, b))
+}
+
+function hasSameNames(a: SqlType, b: SqlType): boolean {
+  if (a.domain?.oid !== b.domain?.oid) return false
+  if (a.kind === 'array') return hasSameNames(a.element, elementOf(b))
+  if (a.kind !== 'record' || b.kind !== 'record') return true
+  return a.fields.every(
+    ({ name, type }, at) => name === b.fields[at]?.name && hasSameNames(type, b.fields[at].type),
+  )
 }
 
 /** Whether every value of `from` is already a valid value of `to`, so that a cast is a no-op. */

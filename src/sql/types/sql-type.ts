@@ -44,7 +44,21 @@ export type TypeVariant =
   | 'regprocedure'
   | 'regrole'
 
-export interface PlainType {
+/** F10: what identifies a composite type, the row type of a table or view, or a domain. */
+export interface TypeIdentity {
+  readonly oid: number
+  readonly arrayOid: number
+  readonly name: string
+  /** The OID of the table or schema object that defines the type. */
+  readonly owner: number
+}
+
+interface DomainBase {
+  /** F10: a domain is its base type with this mark. Its constraints are in the schema. */
+  readonly domain?: TypeIdentity
+}
+
+export interface PlainType extends DomainBase {
   readonly kind: PlainKind
   readonly variant?: TypeVariant
   /** As in VARCHAR(20), NUMERIC(10, 2) and TIMESTAMP(3). A NUMERIC has none or both. */
@@ -52,14 +66,14 @@ export interface PlainType {
 }
 
 /** A one-dimensional array, whose first index is 1. The vectors of the catalogs start at 0. */
-export interface ArrayType {
+export interface ArrayType extends DomainBase {
   readonly kind: 'array'
   readonly element: SqlType
   readonly variant?: 'int2vector' | 'oidvector'
 }
 
 /** It carries its labels, so that a value can be read and printed without the schema. */
-export interface EnumType {
+export interface EnumType extends DomainBase {
   readonly kind: 'enum'
   /** The OID of its array type is the next one. */
   readonly oid: number
@@ -68,17 +82,19 @@ export interface EnumType {
   readonly labels: readonly { readonly label: string; readonly value: number }[]
 }
 
-export interface RowType {
+export interface RowType extends DomainBase {
   readonly kind: 'record'
+  /** Absent for an anonymous record. */
+  readonly named?: TypeIdentity
   readonly fields: readonly { readonly name: string; readonly type: SqlType }[]
 }
 
 export type SqlType =
   | PlainType
   /** 1 <= precision <= 38, 0 <= scale <= precision. */
-  | { readonly kind: 'decimal'; readonly precision: number; readonly scale: number }
+  | (DomainBase & { readonly kind: 'decimal'; readonly precision: number; readonly scale: number })
   /** 1 <= dimensions <= 8192. */
-  | { readonly kind: 'embedding'; readonly dimensions: number }
+  | (DomainBase & { readonly kind: 'embedding'; readonly dimensions: number })
   | ArrayType
   | EnumType
   | RowType
@@ -107,6 +123,33 @@ export function isVectorKind(kind: TypeKind | undefined): boolean {
 export function hasKind(type: SqlType, kind: TypeKind): boolean {
   if (type.kind === 'record') return type.fields.some((field) => hasKind(field.type, kind))
   return type.kind === 'array' ? hasKind(type.element, kind) : type.kind === kind
+}
+
+/** Whether the type, or that of an element or field at any depth, passes the test. */
+export function hasPart(type: SqlType, test: (part: SqlType) => boolean): boolean {
+  if (test(type)) return true
+  if (type.kind === 'record') return type.fields.some((field) => hasPart(field.type, test))
+  return type.kind === 'array' && hasPart(type.element, test)
+}
+
+export function hasDomain(type: SqlType): boolean {
+  return hasPart(type, ({ domain }) => domain !== undefined)
+}
+
+/** The base type of a domain, and any other type itself. */
+export function withoutDomain(type: SqlType): SqlType {
+  if (type.domain === undefined) return type
+  const { domain: _domain, ...base } = type
+  return base
+}
+
+/** Whether it is a composite type or a row type. */
+export function isComposite(type: SqlType): type is RowType & { readonly named: TypeIdentity } {
+  return type.kind === 'record' && type.named !== undefined
+}
+
+export function identityOf(type: SqlType): TypeIdentity | undefined {
+  return type.domain ?? (type.kind === 'record' ? type.named : undefined)
 }
 
 /** The type of the elements of an array, and any other type itself. */

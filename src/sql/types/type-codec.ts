@@ -5,7 +5,7 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { SqlType, TypeKind } from './sql-type.ts'
+import { isComposite, type SqlType, type TypeIdentity, type TypeKind } from './sql-type.ts'
 
 /** These numbers must never change. */
 const numbers: Readonly<Record<TypeKind, number>> = {
@@ -43,6 +43,10 @@ const numbers: Readonly<Record<TypeKind, number>> = {
 /** Is set in the number of a type that is followed by its variant and modifiers. */
 const DECLARED = 0x80
 
+/** From cluster version 17 on, these precede the identity of a domain or composite type, and then the type itself. */
+const DOMAIN = 126
+const COMPOSITE = 127
+
 const kinds = new Map(Object.entries(numbers).map(([kind, number]) => [number, kind as TypeKind]))
 
 /** Each use of an enum or record type repeats its labels or fields, so a short statement could encode as gigabytes. */
@@ -53,6 +57,8 @@ export function checkEncodedSize(bytes: number, most: number): void {
 /** Throws SqlFailure if `writer` already holds more than any definition or write plan can. */
 export function writeType(writer: ByteWriter, type: SqlType): void {
   if (type.kind === 'enum' || type.kind === 'record') checkEncodedSize(writer.size, limits.sqlSchemaBytes)
+  if (type.domain !== undefined) writeIdentity(writer, DOMAIN, type.domain)
+  if (isComposite(type)) writeIdentity(writer, COMPOSITE, type.named)
   const isDeclared = 'variant' in type || 'modifiers' in type
   writer.u8(numbers[type.kind] | (isDeclared ? DECLARED : 0))
   if (isDeclared) {
@@ -88,8 +94,22 @@ export function writeType(writer: ByteWriter, type: SqlType): void {
   }
 }
 
+function writeIdentity(
+  writer: ByteWriter,
+  number: number,
+  { oid, arrayOid, owner, name }: TypeIdentity,
+): void {
+  writer.u8(number)
+  for (const each of [oid, arrayOid, owner]) writer.u32(each)
+  writer.text(name)
+}
+
 export function readType(reader: ByteReader): SqlType {
   const number = reader.u8()
+  if (number === DOMAIN || number === COMPOSITE) {
+    const identity = { oid: reader.u32(), arrayOid: reader.u32(), owner: reader.u32(), name: reader.text() }
+    return { ...readType(reader), [number === DOMAIN ? 'domain' : 'named']: identity }
+  }
   const kind = must(kinds.get(number & ~DECLARED), 'type number')
   if ((number & DECLARED) === 0) return readParameters(reader, kind)
   const [variant, modifiers] = [reader.text(), reader.list(() => reader.u32() | 0)]

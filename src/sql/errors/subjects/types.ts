@@ -7,7 +7,19 @@ export const typeErrors = {
   CANNOT_CAST: { number: 105, state: '42846', text: 'cannot cast type {0} to {1}' },
   TYPES_DIFFER: { number: 203, state: '42804', text: '{0} types {1} cannot be matched' },
   TYPE_NOT_FOUND: { number: 302, state: '42704', text: 'type "{0}" does not exist' },
-  ROW_TYPE: { number: 2400, state: '0A000', text: 'the row type of {0} is not supported as a type name' },
+  CANNOT_CAST_RECORD: {
+    number: 3600,
+    state: '42846',
+    text: 'cannot cast type record to {0}',
+    fields: { detail: '{1}' },
+  },
+  DOMAIN_NOT_NULL: { number: 3601, state: '23502', text: 'domain {0} does not allow null values' },
+  DOMAIN_CHECK: {
+    number: 3602,
+    state: '23514',
+    text: 'value for domain {0} violates check constraint "{1}"',
+    fields: { constraint: '{1}' },
+  },
   INVALID_TYPE_PARAMETER: { number: 303, state: '22023', text: '{0} {1} is not between {2} and {3}' },
   VALUE_TOO_LONG: {
     number: 424,

@@ -3,10 +3,11 @@
 import { must } from '../../../lib/assert.ts'
 import type { IntervalStyle } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { oidOfType } from '../../types/postgres/builtin-types.ts'
+import { declaredOid } from '../../types/postgres/builtin-types.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { type CompileCall, define, type SqlFunction } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
+import { domainCheck } from './domains.ts'
 
 function cast(isExplicit: boolean): CompileCall {
   return (call, [first, zone, style]) => {
@@ -52,7 +53,7 @@ const tryCast: CompileCall = (call, [first, zone, style]) => {
 }
 
 const typeOf: CompileCall = (call) => {
-  const oid = oidOfType(must(call.args[0], 'operand').type)
+  const oid = declaredOid(must(call.args[0], 'operand').type)
   return () => oid
 }
 
@@ -66,5 +67,6 @@ export const postgresCastFunctions: readonly SqlFunction[] = [
   define(FUNCTION.zonedCast, 'cast', CAST, cast(true), { ...traits, isFrozen: false }),
   define(FUNCTION.zonedAssignmentCast, 'cast', CAST, cast(false), { ...traits, isFrozen: false }),
   define(FUNCTION.postgresTryCast, 'try_cast', CAST, tryCast, { ...traits, isFrozen: false }),
+  domainCheck,
   define(1005, 'pg_typeof', 'any -> regtype', typeOf),
 ]

@@ -95,6 +95,47 @@ export function recordText(items: readonly Value[], { fields }: RowType, print: 
   return `(${body})`
 }
 
+/** The input function of composite types. `read` is that of the fields. */
+export function readRecord(
+  text: string,
+  { fields, named }: RowType,
+  read: (text: string, type: SqlType) => Value,
+): readonly Value[] {
+  if (named === undefined) throw anonymousInput()
+  const malformed = (): SqlFailure => new SqlFailure('MALFORMED_LITERAL', ['record', shortened(text)])
+  let at = 0
+  while (isSpace(text.charCodeAt(at))) at++
+  if (text[at++] !== '(') throw malformed()
+  const values = mapElements([...fields.entries()], ([index, { type }]) => {
+    if (index > 0 && text[at++] !== ',') throw malformed()
+    const start = at
+    for (let isQuoted = false; isQuoted || (text[at] !== ',' && text[at] !== ')'); at++) {
+      if (at >= text.length) throw malformed()
+      if (text[at] === '"') isQuoted = !isQuoted
+      else if (text[at] === '\\') at++
+    }
+    return at === start ? null : read(unquotedField(text.slice(start, at)), type)
+  })
+  if (text.slice(at).trimEnd() !== ')') throw malformed()
+  return values
+}
+
+export function anonymousInput(): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', ['input of anonymous composite types', ''])
+}
+
+function unquotedField(text: string): string {
+  if (!text.includes('"') && !text.includes('\\')) return text
+  const bytes = Buffer.from(text)
+  let length = 0
+  for (let at = 0, isQuoted = false; at < bytes.length; at++) {
+    const isEscape = bytes[at] === BACKSLASH || (isQuoted && bytes[at] === QUOTE && bytes[at + 1] === QUOTE)
+    if (!isEscape && bytes[at] === QUOTE) isQuoted = !isQuoted
+    else bytes[length++] = bytes[isEscape ? ++at : at] as number
+  }
+  return bytes.toString('utf8', 0, length)
+}
+
 const BOUNDS = /^\s*\[(?:([+-]?\d{1,10}):)?([+-]?\d{1,10})\]\s*(=|\[)/
 
 /** The input function of arrays. `read` is that of the elements. */

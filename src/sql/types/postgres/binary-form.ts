@@ -6,8 +6,8 @@ import { integerOf } from '../integer.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
 import { DAY, isFiniteDate, isFiniteTimestamp } from '../times.ts'
 import type { Decimal, Integer, Interval, Value } from '../value.ts'
-import { checkElements } from './array-text.ts'
-import { asPostgresType, oidOfType, postgresTypeText } from './builtin-types.ts'
+import { anonymousInput, checkElements } from './array-text.ts'
+import { asPostgresType, declaredOid, oidOfType, postgresTypeText } from './builtin-types.ts'
 import { textOfUtf8 } from './bytes-input.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
 import { checkedDate, timestampAt } from './time-values.ts'
@@ -146,7 +146,7 @@ function arrayBytes(items: readonly Value[], { element, variant }: ArrayType): B
 
 function recordBytes(values: readonly Value[], { fields }: RowType): Buffer {
   const parts = fields.flatMap(({ type }, at) => [
-    int32(oidOfType(type)),
+    int32(declaredOid(type)),
     ...itemBytes(values[at] ?? null, type),
   ])
   return Buffer.concat([int32(fields.length), ...parts])
@@ -206,12 +206,27 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
       return given.kind === 'embedding' ? ofText(postgresText(items, type, 'UTC')) : items
     }
     case 'record':
-      throw new SqlFailure('NOT_SUPPORTED', ['input of anonymous composite types', ''])
+      return readBinaryRecord(bytes, type)
     default:
       return 'variant' in type && type.variant === 'char' && sized(1)[0] === 0
         ? ''
         : ofText(textOfUtf8(bytes))
   }
+}
+
+function readBinaryRecord(bytes: Buffer, record: RowType): Value {
+  if (record.named === undefined) throw anonymousInput()
+  if (bytes.length < 4 || bytes.readInt32BE() !== record.fields.length) invalid(record)
+  let at = 4
+  const values = record.fields.map(({ type }) => {
+    if (at + 8 > bytes.length) invalid(record)
+    const [oid, length] = [bytes.readUInt32BE(at), bytes.readInt32BE(at + 4)]
+    at += 8 + Math.max(length, 0)
+    if (length < -1 || at > bytes.length || (oid !== declaredOid(type) && oid !== oidOfType(type)))
+      invalid(record)
+    return length === -1 ? null : readPostgresBinary(bytes.subarray(at - length, at), type)
+  })
+  return at === bytes.length ? values : invalid(record)
 }
 
 function invalid(type: SqlType): never {

@@ -1,7 +1,15 @@
 /** PostgreSQL's type identifiers: the OID, name and modifier under which clients know each of our types. */
 
 import { must } from '../../../lib/assert.ts'
-import type { PlainKind, PlainType, SqlType, TypeVariant } from '../sql-type.ts'
+import {
+  elementOf,
+  identityOf,
+  isComposite,
+  type PlainKind,
+  type PlainType,
+  type SqlType,
+  type TypeVariant,
+} from '../sql-type.ts'
 
 export interface BuiltinType {
   readonly oid: number
@@ -125,11 +133,19 @@ export function builtinOf(type: SqlType): BuiltinType | null {
   return byKey.get(keyOf(asPostgresType(type))) ?? null
 }
 
+/** The OID in catalogs and signatures, where a domain has its own. */
+export function declaredOid(type: SqlType): number {
+  return type.domain?.oid ?? elementOf(type).domain?.arrayOid ?? oidOfType(type)
+}
+
+/** The OID by which a client decodes a value. For a domain, it is that of the base type. */
 export function oidOfType(given: SqlType): number {
   const type = asPostgresType(given)
+  if (isComposite(type)) return type.named.oid
   if (type.kind === 'enum') return type.oid
   if (type.kind !== 'array' || type.variant !== undefined) return must(builtinOf(type), 'built-in type').oid
   const { element } = type
+  if (isComposite(element)) return element.named.arrayOid
   return element.kind === 'enum' ? element.oid + 1 : must(builtinOf(element), 'element type').arrayOid
 }
 
@@ -182,6 +198,8 @@ export function withModifier(type: SqlType, modifier: number): SqlType {
 
 /** The type as PostgreSQL prints it in errors and in format_type(). */
 export function postgresTypeText(given: SqlType): string {
+  const identity = identityOf(given)
+  if (identity !== undefined) return identity.name
   const type = asPostgresType(given)
   if (type.kind === 'enum') return type.name
   if (type.kind === 'array' && type.variant === undefined) return `${postgresTypeText(type.element)}[]`

@@ -1,7 +1,7 @@
 /** PostgreSQL's cast table: which types convert to which, and in what context. */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import { isJsonPath, type SqlType, type TypeKind } from '../sql-type.ts'
+import { isComposite, isJsonPath, type SqlType, type TypeKind, withoutDomain } from '../sql-type.ts'
 import { asPostgresType, builtinOf } from './builtin-types.ts'
 
 /** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
@@ -61,6 +61,10 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
       ? 'assignment'
       : 'implicit'
   }
+  // The fields are matched when the cast is bound.
+  if (from.kind === 'record' && isComposite(to))
+    return from.named === undefined || from.named.oid === to.named.oid ? 'implicit' : null
+  if (from.kind === 'record' && isAnyRecord(to)) return 'implicit'
   if (from.kind === 'record')
     return to.kind === 'text' ? 'assignment' : hasSameFields(from, to) ? 'implicit' : null
   if (from.kind === to.kind) return 'implicit'
@@ -71,6 +75,11 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (to.kind === 'text') return 'assignment'
   if (from.kind === 'text') return to.kind === 'oid' && to.variant === 'regclass' ? 'implicit' : 'explicit'
   return CASTS[from.kind]?.[to.kind] ?? null
+}
+
+/** Whether it is the pseudo-type `record`, which every record fits as it is. */
+export function isAnyRecord(type: SqlType): boolean {
+  return type.kind === 'record' && type.named === undefined && type.fields.length === 0
 }
 
 /** A record does not carry its type, so it fits only a type whose fields are represented alike. */
@@ -106,7 +115,9 @@ export function isPreferred(type: SqlType): boolean {
   return PREFERRED.has(type.kind) && !('variant' in type)
 }
 
+/** The modifiers of a domain's base type are part of the domain, and stay. */
 export function withoutModifiers(type: SqlType): SqlType {
+  if (type.domain !== undefined) return type
   if (type.kind === 'array') return { ...type, element: withoutModifiers(type.element) }
   if (!('modifiers' in type)) return type
   return type.variant === undefined ? { kind: type.kind } : { kind: type.kind, variant: type.variant }
@@ -143,7 +154,7 @@ export function postgresCommonType(
 ): SqlType | null {
   const [first] = types
   if (first !== undefined && first.kind !== 'unknown' && types.every((type) => isSame(type, first)))
-    return first
+    return types.every(({ domain }) => domain?.oid === first.domain?.oid) ? first : withoutDomain(first)
   // The functions of embeddings take a literal or an array as their other argument.
   const embedding = types.find(({ kind }) => kind === 'embedding')
   const isVector = (type: SqlType): boolean =>
@@ -152,10 +163,11 @@ export function postgresCommonType(
   let found: SqlType | null = null
   for (const given of types) {
     if (given.kind === 'unknown') continue
-    const type = asPostgresType(given)
+    const type = asPostgresType(withoutDomain(given))
     found ??= type
     if (categoryOf(type) !== categoryOf(found)) return null
-    if (type.kind === 'record' && !hasSameFields(type, found))
+    if (isComposite(type) && !isComposite(found)) found = type
+    if (type.kind === 'record' && !isComposite(found) && !hasSameFields(type, found))
       throw new SqlFailure('NOT_SUPPORTED', ['mixing records whose fields differ in type', 'cast the fields'])
     if (!isPreferred(found) && canCast(found, type, 'implicit') && !canCast(type, found, 'implicit'))
       found = type

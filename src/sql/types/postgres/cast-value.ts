@@ -7,7 +7,16 @@ import { significantText } from '../double.ts'
 import { inetText } from '../inet.ts'
 import { readJsonb } from '../jsonb.ts'
 import { fitNumeric, notFinite, readNumeric } from '../numeric.ts'
-import { isVectorKind, type PlainType, type SqlType, type TypeKind } from '../sql-type.ts'
+import {
+  elementOf,
+  isComposite,
+  isVectorKind,
+  type PlainType,
+  type RowType,
+  type SqlType,
+  type TypeKind,
+  withoutDomain,
+} from '../sql-type.ts'
 import { type Decimal, type Integer, shortened, type Value } from '../value.ts'
 import { mapElements } from './array-text.ts'
 import { asPostgresType, postgresTypeText } from './builtin-types.ts'
@@ -32,7 +41,29 @@ export function postgresCast(value: Value, from: SqlType, to: SqlType, settings:
     return mapElements(value as readonly Value[], (item) =>
       postgresCast(item, from.element, to.element, settings),
     )
+  if (from.kind === 'record' && isComposite(to))
+    return castFields(value as readonly Value[], from, to, settings)
   return withModifiers(convert(value, from, to, settings), to, settings)
+}
+
+/** Matches the fields by position. */
+function castFields(values: readonly Value[], from: RowType, to: RowType, settings: CastSettings): Value {
+  return mapElements([...to.fields.entries()], ([at, { type }]) =>
+    postgresCast(values[at] ?? null, from.fields[at]?.type ?? type, type, settings),
+  )
+}
+
+/** The input functions leave the lengths and scales of fields to this. Other values are returned unchanged. */
+export function withFittedFields(value: Value, type: SqlType, timeZone: string): Value {
+  if (value === null || !isComposite(elementOf(type))) return value
+  const values = value as readonly Value[]
+  if (type.kind !== 'record')
+    return mapElements(values, (item) => withFittedFields(item, elementOf(type), timeZone))
+  return mapElements([...type.fields.entries()], ([at, { type: field }]) =>
+    isComposite(elementOf(field))
+      ? withFittedFields(values[at] ?? null, field, timeZone)
+      : postgresCast(values[at] ?? null, asPostgresType(field), field, { timeZone, isExplicit: false }),
+  )
 }
 
 function convert(
@@ -160,6 +191,7 @@ function toOid(value: Integer, from: SqlType): number {
 /** Makes a value fit the length, precision or scale of its type. */
 function withModifiers(value: Value, type: SqlType, settings: CastSettings): Value {
   if (value === null) return null
+  if (isComposite(elementOf(type))) return withFittedFields(value, type, settings.timeZone)
   if (type.kind === 'decimal') return fitNumeric(value as Decimal, type.precision, type.scale)
   if (type.kind === 'array' && 'modifiers' in type.element)
     return (value as readonly Value[]).map((item) => withModifiers(item, type.element, settings))
@@ -174,7 +206,7 @@ function fitString(text: string, type: PlainType, length: number, { isExplicit }
   if (text.length <= length) return text
   const { end } = afterCharacters(text, length)
   if (!isExplicit && withoutPadding(text).length > end)
-    throw new SqlFailure('TOO_LONG_FOR_TYPE', [postgresTypeText(type)])
+    throw new SqlFailure('TOO_LONG_FOR_TYPE', [postgresTypeText(withoutDomain(type))])
   return readString(text.slice(0, end), type.variant)
 }
 

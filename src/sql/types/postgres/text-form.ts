@@ -1,7 +1,6 @@
 /** PostgreSQL's text form of values: what its input functions read and its output functions print. */
 
 import type { IntervalStyle } from '../../environment.ts'
-import { SqlFailure } from '../../errors/failure.ts'
 import { decimalText } from '../decimal.ts'
 import { doubleText, realText } from '../double.ts'
 import { inetText } from '../inet.ts'
@@ -10,7 +9,7 @@ import { checkJson, readJsonb } from '../jsonb.ts'
 import { readNumeric } from '../numeric.ts'
 import type { SqlType } from '../sql-type.ts'
 import type { Decimal, Integer, Interval, Value } from '../value.ts'
-import { arrayText, readArray, recordText } from './array-text.ts'
+import { arrayText, readArray, readRecord, recordText } from './array-text.ts'
 import { asPostgresType } from './builtin-types.ts'
 import { checkNoNul, readBytea, readPostgresUuid } from './bytes-input.ts'
 import { styledIntervalText } from './interval-output.ts'
@@ -129,7 +128,7 @@ export function readPostgresText(
     case 'array':
       return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, settings))
     case 'record':
-      throw new SqlFailure('NOT_SUPPORTED', ['input of anonymous composite types', ''])
+      return readRecord(text, type, (item, of) => readPostgresText(item, of, timeZone, settings))
     default:
       return type.kind === 'void' ? '' : text
   }
