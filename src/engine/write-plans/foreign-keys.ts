@@ -19,7 +19,6 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { objectLock, rowLock } from '../locks/lock-request.ts'
 import { OBJECT_BYTES } from './budget.ts'
-import type { CompiledAssignment } from './compiled.ts'
 import { checkRow } from './constraints.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
 import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
@@ -40,6 +39,23 @@ interface Losses {
   readonly links: readonly KeyLink[]
   /** By the id of the referenced index. */
   readonly byIndex: Map<number, LostKey[]>
+}
+
+interface ActionAssignment {
+  readonly column: number
+  /** Null means the column's default. */
+  readonly value: (() => Value) | null
+}
+
+/** F8: an action that the gateway runs itself. */
+export interface DueAction {
+  /** Its position among the actions and checks of one change. */
+  readonly step: number
+  readonly table: TableDefinition
+  /** Null if the children are deleted. */
+  readonly assignments: readonly ActionAssignment[] | null
+  /** Their storage keys, and a value for each assignment. They are locked. */
+  readonly children: readonly { readonly key: ByteString; readonly values: readonly Value[] }[]
 }
 
 type KeyFilter = (key: ForeignKeyDefinition) => boolean
@@ -130,13 +146,61 @@ export class ForeignKeys {
   endStatement(statement: StatementContext): void {
     this.#isCascading = true
     this.#drain((link, lost) => {
-      const deleted = lost.filter(({ after }) => after === null)
-      const updated = deleted.length === lost.length ? [] : lost.filter(({ after }) => after !== null)
-      this.#act(link, link.key.onDelete, deleted, statement)
-      this.#act(link, link.key.onUpdate, updated, statement)
+      for (const [action, part] of byAction(link, lost))
+        if (this.#act(link, action, part))
+          this.#concealing(link.table, () => this.#cascade(link, action, part, statement))
     })
     this.#isCascading = false
     this.#checkReferences(({ key }) => !this.#isDeferred(key))
+  }
+
+  /** F8: must precede note() if the gateway runs the actions, since the changes may be those of an action. */
+  beginActions(isAdministrator: boolean): void {
+    this.#isCascading = true
+    this.#isAdministrator = isAdministrator
+  }
+
+  /** Runs the checks of one noted change from step `first` on, up to the next action. Throws SqlFailure. */
+  nextAction(first: number): DueAction | null {
+    let due: DueAction | null = null
+    this.#drain((link, lost) => {
+      const referenced = lost.filter(({ before }) => !valuesOf(link, before).includes(null))
+      for (const [i, [action, part]] of byAction(link, referenced).entries()) {
+        const step = 2 * (link.key.oid ?? 0) + i
+        if (due === null && step >= first && this.#act(link, action, part))
+          this.#concealing(link.table, () => {
+            due = this.#dueAction(link, action, part, step)
+          })
+      }
+    })
+    return due
+  }
+
+  /** After the last action: fails if a trigger has skipped or undone one, or a row lacks its parent. */
+  endActions(): void {
+    this.#drain((link, lost) => {
+      if (!this.#isDeferred(link.key)) this.#restrict(link, lost, true)
+    })
+    this.#checkReferences(({ key }) => !this.#isDeferred(key))
+  }
+
+  #dueAction(link: KeyLink, action: KeyAction, lost: readonly LostKey[], step: number): DueAction {
+    const { after } = lost[0] as LostKey
+    const isDelete = action === 'cascade' && after === null
+    const rows = this.#open(link.table)
+    // Statement triggers fire even if there are no children.
+    rows.lockTable()
+    const children = [...this.#affected(link, lost)].map(([key, position]) => {
+      rows.lock(key, isDelete ? 'update' : 'no key update')
+      const assignments = assignmentsOf(link, action, (lost[position] as LostKey).after)
+      return { key: rows.keyspace.row(key), values: assignments.map(({ value }) => value?.() ?? null) }
+    })
+    return {
+      step,
+      table: link.table,
+      assignments: isDelete ? null : assignmentsOf(link, action, after),
+      children,
+    }
   }
 
   /** Runs the deferred checks. Throws SqlFailure. */
@@ -176,10 +240,12 @@ export class ForeignKeys {
     this.#queue.length = 0
   }
 
-  #act(link: KeyLink, action: KeyAction, lost: readonly LostKey[], statement: StatementContext): void {
-    if (lost.length === 0) return
-    if (link.isPending || action === 'restrict') return this.#restrict(link, lost, false)
-    if (action === 'no action' && this.#isDeferred(link.key)) {
+  /** Runs or defers a check. Returns true if the action changes the children instead, which is left to the caller. */
+  #act(link: KeyLink, action: KeyAction, lost: readonly LostKey[]): boolean {
+    if (lost.length === 0) return false
+    if (link.isPending || action === 'restrict') this.#restrict(link, lost, false)
+    else if (action !== 'no action') return true
+    else if (this.#isDeferred(link.key)) {
       // The statement can wait for the index, but a commit cannot. The lock keeps the index from being dropped.
       this.#lockTable(link)
       if (link.children === null) throw link.notReadyFailure()
@@ -191,10 +257,8 @@ export class ForeignKeys {
         this.#context.noteLost?.(keyspace, each.stored)
       }
       this.#deferred.set(link, deferred)
-      return
-    }
-    if (action === 'no action') this.#restrict(link, lost, true)
-    else this.#concealing(link.table, () => this.#cascade(link, action, lost, statement))
+    } else this.#restrict(link, lost, true)
+    return false
   }
 
   /** Throws SqlFailure if a row references a lost key. With `allowsOthers`, another parent may have taken that key. */
@@ -214,15 +278,22 @@ export class ForeignKeys {
     })
   }
 
-  #cascade(link: KeyLink, action: KeyAction, lost: readonly LostKey[], context: StatementContext): void {
-    if (!this.#hasRows(link)) return
+  /** The children that an action changes, each with the position of its parent in `lost`. */
+  #affected(link: KeyLink, lost: readonly LostKey[]): ReadonlyMap<ByteString, number> {
+    if (!this.#hasRows(link)) return new Map()
     const keys = lost.map(({ before }) => valuesOf(link, before))
     const found = this.#children(link, keys, limits.sqlChangedRows)
-    if (found.size === 0) return
+    if (found.size === 0) return found
     if (found.size > limits.sqlChangedRows)
       throw new SqlFailure('CASCADE_TOO_LARGE', [link.key.name, `${limits.sqlChangedRows}`])
     if (this.#context.snapshot?.suits(link.table) === false)
       throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+    return found
+  }
+
+  #cascade(link: KeyLink, action: KeyAction, lost: readonly LostKey[], context: StatementContext): void {
+    const found = this.#affected(link, lost)
+    if (found.size === 0) return
     const rows = this.#open(link.table)
     rows.needSome([...found.keys()])
     const row = new StoredRow(rows.meter)
@@ -280,7 +351,10 @@ export class ForeignKeys {
       const rows = this.#open(link.table)
       meter.hold(2 * OBJECT_BYTES * keys.size)
       for (const key of keys) {
-        const row = new StoredRow(meter).set(link.table, rows.keyspace.row(key), rows.get(key) as Buffer)
+        const bytes = rows.get(key)
+        // A nested statement or an action at the gateway may have deleted it.
+        if (bytes === null) continue
+        const row = new StoredRow(meter).set(link.table, rows.keyspace.row(key), bytes)
         referencing.push({ link, row })
       }
     }
@@ -305,8 +379,15 @@ export class ForeignKeys {
 }
 
 /** Whoever may write to a shared table may read all others, except these. */
-function isRestricted({ kind, options }: TableDefinition): boolean {
+export function isRestricted({ kind, options }: TableDefinition): boolean {
   return kind === 'shared' && options.accessLevel === 'dba'
+}
+
+function byAction({ key }: KeyLink, lost: readonly LostKey[]): readonly [KeyAction, readonly LostKey[]][] {
+  return [
+    [key.onDelete, lost.filter(({ after }) => after === null)],
+    [key.onUpdate, lost.filter(({ after }) => after !== null)],
+  ]
 }
 
 function valuesOf({ key }: KeyLink, parent: Tuple): readonly Value[] {
@@ -314,11 +395,7 @@ function valuesOf({ key }: KeyLink, parent: Tuple): readonly Value[] {
 }
 
 /** `parent` is the new version of the referenced row, or null if it was deleted. */
-function assignmentsOf(
-  link: KeyLink,
-  action: KeyAction,
-  parent: Tuple | null,
-): readonly CompiledAssignment[] {
+function assignmentsOf(link: KeyLink, action: KeyAction, parent: Tuple | null): readonly ActionAssignment[] {
   const { key, columns, parentColumns } = link
   if (action !== 'cascade' || parent === null) {
     const assigned = (parent === null && key.deleteColumns) || key.columns

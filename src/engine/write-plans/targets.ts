@@ -12,7 +12,7 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { isOwned } from '../../sql/schema/definition.ts'
+import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
 import { routesOf } from '../../sql/schema/topics.ts'
 import type { WritePlanHeader } from '../../sql/write-format/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-format/outcome.ts'
@@ -65,6 +65,10 @@ export class WritePlanTables {
   expectCost(units: number): void {
     const { replicated, meter } = this.#context
     if (replicated === null || replicated.engineLevel >= COST_FORECAST_LEVEL) meter.expect(units)
+  }
+
+  get definitions(): Definitions {
+    return this.#context.tables.definitions
   }
 
   /** Null until a table is opened that has foreign keys, or is referenced by some. */

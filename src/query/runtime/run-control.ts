@@ -44,6 +44,8 @@ export class RunControl {
   memory: QueryMemory | null = null
   /** How long its statements, nested ones included, have waited for locks, and for the client to take rows. */
   waits = { lockMs: 0, clientMs: 0 }
+  /** How many triggers are running. Nested statements share it. */
+  triggers = { depth: 0 }
   #clock: Clock | null = null
   #clientWaitBeganMs: number | null = null
   readonly #client: Pick<RunControl, 'cancel'>
@@ -83,6 +85,7 @@ export class RunControl {
       throw new SqlFailure('STATEMENTS_TOO_DEEP', [`${limits.sqlStatementDepth}`])
     const nested = new RunControl()
     nested.depth = this.depth + 1
+    nested.triggers = this.triggers
     nested.waits = this.waits
     nested.routines = this.routines
     nested.#failure = this.#failure

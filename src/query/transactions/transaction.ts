@@ -11,6 +11,7 @@ import { WriteSet, type WrittenRecords } from '../../engine/write-plans/write-se
 import { limits } from '../../protocol/limits.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
@@ -83,6 +84,8 @@ export class Transaction implements ReadingTransaction {
   hasCatalogStatement = false
   /** All its rows are staged, and are those of one snapshot, so its commit has no deferred keys to check. */
   isExactCopy = false
+  /** F7: a large statement is writing this table, and could not tell the rows of a nested write from its own. */
+  batchedTable: TableDefinition | null = null
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []
@@ -235,6 +238,9 @@ export class Transaction implements ReadingTransaction {
 
   /** Adds changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
   keep(records: WrittenRecords, definitions: Definitions): void {
+    const batched = this.batchedTable
+    if (batched !== null && records.some(([key]) => tableAt(key) === batched.id))
+      throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits.sqlChangedRows}`])
     const writeSet = this.#state.writeSet.with(records)
     this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
   }

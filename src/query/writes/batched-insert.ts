@@ -22,6 +22,7 @@ type Done = (outcome: StatementOutcome) => void
 export class BatchedInsert implements RowWriter {
   readonly hasRivals = false
   readonly isLarge = true
+  readonly isRowByRow = false
   readonly #deps: WriteDeps
   readonly #call: StatementCall
   readonly #query: PreparedQuery
@@ -81,7 +82,16 @@ export class BatchedInsert implements RowWriter {
     return []
   }
 
+  // biome-ignore lint/correctness/useYield: a table that is written in batches has no triggers to wait for.
+  *beginWrite(): Waits<boolean> {
+    return false
+  }
+
   *endBatch(): Waits<void> {}
+
+  *endWrite(): Waits<void> {}
+
+  *finish(): Waits<void> {}
 
   needsLocks(): boolean {
     return true

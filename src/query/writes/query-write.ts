@@ -19,10 +19,11 @@ import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { mayBePrivate } from '../write-sets/private-tables.ts'
 import { workOf } from '../write-sets/work.ts'
-import { beginLargeWrite, cascadesOf, endLargeWrite } from './large-write.ts'
+import { beginLargeWrite, cascadesOf } from './large-write.ts'
 import { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { runOnTables, TransactionWriter } from './transaction-writer.ts'
+import { TriggerWriter } from './triggers/trigger-writer.ts'
 
 type Done = (outcome: StatementOutcome) => void
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
@@ -78,7 +79,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
     const attempt = {
       route: 'query write',
       error: outcome.error,
-      mayBePrivate: cascades !== null && mayBePrivate(run, write.table),
+      mayBePrivate: cascades !== null && transaction.batchedTable === null && mayBePrivate(run, write.table),
     } as const
     const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call), attempt)
     if (route !== 'private table' || cascades === null) return done(outcome)
@@ -109,10 +110,7 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, first: WriteOperati
     const write = must(query.prepared.plan.write, 'write')
     if (write.table.oid !== first.table.oid || cascadesOf(call.definitions, write) === null)
       return done({ kind: 'again' })
-    lockTables(deps, call, { ...query, isLarge: true }, (outcome) => {
-      if (outcome.kind !== 'result') return done(outcome)
-      endLargeWrite(workOf(call))((failure) => done(failure ?? outcome))
-    })
+    lockTables(deps, call, { ...query, isLarge: true }, done)
   })
 }
 
@@ -155,26 +153,27 @@ function execute(
   const { transaction } = call
   const { state } = transaction
   const largeTable = isLarge ? must(prepared.plan.write, 'write').table.id : null
-  let current: TransactionWriter | null = null
+  let current: TriggerWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
-    current = new TransactionWriter(deps, call, frame.context, query, largeTable)
+    const store = new TransactionWriter(deps, call, frame.context, query, largeTable)
+    current = new TriggerWriter(call, store)
     if (onTooLate !== undefined)
-      current.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), prepared.plan.locked)
-    if (current.tableLocks?.isTooLate) throw new SqlFailure('CANCELED')
+      store.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), prepared.plan.locked)
+    if (store.tableLocks?.isTooLate) throw new SqlFailure('CANCELED')
     return current
   }
   const end: Done = (outcome) => {
     const writer = current
     if (writer === null) return done(outcome)
-    if (writer.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
-    if (onTooLate !== undefined && writer.tableLocks?.isTooLate) return writer.close(onTooLate)
+    const { store } = writer
+    if (store.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
+    if (onTooLate !== undefined && store.tableLocks?.isTooLate) return writer.close(onTooLate)
     const close: Done = (last) => writer.close(() => done(last))
-    if (writer.failure !== null || outcome.kind !== 'result') return close(writer.failure ?? outcome)
-    const result = resultOf(outcome.result as QueryResult, prepared.plan.write, writer)
-    writer.finish((checked) => close(checked.kind === 'done' ? { kind: 'result', result } : checked))
+    if (store.failure !== null || outcome.kind !== 'result') return close(store.failure ?? outcome)
+    close({ kind: 'result', result: resultOf(outcome.result as QueryResult, prepared.plan.write, store) })
   }
   runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)
 }

@@ -1,6 +1,6 @@
 /**
  * TransactionWriter: locks and writes the rows of one attempt of a query, through local runs of its transaction. The
- * query's task waits meanwhile.
+ * query's task waits meanwhile. Operators reach it through a TriggerWriter, and RowWriter describes the shared methods.
  */
 
 import { type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
@@ -10,38 +10,48 @@ import type {
   CompiledInsert,
   DeferredConflict,
 } from '../../engine/write-plans/compiled.ts'
+import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
 import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
-import type { WriteOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
+import {
+  actionsFireTriggers,
+  eventsOfOperation,
+  withTriggerAssignments,
+} from '../../sql/binder/fired-triggers.ts'
+import type { RowOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type {
-  NewRowValues,
-  RowConflict,
-  RowWriter,
-  TargetRow,
-  Waits,
-} from '../../sql/executor/operators/row-writer.ts'
+import type { NewRowValues, RowConflict, TargetRow, Waits } from '../../sql/executor/operators/row-writer.ts'
+import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
+import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
+import { detached, NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { ROW_KEY_COLUMN, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Definitions,
+  ROW_KEY_COLUMN,
+  SEQ_COLUMN,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
 import type { WaitingQuery } from '../reads/select-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { excessOf } from '../transactions/transaction.ts'
 import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
-import { workOf } from '../write-sets/work.ts'
+import { type WorkStep, workOf } from '../write-sets/work.ts'
+import { endLargeWrite } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
-import type { WriteDeps } from './statement-part.ts'
 
 const OPERATOR = 'The locked and written rows'
 /** The memory of a row that is kept, apart from its key and bytes. */
@@ -49,6 +59,21 @@ const ROW_BYTES = 200
 const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
 
 type Work<T> = (tables: WritePlanTables, frame: EvalFrame) => T
+
+export interface UncheckedChanges {
+  readonly write: RowOperation
+  readonly changes: KeyedChange[]
+}
+
+/** A row as it is, and as a write would leave it. */
+interface RowVersions {
+  readonly before: Tuple | null
+  readonly after: Tuple | null
+}
+
+export function cascadesToTriggers(definitions: Definitions, write: RowOperation): boolean {
+  return actionsFireTriggers(definitions, eventsOfOperation(write).map(withTriggerAssignments))
+}
 
 /** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
 export function runOnTables<T>(
@@ -70,7 +95,7 @@ export function runOnTables<T>(
   )
 }
 
-export class TransactionWriter implements RowWriter {
+export class TransactionWriter {
   /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
   /** The table locks that the statement has yet to take. They go with its first request. */
@@ -81,22 +106,27 @@ export class TransactionWriter implements RowWriter {
   readonly #largeTable: number | null
   /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
   readonly #lastSeq: number
-  readonly #deps: WriteDeps
+  readonly #deps: ReadDeps
   readonly #call: TransactionCall
   readonly #context: StatementContext
   readonly #query: WaitingQuery
   readonly #memory: QueryMemory
-  readonly #counts = new Map<WriteOperation, number>()
+  readonly #counts = new Map<RowOperation, number>()
   /** By storage key. As in PostgreSQL, one statement writes a row only once. */
   readonly #written = new Set<ByteString>()
-  readonly #unchecked: { readonly table: TableDefinition; readonly changes: readonly KeyedChange[] }[] = []
+  /** P12: foreign keys must hold only after all writes of the statement. */
+  readonly unchecked: UncheckedChanges[] = []
+  /** As the statement or action found it. A row that differs from it and is not in #written has a nested change. */
+  #foundWrites: WriteSet
+  /** The updates and deletes that have begun, by table id. */
+  readonly #changing = new Map<number, RowOperation>()
   /** The memory of the rows that lock() has last returned. */
   #lockedBytes = 0
   /** Set while a request is unanswered: what to call after it. */
   #afterRequest: (() => void) | null = null
 
   constructor(
-    deps: WriteDeps,
+    deps: ReadDeps,
     call: TransactionCall,
     context: StatementContext,
     query: WaitingQuery,
@@ -104,6 +134,7 @@ export class TransactionWriter implements RowWriter {
   ) {
     this.#largeTable = largeTable
     this.#lastSeq = this.isLarge ? deps.host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
+    this.#foundWrites = call.transaction.state.writeSet
     this.#deps = deps
     this.#call = call
     this.#context = context
@@ -120,19 +151,26 @@ export class TransactionWriter implements RowWriter {
     return this.#deps.host.group.state.locks.stats.holders > own
   }
 
-  countOf(write: WriteOperation): number {
+  countOf(write: RowOperation): number {
     return this.#counts.get(write) ?? 0
   }
 
-  /** P12: enforces the foreign keys, which must hold only after all writes of the statement. */
-  finish(done: (outcome: LocalOutcome<void>) => void): void {
-    if (this.#unchecked.length === 0) return done({ kind: 'done', value: undefined })
-    const enforce: Work<void> = (tables, { context }) => {
-      for (const { table, changes } of this.#unchecked)
-        tables.open(table.id, table.version).onChange?.(changes)
-      tables.keys?.endStatement(context)
-    }
-    runOnTables(this.#call, this.#context.nowMicros, enforce, done)
+  beginWrite(write: RowOperation): void {
+    if (write.verb !== 'insert') this.#changing.set(write.table.id, write)
+    if (write.table.id === this.#largeTable) this.#call.transaction.batchedTable = write.table
+  }
+
+  /** F8: an action is a statement of its own, and may write the same rows again. */
+  beginAction(): void {
+    this.#written.clear()
+    this.#foundWrites = this.#call.transaction.state.writeSet
+  }
+
+  /** Must follow the last write. */
+  *finish(): Waits<void> {
+    if (!this.isLarge) return
+    this.#call.transaction.batchedTable = null
+    yield* this.#perform(endLargeWrite(workOf(this.#call)))
   }
 
   *endBatch(): Waits<void> {
@@ -141,13 +179,17 @@ export class TransactionWriter implements RowWriter {
     // Cascades may have filled tables that are not private.
     const excess = excessOf(this.#call.transaction.state.writeSet)
     if (excess !== null) throw excess
-    const staging = stageIfDue(workOf(this.#call))
-    yield* this.#request<null>((done) => staging((failure) => done(failure ?? { kind: 'done', value: null })))
+    yield* this.#perform(stageIfDue(workOf(this.#call)))
+  }
+
+  #perform(step: WorkStep): Waits<null> {
+    return this.#request((done) => step((failure) => done(failure ?? { kind: 'done', value: null })))
   }
 
   /** A canceled query can end while a request is unanswered. `done` is called once nothing can change the write set. */
   close(done: () => void): void {
     this.#memory.release()
+    if (this.isLarge) this.#call.transaction.batchedTable = null
     if (this.#afterRequest === null) done()
     else this.#afterRequest = done
   }
@@ -160,12 +202,12 @@ export class TransactionWriter implements RowWriter {
   *lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
     const { table, strength, wait } = mark
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
-    const wanted = tried.filter((key): key is ByteString => key !== null && !this.#written.has(key))
+    const wanted = tried.filter((key): key is ByteString => key !== null && this.#isUnwritten(table, key))
     if (wanted.length === 0) return tried.map(() => null)
     const keyspace = this.#keyspaceOf(table)
     const prefix = keyspace.row('')
     const own = wanted.map((key) => key.slice(prefix.length))
-    const found = yield* this.#run((tables) => {
+    const found = yield* this.run((tables) => {
       const rows = tables.open(table.id, table.version)
       for (const key of own) rows.lock(key, strength)
       rows.needSome(own)
@@ -180,6 +222,21 @@ export class TransactionWriter implements RowWriter {
     const newest = new Map(found.map((row) => [keyspace.row(row.key), this.#kept(table, row)]))
     this.#lockedBytes = this.#memory.bytes - before
     return tried.map((key) => newest.get(key ?? '') ?? null)
+  }
+
+  /** F7: as in PostgreSQL, a locking clause skips a row that a nested statement has changed, and a write fails. */
+  #isUnwritten(table: TableDefinition, key: ByteString, write = this.#changing.get(table.id)): boolean {
+    if (this.#written.has(key)) return false
+    if (!this.#hasNestedChange(table, key)) return true
+    if (write === undefined) return false
+    throw new SqlFailure('TRIGGERED_CHANGE', [write.verb === 'delete' ? 'deleted' : 'updated'])
+  }
+
+  #hasNestedChange({ id }: TableDefinition, key: ByteString): boolean {
+    const { writeSet } = this.#call.transaction.state
+    if (writeSet === this.#foundWrites || id === this.#largeTable) return false
+    const record = writeSet.get(key)
+    return record !== undefined && record !== this.#foundWrites.get(key)
   }
 
   /** NOWAIT and SKIP LOCKED. Returns the keys up to the last one that was tried, with null for each that is skipped. */
@@ -219,12 +276,84 @@ export class TransactionWriter implements RowWriter {
     return tried
   }
 
-  insert(write: WriteOperation, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  insert(write: RowOperation, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
     return this.#inParts(rows, (part) => this.#insert(write, part))
   }
 
-  change(write: WriteOperation, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
-    return this.#inParts(rows, (part) => this.#change(write, part))
+  /** `oldRows` receives the previous version of each written row. */
+  change(
+    write: RowOperation,
+    rows: readonly TargetRow[],
+    oldRows?: Map<ByteString, Tuple>,
+  ): Waits<readonly (Tuple | null)[]> {
+    return this.#inParts(rows, (part) => this.#change(write, part, oldRows))
+  }
+
+  /**
+   * What BEFORE triggers see: the rows with their defaults, but without generated columns or checks. Unless they are
+   * new, they must be TargetRows, and the result is null for one that is gone or already written.
+   */
+  propose(
+    write: RowOperation,
+    rows: readonly NewRowValues[],
+    areNew: boolean,
+  ): Waits<readonly (RowVersions | null)[]> {
+    return this.#inParts(rows, (part) => this.#propose(write, part, areNew))
+  }
+
+  *#propose(
+    write: RowOperation,
+    given: readonly NewRowValues[],
+    areNew: boolean,
+  ): Waits<readonly (RowVersions | null)[]> {
+    const { table, verb } = write
+    const { length } = this.#keyspaceOf(table).row('')
+    const keys = areNew
+      ? []
+      : (given as readonly TargetRow[]).map(({ key }) =>
+          this.#isUnwritten(table, key, write) ? key.slice(length) : null,
+        )
+    this.#context.sequences?.beforeStoring?.()
+    const { proposed, bytes } = yield* this.run((tables, frame) => {
+      const rows = tables.open(table.id, table.version)
+      const shape = { ...rows.shape, generated: [] }
+      rows.needSome(keys.filter((key) => key !== null))
+      const held = rows.meter.heldBytes
+      const proposed = given.map(({ cells, values }, i): RowVersions | null => {
+        const assignments = assignmentsOf(cells, () => values)
+        if (areNew) return { before: null, after: NewRow.inserted(shape, assignments, NO_ROW, frame) }
+        const key = keys[i] ?? null
+        const bytes = key === null ? null : rows.get(key)
+        if (key === null || bytes === null || this.#isFromEarlierBatch(table, seqOf(bytes))) return null
+        rows.meter.hold(ROW_BYTES + 2 * bytes.length)
+        const before = this.#copied(table, { key, bytes })
+        return {
+          before,
+          after: verb === 'delete' ? null : NewRow.updated(shape, before, assignments, before, frame),
+        }
+      })
+      return { proposed, bytes: rows.meter.heldBytes - held }
+    })
+    this.#memory.take(bytes, WRITE_OPERATOR)
+    return proposed
+  }
+
+  /** Counts the values that a trigger has returned, until the batch ends. Throws SqlFailure. */
+  held(values: readonly Value[]): readonly Value[] {
+    this.#memory.take(sizeOfValues(values), WRITE_OPERATOR)
+    return values.map(detached)
+  }
+
+  #isFromEarlierBatch({ id }: TableDefinition, seq: number): boolean {
+    return id === this.#largeTable && seq > this.#lastSeq
+  }
+
+  /** After a failure: whether a large statement can try again with half as many rows. It then forgets the failure. */
+  retriesInHalves(rows: number): boolean {
+    if (!this.isLarge || rows < 2 || this.failure?.kind !== 'error' || !isSizeError(this.failure.error))
+      return false
+    this.failure = null
+    return true
   }
 
   /** A batch of a large statement is halved if its rows, or those of its cascades, are too much for one local run. */
@@ -235,14 +364,7 @@ export class TransactionWriter implements RowWriter {
     try {
       return yield* write(rows)
     } catch (error) {
-      if (
-        !this.isLarge ||
-        rows.length < 2 ||
-        this.failure?.kind !== 'error' ||
-        !isSizeError(this.failure.error)
-      )
-        throw error
-      this.failure = null
+      if (!this.retriesInHalves(rows.length)) throw error
       const half = rows.length >> 1
       return [
         ...(yield* this.#inParts(rows.slice(0, half), write)),
@@ -251,9 +373,10 @@ export class TransactionWriter implements RowWriter {
     }
   }
 
-  *#insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  *#insert(write: RowOperation, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
     if (given.length === 0) return []
-    const { table, forms, conflict } = write
+    const { table, conflict } = write
+    const forms = [...new Set(given.map(({ cells }) => cells))]
     const numbers = new Map(forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({ form: numbers.get(cells) as number, values }))
     const plan: CompiledInsert = {
@@ -269,7 +392,7 @@ export class TransactionWriter implements RowWriter {
       source: null,
       basis: null,
     }
-    const { returned, conflicts } = yield* this.#write(table, (tables, frame) => {
+    const { returned, conflicts } = yield* this.#write(write, (tables, frame) => {
       const conflicts: DeferredConflict[] = []
       const defer = (found: DeferredConflict): void => void conflicts.push(found)
       const deferring = { ...plan, conflict: plan.conflict && { ...plan.conflict, defer } }
@@ -278,9 +401,11 @@ export class TransactionWriter implements RowWriter {
     this.#count(write, returned.length)
     const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row))
     for (const { existing, excluded, position } of conflicts.toReversed()) {
+      const key = this.#keyspaceOf(table).row(existing.key)
       if (
-        this.#written.has(this.#keyspaceOf(table).row(existing.key)) ||
-        seqOf(existing.bytes) > this.#lastSeq
+        this.#written.has(key) ||
+        this.#hasNestedChange(table, key) ||
+        this.#isFromEarlierBatch(table, seqOf(existing.bytes))
       )
         throw new SqlFailure('SECOND_CHANGE')
       outcomes.splice(position, 0, { existing: this.#kept(table, existing), excluded })
@@ -288,30 +413,42 @@ export class TransactionWriter implements RowWriter {
     return outcomes
   }
 
-  *#change(write: WriteOperation, given: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
+  *#change(
+    write: RowOperation,
+    given: readonly TargetRow[],
+    oldRows?: Map<ByteString, Tuple>,
+  ): Waits<readonly (Tuple | null)[]> {
     const { table } = write
-    const targets = new Map(given.filter(({ key }) => !this.#written.has(key)).map((row) => [row.key, row]))
+    const targets = new Map(
+      given.filter(({ key }) => this.#isUnwritten(table, key, write)).map((row) => [row.key, row]),
+    )
     if (targets.size === 0) return given.map(() => null)
     const keyOf = (row: Tuple): ByteString => row.at(ROW_KEY_COLUMN) as ByteString
     const { cells } = given[0] as TargetRow
     const assignments = assignmentsOf(cells, (row) => (targets.get(keyOf(row)) as TargetRow).values)
     const prefix = this.#keyspaceOf(table).row('')
     const keys = [...targets.keys()].map((key) => key.slice(prefix.length))
-    const { changed, returned, found } = yield* this.#write(table, (tables, frame) => {
+    const { changed, returned, found, replaced } = yield* this.#write(write, (tables, frame) => {
       // A locked row can still be gone, because it may have expired.
       const found: ByteString[] = []
-      const target = {
-        table: table.id,
-        version: table.version,
-        condition: (row: Tuple) => Number(row.at(SEQ_COLUMN)) <= this.#lastSeq && found.push(keyOf(row)) > 0,
+      const replaced: ReturnedRow[] = []
+      const condition = (row: Tuple): boolean => {
+        if (this.#isFromEarlierBatch(table, Number(row.at(SEQ_COLUMN)))) return false
+        found.push(keyOf(row))
+        if (oldRows === undefined) return true
+        const key = keyOf(row).slice(prefix.length)
+        replaced.push({ key, bytes: tables.open(table.id, table.version).get(key) as Buffer })
+        return true
       }
+      const target = { table: table.id, version: table.version, condition }
       const plan =
         write.verb === 'delete'
           ? ({ kind: 'delete', target } as const)
           : ({ kind: 'update', target, assignments, rowCost: 0 } as const)
-      return { ...changeRows(tables, plan, { ...NO_INPUTS, keys }, frame), found }
+      return { ...changeRows(tables, plan, { ...NO_INPUTS, keys }, frame), found, replaced }
     })
     this.#count(write, changed.length)
+    for (const row of replaced) oldRows?.set(prefix + row.key, this.#kept(table, row))
     const written = new Map(
       found.map((key, i) => [key, this.#noteWritten(table, returned[i] as ReturnedRow)]),
     )
@@ -319,7 +456,7 @@ export class TransactionWriter implements RowWriter {
     return given.map(({ key }) => written.get(key) ?? null)
   }
 
-  #count(write: WriteOperation, rows: number): void {
+  #count(write: RowOperation, rows: number): void {
     this.#counts.set(write, this.countOf(write) + rows)
   }
 
@@ -333,20 +470,26 @@ export class TransactionWriter implements RowWriter {
     return kept
   }
 
-  #kept(table: TableDefinition, { key, bytes }: ReturnedRow): Tuple {
-    this.#memory.take(ROW_BYTES + key.length + bytes.length, OPERATOR)
+  #kept(table: TableDefinition, row: ReturnedRow): Tuple {
+    this.#memory.take(ROW_BYTES + row.key.length + row.bytes.length, OPERATOR)
+    return this.#copied(table, row)
+  }
+
+  #copied(table: TableDefinition, { key, bytes }: ReturnedRow): Tuple {
     return new StoredRow().set(table, this.#keyspaceOf(table).row(key), copyToKeep(bytes, 0, bytes.length))
   }
 
-  /** Notes the changes for finish(), instead of enforcing their foreign keys, unless the statement is large. */
-  *#write<T>(table: TableDefinition, work: Work<T>): Waits<T> {
+  /** Leaves the foreign keys for later. A large statement enforces them at once, unless that could fire a trigger. */
+  *#write<T>(write: RowOperation, work: Work<T>): Waits<T> {
+    const { table } = write
     this.#context.sequences?.beforeStoring?.()
-    const { value, changes } = yield* this.#run((tables, frame) => {
+    const { value, changes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const changes: KeyedChange[] = []
-      if (rows.onChange !== null && !this.isLarge) rows.onChange = (more) => void changes.push(...more)
+      const isImmediate = table.id === this.#largeTable && !cascadesToTriggers(tables.definitions, write)
+      if (rows.onChange !== null && !isImmediate) rows.onChange = (more) => void changes.push(...more)
       const value = work(tables, frame)
-      if (this.isLarge) tables.keys?.endStatement(frame.context)
+      if (isImmediate) tables.keys?.endStatement(frame.context)
       return { value, changes }
     })
     if (changes.length === 0) return value
@@ -354,7 +497,9 @@ export class TransactionWriter implements RowWriter {
       changes.reduce((sum, { before }) => sum + ROW_BYTES + (before?.bytes.length ?? 0), 0),
       OPERATOR,
     )
-    this.#unchecked.push({ table, changes })
+    const last = this.unchecked.at(-1)
+    if (last?.write === write) last.changes.push(...changes)
+    else this.unchecked.push({ write, changes })
     return value
   }
 
@@ -370,9 +515,16 @@ export class TransactionWriter implements RowWriter {
     this.tableLocks = null
   }
 
-  *#run<T>(work: Work<T>): Waits<T> {
+  *run<T>(work: Work<T>): Waits<T> {
     yield* this.#lockTables([])
-    return yield* this.#request((done) => runOnTables(this.#call, this.#context.nowMicros, work, done))
+    const { transaction } = this.#call
+    const { batchedTable } = transaction
+    if (this.isLarge) transaction.batchedTable = null
+    try {
+      return yield* this.#request((done) => runOnTables(this.#call, this.#context.nowMicros, work, done))
+    } finally {
+      transaction.batchedTable = batchedTable
+    }
   }
 
   /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */

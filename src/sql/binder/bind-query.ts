@@ -5,6 +5,7 @@ import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
+import { eventsOfWrite, firesTriggers } from './fired-triggers.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
 import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'
@@ -66,6 +67,8 @@ function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): Boun
     const { environment, tables } = bindWith(syntax, around)
     if (syntax.kind !== 'query') {
       const write = bindWrite(syntax, environment, first, 'query')
+      const { definitions, inputs } = statement.context
+      if (firesTriggers(definitions, eventsOfWrite(write))) inputs.uses.triggers = true
       const block = { ...writeBlock(write, statement), with: tables }
       return { query: statement.complete(block, first, syntax.at), items: write.returning }
     }

@@ -29,6 +29,9 @@ export interface WriteOperation extends NewValues {
   readonly conflict: ConflictOperation | null
 }
 
+/** What storing its rows needs of a write. COPY and foreign key actions have no more than this. */
+export type RowOperation = Pick<WriteOperation, 'verb' | 'table' | 'forms' | 'conflict'>
+
 export interface ConflictOperation {
   readonly arbiter: number
   /** Null for DO NOTHING. */

@@ -57,6 +57,8 @@ export interface ExpressionUses {
   /** One of the advisory locks lasts until the end of the transaction. */
   transactionLocks?: true
   notifications?: true
+  /** F3: one of its writes can fire a trigger. */
+  triggers?: true
   /** It names `_seq`, which a row gets only at its commit. */
   rowVersions?: true
   /** It reads pg_stat_activity, or calls a function on another connection. */

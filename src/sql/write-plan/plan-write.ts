@@ -10,6 +10,7 @@ import type {
   BoundWrite,
 } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
+import { eventsOfWrite, firesTriggers } from '../binder/fired-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
@@ -30,7 +31,12 @@ import { fitsTarget, hoistForReplicas, planTarget } from './plan-target.ts'
 import { compileAll, type PreparedWrite } from './prepared-write.ts'
 
 /** What a write needs that write plans lack. It then runs as a query. */
-export type MissingFeature = 'other tables' | 'query expressions' | 'gateway functions' | 'more rows'
+export type MissingFeature =
+  | 'other tables'
+  | 'query expressions'
+  | 'gateway functions'
+  | 'more rows'
+  | 'triggers'
 
 type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
 
@@ -45,6 +51,7 @@ export function planWrite(syntax: WriteSyntax, context: PlanContext): PreparedWr
   const write = bindWrite(syntax, around, 0, 'write plan')
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
+  if (firesTriggers(context.definitions, eventsOfWrite(write))) return 'triggers'
   return writePlanOf(write, around.statement)
 }
 

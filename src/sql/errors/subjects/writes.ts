@@ -138,4 +138,16 @@ export const writeErrors = {
     text: '{0} row(s) were inserted and committed in {1} batch(es) before this error: {2}',
     hint: 'the batches ran in the order of the input',
   },
+  TRIGGERED_CHANGE: {
+    number: 2160,
+    state: '27000',
+    text: 'tuple to be {0} was already modified by an operation triggered by the current command',
+    hint: 'Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.',
+  },
+  NESTED_LARGE_WRITE: {
+    number: 2161,
+    state: '54000',
+    text: 'a function or BEFORE trigger cannot write to table "{0}" while a large statement is changing it',
+    hint: 'use an AFTER trigger, or change at most {1} rows per statement',
+  },
 } as const satisfies SqlErrorSpecs

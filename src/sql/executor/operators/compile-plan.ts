@@ -14,7 +14,14 @@ import { compileJoin } from './join.ts'
 import { compileLateral } from './lateral.ts'
 import type { CompileNode, Needed } from './layout.ts'
 import { compileLock } from './lock-rows.ts'
-import { type CompiledNode, type Execution, eachRow, OperatorRun, type PauseReason } from './operator-run.ts'
+import {
+  type CompiledNode,
+  type Execution,
+  eachRow,
+  OperatorRun,
+  type PauseReason,
+  type Steps,
+} from './operator-run.ts'
 import { compileRestart } from './restart.ts'
 import { compileCount, compileScan } from './scan.ts'
 import { compileDistinct, compileExactly, compileSet } from './sets.ts'
@@ -76,11 +83,13 @@ export class CompiledPlan {
     }
     const values: Value[] = []
     const computed = new ComputedRow(values)
-    const run: CompiledNode['run'] = (operator) =>
+    const rows: CompiledNode['run'] = (operator) =>
       eachRow(operator, operator.open(this.#root), null, (row) => {
         for (let i = 0; i < row.columns.length; i++) values[i] = row.at(i)
         return output.add(computed)
       })
+    const run: CompiledNode['run'] =
+      writer === undefined ? rows : (operator) => oneAfterAnother(rows(operator), writer.finish(execution))
     let result: OperatorRun | null = null
     return {
       step: (slice) => {
@@ -91,6 +100,11 @@ export class CompiledPlan {
       },
     }
   }
+}
+
+function* oneAfterAnother(first: Steps, second: Steps): Steps {
+  yield* first
+  yield* second
 }
 
 const NO_TIME: Slice = { shouldContinue: () => false }

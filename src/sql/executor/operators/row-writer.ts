@@ -2,7 +2,8 @@
 
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { RowMark } from '../../binder/bound-query.ts'
-import type { WriteOperation, WrittenCell } from '../../binder/write-operation.ts'
+import type { RowOperation, WrittenCell } from '../../binder/write-operation.ts'
+import type { Pauses, Waiter } from '../../expression/suspension.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 
 /** Work that may have to wait for the log. The writer wakes the query when it can continue. */
@@ -24,27 +25,38 @@ export interface RowConflict {
   readonly excluded: Tuple
 }
 
+export function isConflict(outcome: Tuple | RowConflict): outcome is RowConflict {
+  return 'excluded' in outcome
+}
+
 /** The tuples that it returns stay valid, and have columns by id. */
 export interface RowWriter {
   /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
   readonly isLarge: boolean
+  /** F7: a routine in the statement may use tables, so each row is stored before the next is computed. */
+  readonly isRowByRow: boolean
   /** Whether other transactions have locks at present. */
   readonly hasRivals: boolean
   /** False for the table of a large statement, which no other transaction can see. */
   needsLocks(mark: RowMark): boolean
   /** The tuples of the batch are no longer needed. */
-  endBatch(): Waits<void>
+  endBatch(waiter: Waiter): Pauses
+  /** Precedes the input of a write. Returns true if its triggers need the rows to be written one at a time. */
+  beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean>
+  endWrite(write: RowOperation): Pauses
+  /** Follows the last row of the statement: enforces the foreign keys, and fires the AFTER triggers. */
+  finish(waiter: Waiter): Pauses
   /**
    * Locks rows by their storage keys, which must be distinct, and returns their newest versions. A row is null if it is
    * gone, skipped, or already written by this statement. With SKIP LOCKED it may stop after `most` locks, and then
    * returns fewer rows than it was given keys.
    */
-  lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]>
+  lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]>
   /** Returns the inserted rows and the conflicts for DO UPDATE, in the order given. */
-  insert(write: WriteOperation, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]>
+  insert(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]>
   /**
    * Deletes locked rows if that is the verb, and otherwise updates them. Returns the outcome for each: null if this
-   * statement has already written it.
+   * statement has already written it, or a trigger skips it.
    */
-  change(write: WriteOperation, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]>
+  change(write: RowOperation, rows: readonly TargetRow[]): Pauses<readonly (Tuple | null)[]>
 }

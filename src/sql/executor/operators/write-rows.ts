@@ -1,7 +1,7 @@
 /**
  * The operator of INSERT, UPDATE and DELETE (P11). It collects all of its input and writes it in one step, so that
- * constraints hold for the statement and not for each row. Only a large statement (P23) writes batch by batch. The
- * output is the written rows, for RETURNING.
+ * constraints hold for the statement and not for each row. A large statement (P23) writes batch by batch, and one whose
+ * triggers or routines may use tables (F7) row by row. The output is the written rows, for RETURNING.
  */
 
 import { must } from '../../../lib/assert.ts'
@@ -15,7 +15,7 @@ import type { WriteNode } from '../../planner/plan.ts'
 import { ROW_KEY_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import { sizeOfValues } from '../pipeline/retained-values.ts'
-import { BatchBuilder } from './batch.ts'
+import { BatchBuilder, ROW_BY_ROW } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   BatchRow,
@@ -25,7 +25,13 @@ import {
   type Pauses,
   type Steps,
 } from './operator-run.ts'
-import type { NewRowValues, RowConflict, RowWriter, TargetRow } from './row-writer.ts'
+import {
+  isConflict,
+  type NewRowValues,
+  type RowConflict,
+  type RowWriter,
+  type TargetRow,
+} from './row-writer.ts'
 
 export const WRITE_OPERATOR = 'The rows to write'
 /** The size of a large statement's batches. */
@@ -57,16 +63,21 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
   }
 
   function* run(operator: OperatorRun): Steps {
-    const writer = must(operator.execution.writer, 'writer of a writing query')
-    for (const rows of collect(operator, writer.isLarge)) {
+    const { execution } = operator
+    const writer = must(execution.writer, 'writer of a writing query')
+    const isOneByOne = yield* writer.beginWrite(write, execution)
+    for (const rows of collect(operator, writer)) {
       if (typeof rows === 'string') {
         yield rows
         continue
       }
-      const written = yield* apply(operator, writer, rows)
-      if (node.isReturning) yield* output(operator, rows, written)
-      if (writer.isLarge) yield* writer.endBatch()
+      for (const part of isOneByOne ? rows.map((row) => [row]) : [rows]) {
+        const written = yield* apply(operator, writer, part)
+        if (node.isReturning) yield* output(operator, part, written)
+      }
+      if (writer.isLarge) yield* writer.endBatch(execution)
     }
+    yield* writer.endWrite(write)
   }
 
   function* output(operator: OperatorRun, rows: readonly InputRow[], written: Written): Steps {
@@ -86,36 +97,41 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
   return { node, columns: [...kept.columns, ...own], run }
 }
 
-/** The result yields all input rows as one list, or for a large statement as several. */
+/** The result yields all input rows as one list, unless the writer needs them in batches or one by one. */
 function compileInput(
   { write, key }: WriteNode,
   input: CompiledNode,
   layout: Layout,
   kept: readonly number[],
-): (operator: OperatorRun, isLarge: boolean) => Generator<InputRow[] | PauseReason, void, void> {
+): (operator: OperatorRun, writer: RowWriter) => Generator<InputRow[] | PauseReason, void, void> {
   const keyAt = key === null ? null : layout.positionOf(key.column)
   const newValues = compileNewValues(write, layout)
-  return function* (operator, isLarge) {
+  return function* (operator, { isLarge, isRowByRow }) {
     let rows: InputRow[] = []
     let bytes = 0
+    let count = 0
     const keys = new Set<ByteString>()
     const row = new BatchRow(operator)
     const batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows)
-    const isFull = (): boolean => isLarge && (rows.length === batchRows || bytes >= BATCH_BYTES)
+    const isFull = (): boolean =>
+      isRowByRow || (isLarge && (rows.length === batchRows || bytes >= BATCH_BYTES))
     const add = (): void => {
       const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
       // A row that a join gives several times is written once.
       if (keyAt !== null && keys.has(key)) return
       const found = { ...newValues(row, operator.frame), key, kept: kept.map((at) => row.at(at)) }
       const size = 2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept)
-      if (rows.length === limits.sqlChangedRows)
-        throw new SqlFailure('TOO_MANY_ROWS', [`more than ${rows.length}`, `${limits.sqlChangedRows}`])
+      if (!isLarge && count++ === limits.sqlChangedRows)
+        throw new SqlFailure('TOO_MANY_ROWS', [
+          `more than ${limits.sqlChangedRows}`,
+          `${limits.sqlChangedRows}`,
+        ])
       operator.take(size, WRITE_OPERATOR)
       bytes += size
       keys.add(key)
       rows.push(found)
     }
-    for (const batch of operator.open(input)) {
+    for (const batch of operator.open(input, isRowByRow ? ROW_BY_ROW : undefined)) {
       if (typeof batch === 'string') {
         yield batch
         continue
@@ -137,10 +153,6 @@ function compileInput(
     }
     yield rows
   }
-}
-
-function isConflict(outcome: Tuple | RowConflict): outcome is RowConflict {
-  return 'excluded' in outcome
 }
 
 function compileNewValues(

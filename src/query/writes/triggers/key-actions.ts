@@ -1,0 +1,105 @@
+/**
+ * Foreign key enforcement at the end of a query write (P12, F8). One local run does all of it, unless an action can
+ * fire a trigger. Then the gateway takes the actions one by one, and runs each through the statement's writer.
+ */
+
+import { type DueAction, type ForeignKeys, isRestricted } from '../../../engine/write-plans/foreign-keys.ts'
+import type { WritePlanTables } from '../../../engine/write-plans/targets.ts'
+import type { RowOperation } from '../../../sql/binder/write-operation.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { RowWriter } from '../../../sql/executor/operators/row-writer.ts'
+import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
+import { failed } from '../../runtime/outcome.ts'
+import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
+
+export function* enforceKeys(store: TransactionWriter, writer: RowWriter, waiter: Waiter): Pauses {
+  const { unchecked } = store
+  if (unchecked.length === 0) return
+  // The last attempt has locked every table that it acts on, so it sees a trigger that was created meanwhile.
+  const isEnforced = yield* store.run((tables, { context }) => {
+    if (unchecked.some(({ write }) => cascadesToTriggers(tables.definitions, write))) return false
+    for (const { write, changes } of unchecked)
+      tables.open(write.table.id, write.table.version).onChange?.(changes)
+    tables.keys?.endStatement(context)
+    return true
+  })
+  if (!isEnforced) yield* new KeyActions(store, writer, waiter).run()
+  unchecked.length = 0
+}
+
+class KeyActions {
+  readonly #store: TransactionWriter
+  readonly #writer: RowWriter
+  readonly #waiter: Waiter
+  readonly #isAdministrator: boolean
+
+  constructor(store: TransactionWriter, writer: RowWriter, waiter: Waiter) {
+    this.#store = store
+    this.#writer = writer
+    this.#waiter = waiter
+    this.#isAdministrator = store.unchecked.some(({ write }) => isRestricted(write.table))
+  }
+
+  *run(): Pauses {
+    const store = this.#store
+    // Each action adds its own changes to the list.
+    for (const changed of store.unchecked) yield* this.#actOn(changed, 0)
+    for (const changed of store.unchecked) {
+      if (!this.#waiter.slice.shouldContinue()) yield 'again'
+      yield* store.run((tables) => this.#keysOf(tables, changed)?.endActions())
+    }
+  }
+
+  *#actOn(changed: UncheckedChanges, first: number): Pauses {
+    const store = this.#store
+    const { write, changes } = changed
+    for (let step = first; ; ) {
+      if (!this.#waiter.slice.shouldContinue()) yield 'again'
+      let action: DueAction | null
+      try {
+        action = yield* store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
+      } catch (error) {
+        if (!store.retriesInHalves(changes.length)) throw error
+        const half = changes.length >> 1
+        yield* this.#actOn({ write, changes: changes.slice(0, half) }, step)
+        return yield* this.#actOn({ write, changes: changes.slice(half) }, step)
+      }
+      if (action === null) return
+      step = action.step + 1
+      yield* this.#write(action)
+    }
+  }
+
+  #keysOf(tables: WritePlanTables, { write: { table }, changes }: UncheckedChanges): ForeignKeys | null {
+    const rows = tables.open(table.id, table.version)
+    tables.keys?.beginActions(this.#isAdministrator)
+    rows.onChange?.(changes)
+    return tables.keys
+  }
+
+  *#write({ table, assignments, children }: DueAction): Pauses {
+    const store = this.#store
+    const writer = this.#writer
+    const cells = (assignments ?? []).map(({ column, value }, index) => ({ column, index: value && index }))
+    const write: RowOperation = {
+      verb: assignments ? 'update' : 'delete',
+      table,
+      forms: [cells],
+      conflict: null,
+    }
+    const rows = children.map((child) => ({ ...child, cells }))
+    store.beginAction()
+    try {
+      const isOneByOne = yield* writer.beginWrite(write, this.#waiter)
+      for (const part of isOneByOne ? rows.map((row) => [row]) : [rows]) yield* writer.change(write, part)
+      yield* writer.endWrite(write)
+    } catch (error) {
+      // Q12: the writer may not be allowed to read this table.
+      const cause = store.failure?.kind === 'error' ? store.failure.error : null
+      const showsRow = cause?.kind === 'sql' && /^2[23]/.test(cause.failure.form.state)
+      if (showsRow && isRestricted(table) && !this.#isAdministrator)
+        store.failure = failed(new SqlFailure('HIDDEN_CASCADE'))
+      throw error
+    }
+  }
+}

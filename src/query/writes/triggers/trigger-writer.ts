@@ -1,0 +1,168 @@
+/**
+ * TriggerWriter (F7, F8): the RowWriter of a transaction. It fires triggers around the writes of a TransactionWriter,
+ * and runs the foreign key actions that fire triggers as writes of their own.
+ */
+
+import { must } from '../../../lib/assert.ts'
+import type { ByteString } from '../../../lib/bytes.ts'
+import type { RowMark } from '../../../sql/binder/bound-query.ts'
+import { eventsOfOperation } from '../../../sql/binder/fired-triggers.ts'
+import type { RowOperation } from '../../../sql/binder/write-operation.ts'
+import {
+  isConflict,
+  type NewRowValues,
+  type RowConflict,
+  type RowWriter,
+  type TargetRow,
+} from '../../../sql/executor/operators/row-writer.ts'
+import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
+import { ROW_KEY_COLUMN } from '../../../sql/schema/definition.ts'
+import type { Tuple } from '../../../sql/types/value.ts'
+import type { TransactionCall } from '../../call.ts'
+import type { TransactionWriter } from '../transaction-writer.ts'
+import type { EventTriggers } from './event-triggers.ts'
+import { enforceKeys } from './key-actions.ts'
+import { type QueuedEvent, TriggerRun } from './trigger-run.ts'
+
+export class TriggerWriter implements RowWriter {
+  readonly isRowByRow: boolean
+  readonly #call: TransactionCall
+  readonly store: TransactionWriter
+  /** Null until the statement reaches a table with triggers. */
+  #triggers: TriggerRun | null = null
+  /** Those of the writes that are in progress on such tables. The last one of an upsert is its update. */
+  readonly #events = new Map<RowOperation, readonly EventTriggers[]>()
+  /** An upsert updates its conflicts after its inserts, but their events must be in the order of the input. */
+  readonly #reserved = new Map<ByteString, QueuedEvent>()
+  /** The row whose BEFORE triggers are running, or else those that are being inserted. It locates an error. */
+  current: readonly NewRowValues[] = []
+
+  constructor(call: TransactionCall, store: TransactionWriter, isRowByRow = false) {
+    this.#call = call
+    this.store = store
+    this.isRowByRow = isRowByRow
+  }
+
+  get isLarge(): boolean {
+    return this.store.isLarge
+  }
+
+  get hasRivals(): boolean {
+    return this.store.hasRivals
+  }
+
+  get #run(): TriggerRun {
+    return must(this.#triggers, 'triggers of a statement')
+  }
+
+  needsLocks(mark: RowMark): boolean {
+    return this.store.needsLocks(mark)
+  }
+
+  lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
+    return this.store.lock(mark, keys, most)
+  }
+
+  *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
+    this.store.beginWrite(write)
+    if (write.table.triggers === undefined) return false
+    this.#triggers ??= new TriggerRun(this.#call, waiter)
+    const events: EventTriggers[] = []
+    for (const change of eventsOfOperation(write)) events.push(yield* this.#run.begin(change))
+    this.#events.set(write, events)
+    // The BEFORE triggers of an upsert's two operations alternate.
+    const alternates = events.length > 1 && events.every(({ beforeRow }) => beforeRow.length > 0)
+    return alternates || events.some(({ beforeRow }) => beforeRow.some(({ mayUseTables }) => mayUseTables))
+  }
+
+  *endWrite(write: RowOperation): Pauses {
+    for (const event of this.#events.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
+    this.#events.delete(write)
+  }
+
+  insert(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]> {
+    const [event, update] = this.#events.get(write) ?? []
+    return event === undefined ? this.store.insert(write, rows) : this.#insert(write, rows, event, update)
+  }
+
+  change(write: RowOperation, rows: readonly TargetRow[]): Pauses<readonly (Tuple | null)[]> {
+    const event = this.#events.get(write)?.at(-1)
+    return event === undefined ? this.store.change(write, rows) : this.#change(write, rows, event)
+  }
+
+  *endBatch(waiter: Waiter): Pauses {
+    yield* enforceKeys(this.store, this, waiter)
+    yield* this.store.endBatch()
+  }
+
+  *finish(waiter: Waiter): Pauses {
+    yield* enforceKeys(this.store, this, waiter)
+    yield* this.store.finish()
+    if (this.#triggers !== null) yield* this.#triggers.fireQueued()
+  }
+
+  /** See TransactionWriter.close(). */
+  close(done: () => void): void {
+    this.#triggers?.close()
+    this.store.close(done)
+  }
+
+  *#insert(
+    write: RowOperation,
+    given: readonly NewRowValues[],
+    event: EventTriggers,
+    update: EventTriggers | undefined,
+  ): Pauses<readonly (Tuple | RowConflict)[]> {
+    const rows = yield* this.#beforeRows(write, given, event)
+    this.current = rows
+    const outcomes = yield* this.store.insert(write, rows)
+    this.current = []
+    for (const outcome of outcomes) {
+      if (!isConflict(outcome)) {
+        if (event.afterRow.length > 0) yield* this.#run.afterRow(event, null, outcome)
+      } else if (update !== undefined && update.afterRow.length > 0)
+        this.#reserved.set(outcome.existing.at(ROW_KEY_COLUMN) as ByteString, this.#run.reserve(update))
+    }
+    return outcomes
+  }
+
+  *#change(
+    write: RowOperation,
+    given: readonly TargetRow[],
+    event: EventTriggers,
+  ): Pauses<readonly (Tuple | null)[]> {
+    const rows = yield* this.#beforeRows(write, given, event)
+    const oldRows = event.afterRow.length > 0 ? new Map<ByteString, Tuple>() : undefined
+    const outcomes = yield* this.store.change(write, rows, oldRows)
+    const written = new Map(rows.map(({ key }, i) => [key, outcomes[i] ?? null]))
+    for (const [key, before] of oldRows ?? []) {
+      const after = write.verb === 'delete' ? null : must(written.get(key), 'updated row')
+      yield* this.#run.afterRow(event, before, after, this.#reserved.get(key))
+    }
+    this.#reserved.clear()
+    return given.map(({ key }) => written.get(key) ?? null)
+  }
+
+  /** Returns the rows that the triggers have not skipped, with the values that they have given them. */
+  *#beforeRows<Row extends NewRowValues>(
+    write: RowOperation,
+    given: readonly Row[],
+    event: EventTriggers,
+  ): Pauses<readonly Row[]> {
+    if (event.beforeRow.length === 0 || given.length === 0) return given
+    this.current = given
+    const proposed = yield* this.store.propose(write, given, event.operation === 'INSERT')
+    const rows: Row[] = []
+    for (const [i, versions] of proposed.entries()) {
+      if (versions === null) continue
+      const row = given[i] as Row
+      this.current = [row]
+      const values = yield* this.#run.beforeRow(event, versions.before, versions.after)
+      if (values === null) continue
+      rows.push(
+        versions.after === null ? row : { ...row, cells: event.cells, values: this.store.held(values) },
+      )
+    }
+    return rows
+  }
+}

@@ -1,0 +1,106 @@
+/** Trigger matching (F3): which triggers a write fires, on its own table and through foreign key actions. */
+
+import { columnsOf } from '../expression/expression.ts'
+import {
+  type Definitions,
+  type ForeignKeyDefinition,
+  foreignKeysOf,
+  isTriggerEnabled,
+  type TableDefinition,
+  type TriggerDefinition,
+  triggersOf,
+} from '../schema/definition.ts'
+import type { TriggerEvent } from '../schema/definition-parts.ts'
+import type { BoundWrite } from './bound-write.ts'
+import type { RowOperation } from './write-operation.ts'
+
+/** One kind of change to a table. An upsert has two. */
+export interface TableEvent {
+  readonly table: TableDefinition
+  readonly event: TriggerEvent
+  /** The ids of the columns that an update assigns. */
+  readonly assigned: readonly number[]
+}
+
+export function eventsOfWrite(write: BoundWrite): readonly TableEvent[] {
+  return eventsOf(write, write.verb === 'insert' ? write.conflict?.update?.assignments : write.assignments)
+}
+
+export function eventsOfOperation(write: RowOperation): readonly TableEvent[] {
+  return eventsOf(write, write.verb === 'insert' ? write.conflict?.update?.forms[0] : write.forms[0])
+}
+
+function eventsOf(
+  { table, verb }: Pick<RowOperation, 'table' | 'verb'>,
+  cells: readonly { readonly column: number }[] | undefined,
+): readonly TableEvent[] {
+  const own = { table, event: verb, assigned: cells?.map(({ column }) => column) ?? [] }
+  return verb === 'insert' && cells !== undefined ? [own, { ...own, event: 'update' }] : [own]
+}
+
+/** In the order in which they fire. Their WHEN conditions are not considered. */
+export function firedTriggers(change: TableEvent): readonly TriggerDefinition[] {
+  const { table, event } = change
+  return triggersOf(table).filter(
+    (trigger) =>
+      isTriggerEnabled(trigger) &&
+      trigger.events.includes(event) &&
+      (event !== 'update' || trigger.columns.length === 0 || updatesAny(change, trigger.columns)),
+  )
+}
+
+export function isBeforeRow({ timing, level }: TriggerDefinition): boolean {
+  return timing === 'before' && level === 'row'
+}
+
+/** As in PostgreSQL, a generated column counts as updated if an input is, or if a trigger could change one. */
+function updatesAny({ table, assigned }: TableEvent, columns: readonly number[]): boolean {
+  return columns.some((id) => {
+    if (assigned.includes(id)) return true
+    const generated = table.columns.find((column) => column.id === id)?.generated
+    if (generated === undefined) return false
+    if (triggersOf(table).some((trigger) => isBeforeRow(trigger) && trigger.events.includes('update')))
+      return true
+    return [...columnsOf(generated.expression)].some((input) => assigned.includes(input))
+  })
+}
+
+export function firesTriggers(definitions: Definitions, changes: readonly TableEvent[]): boolean {
+  return (
+    changes.some((change) => firedTriggers(change).length > 0) || actionsFireTriggers(definitions, changes)
+  )
+}
+
+/** Follows the foreign key actions that the changes can cause, including those of pending keys. */
+export function actionsFireTriggers(definitions: Definitions, changes: readonly TableEvent[]): boolean {
+  const reached = changes.filter(({ event }) => event !== 'insert')
+  const followed = new Set<string>()
+  // The loop visits what it adds.
+  for (const parent of reached) {
+    for (const table of definitions.tablesReferencing(parent.table.oid ?? 0)) {
+      for (const key of [...foreignKeysOf(table), ...(table.pending?.foreignKeys ?? [])]) {
+        const change = key.parent === parent.table.oid ? actionOf(parent, table, key) : null
+        if (change === null || followed.has(`${key.oid} ${parent.event}`)) continue
+        if (firedTriggers(change).length > 0) return true
+        followed.add(`${key.oid} ${parent.event}`)
+        reached.push(change)
+      }
+    }
+  }
+  return false
+}
+
+function actionOf(parent: TableEvent, table: TableDefinition, key: ForeignKeyDefinition): TableEvent | null {
+  const isDelete = parent.event === 'delete'
+  const action = isDelete ? key.onDelete : key.onUpdate
+  if (action === 'no action' || action === 'restrict') return null
+  if (!isDelete && !updatesAny(parent, key.parentColumns)) return null
+  const event = isDelete && action === 'cascade' ? 'delete' : 'update'
+  return { table, event, assigned: (isDelete && key.deleteColumns) || key.columns }
+}
+
+/** A BEFORE trigger can assign any column, and so cause actions that the statement does not show. */
+export function withTriggerAssignments(change: TableEvent): TableEvent {
+  if (change.event !== 'update' || !firedTriggers(change).some(isBeforeRow)) return change
+  return { ...change, assigned: change.table.columns.map(({ id }) => id) }
+}
