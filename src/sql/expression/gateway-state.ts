@@ -15,8 +15,11 @@ export interface GatewayState {
   readonly actor: { readonly user: string; readonly owner: string; readonly role: string }
   readonly session: GatewaySession
   readonly transaction: { notify(channel: string, payload: string): void } | null
-  /** An expression cannot wait, so pg_sleep() adds to this, and the query pauses before its next row. */
-  readonly control: { sleepMs: number }
+  readonly control: {
+    /** pg_sleep() adds to this, and the query pauses before its next row. */
+    sleepMs: number
+    readonly triggers: { readonly depth: number }
+  }
 }
 
 /** The state of a PostgreSQL connection, or of one HTTP request. */

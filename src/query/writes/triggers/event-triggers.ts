@@ -14,7 +14,6 @@ import {
   type TriggerDefinition,
 } from '../../../sql/schema/definition.ts'
 import { routineOf } from '../../../sql/schema/routines.ts'
-import { rowTypeOfRelation } from '../../../sql/schema/user-types.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
 
@@ -87,7 +86,13 @@ function tableTriggers(definitions: Definitions, table: TableDefinition): TableT
   if (known !== undefined) return known
   const columns = liveColumns(table)
   const cells = columns.flatMap(({ id, generated }, index) => (generated ? [] : { column: id, index }))
-  const made = { table, rowType: rowTypeOfRelation(table, definitions), columns, cells, bound: new Map() }
+  const made = {
+    table,
+    rowType: { kind: 'record', fields: columns } as const,
+    columns,
+    cells,
+    bound: new Map(),
+  }
   cache.set(definitions, tables.set(table, made))
   return made
 }
