@@ -275,6 +275,10 @@ export const limits = {
   sqlIndexes: 64,
   /** CHECK constraints on a table. */
   sqlChecks: 2_000,
+  /** Triggers on a table. */
+  sqlTriggers: 100,
+  /** Characters in the condition and the arguments of a trigger. */
+  sqlTriggerLength: 20_000,
   /** Foreign keys of a table. */
   sqlForeignKeys: 128,
   /** Foreign keys that reference one table. */

@@ -23,6 +23,7 @@ import type { CreateTableSyntax, StatementSyntax } from '../sql/parser/syntax.ts
 import { callsFunction, tablesInFrom, typesNamedIn, writesInWith } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
+  changedTriggers,
   type Definitions,
   foreignKeysOf,
   isOwned,
@@ -41,6 +42,7 @@ import {
   searchedName,
   targetNamespace,
 } from '../sql/schema/resolver.ts'
+import { routineOf } from '../sql/schema/routines.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
 import { copiesNote } from '../sql/schema/schema-change.ts'
 import { builtinNamed, missingType } from '../sql/types/postgres/type-names.ts'
@@ -254,6 +256,7 @@ export function authorizeSchemaChange(
     const table = definitions.tableById(id)
     if (after !== null) authorizeDefaults(role, definitions, table, after, at)
     if (table === null) continue
+    if (after !== null) authorizeTriggers(role, definitions, table, after, at)
     // CASCADE drops the foreign keys of tables that the statement does not name.
     if (after !== null && foreignKeysOf(after).length < foreignKeysOf(table).length)
       authorizeTableUse(role, table, 'alter', at)
@@ -264,6 +267,29 @@ export function authorizeSchemaChange(
         [`alter table '${table.namespace}.${table.name}' inside a transaction`],
         at,
       )
+  }
+}
+
+/** F25: a service changes only the triggers of services, and only on shared tables that it may alter. */
+function authorizeTriggers(
+  role: AccountRole,
+  definitions: Definitions,
+  table: TableDefinition,
+  after: TableDefinition,
+  at: number,
+): void {
+  for (const trigger of changedTriggers(table, after)) {
+    authorizeTableUse(role, table, 'alter', at)
+    if (isOwned(table)) throw new SqlFailure('ADMIN_ONLY', ['triggers on USER and STREAM tables'], at)
+    if (trigger.author !== SERVICE_AUTHOR)
+      throw new SqlFailure(
+        'NOT_PERMITTED',
+        [`change trigger '${trigger.name}', which an administrator created`],
+        at,
+      )
+    const routine = after.triggers?.includes(trigger) ? routineOf(definitions, trigger.routine) : null
+    if (routine?.isSecurityDefiner && routine.author !== SERVICE_AUTHOR)
+      throw new SqlFailure('NOT_PERMITTED', [`execute function '${routine.name}'`], at)
   }
 }
 

@@ -6,7 +6,13 @@
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
-import { isTable, type StoredExpression, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  isTable,
+  type StoredExpression,
+  type TableDefinition,
+  triggersOf,
+} from '../../sql/schema/definition.ts'
+import { triggerDependencies } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { Dependency, SequenceDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
@@ -99,6 +105,11 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     const from: Address = ['pg_attrdef', objects.defaultOid(table, column.id)]
     yield dependency(from, ['pg_class', oid, column.id], column.generated === undefined ? 'a' : 'i')
     if (column.default && column.generated === undefined) yield* ofExpression(from, column.default)
+  }
+  for (const trigger of triggersOf(table)) {
+    const from: Address = ['pg_trigger', trigger.oid ?? 0]
+    yield dependency(from, ['pg_class', oid], 'a')
+    yield* onObjects(objects, from, triggerDependencies(trigger, table))
   }
   for (const index of indexesOf(table))
     if (!index.isPrimary && index.isConstraint !== true)

@@ -1,11 +1,11 @@
 /** The comments of a schema object and of its parts, as pg_description lists them. */
 
-import type { NamespaceMember } from '../../sql/schema/definition.ts'
+import { isTable, type NamespaceMember, triggersOf } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
-  readonly catalog: 'pg_class' | 'pg_constraint' | 'pg_type' | 'pg_namespace'
+  readonly catalog: 'pg_class' | 'pg_constraint' | 'pg_trigger' | 'pg_type' | 'pg_namespace'
   readonly oid: number
   /** 0 for the object as a whole. */
   readonly column: number
@@ -30,5 +30,6 @@ export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectD
     for (const { id, comment } of columnsOf({ member: object })) add('pg_class', object.oid, comment, id)
     for (const { oid, comment } of constraintsOf(object)) add('pg_constraint', oid, comment)
   }
+  if (isTable(object)) for (const { oid, comment } of triggersOf(object)) add('pg_trigger', oid, comment)
   return found
 })

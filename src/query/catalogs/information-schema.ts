@@ -22,6 +22,7 @@ import {
   hasDefault,
 } from './objects.ts'
 import type { CatalogRows, RowParts } from './pg-catalog.ts'
+import { standardTriggerRows } from './trigger-rows.ts'
 import { COLLATIONS } from './type-rows.ts'
 
 export const informationSchemaRows: Readonly<
@@ -43,6 +44,7 @@ export const informationSchemaRows: Readonly<
   sequences,
   table_constraints: constraints,
   tables,
+  triggers: standardTriggerRows,
   view_table_usage: viewInputs,
   views,
 }

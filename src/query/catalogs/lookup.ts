@@ -1,5 +1,6 @@
 /** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
+import { must } from '../../lib/assert.ts'
 import { refuseMissingCatalog } from '../../sql/binder/missing-catalogs.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -12,6 +13,7 @@ import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
+import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
   isTable,
@@ -19,6 +21,8 @@ import {
   type NamespaceMember,
   type StoredExpression,
   type TableDefinition,
+  type TriggerDefinition,
+  triggersOf,
 } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
 import {
@@ -29,6 +33,7 @@ import {
   lookUpRelation,
   searchedFor,
 } from '../../sql/schema/resolver.ts'
+import { inputKey, lookUpRoutines, routineOf } from '../../sql/schema/routines.ts'
 import { isTypeOwner, typeIdentity, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import {
   builtinTypes,
@@ -51,13 +56,17 @@ import { type CatalogIndex, CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID 
 import { hasPrivilege } from './privileges.ts'
 import { roleOid } from './roles.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
-import { printStored } from './stored-text.ts'
+import { printStored, printTriggerCondition } from './stored-text.ts'
 import { PROCEDURES } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
 
 /** A value of the type pg_node_tree, which is opaque to clients. It refers to an expression of the schema. */
-export function nodeTree(kind: 'default' | 'check' | 'keys' | 'predicate', oid: number, column = 0): string {
+export function nodeTree(
+  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when',
+  oid: number,
+  column = 0,
+): string {
   return `{${kind} ${oid} ${column}}`
 }
 
@@ -337,6 +346,34 @@ export class SchemaLookup implements CatalogLookup {
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
     return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}`
+  }
+
+  triggerText(oid: number, isPretty: boolean): string | null {
+    const table = this.#objects.owner(oid)
+    if (table === null || !isTable(table)) return null
+    const trigger = triggersOf(table).find((each) => each.oid === oid)
+    return trigger === undefined
+      ? null
+      : triggerText(trigger, table, this.triggerParts(trigger, table, isPretty))
+  }
+
+  triggerParts(
+    { routine: oid, condition }: TriggerDefinition,
+    table: TableDefinition,
+    isPretty: boolean,
+  ): PrintedTriggerParts {
+    const { reader } = this.#objects
+    const routine = must(routineOf(reader.definitions, oid), 'function of a trigger')
+    const first = lookUpRoutines(reader, { namespace: '', name: routine.name, at: -1 }).find(
+      (each) => inputKey(each) === '',
+    )
+    return {
+      table: this.#qualified(table, !isPretty),
+      routine: first === routine ? quoteIdentifier(routine.name) : this.#qualified(routine, true),
+      condition: condition
+        ? printTriggerCondition(condition, table, this.#objects, this.#style(isPretty))
+        : null,
+    }
   }
 
   hasPrivilege(question: PrivilegeQuestion): boolean | null {

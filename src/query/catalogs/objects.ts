@@ -203,7 +203,11 @@ export class CatalogObjects {
   /** PostgreSQL enforces a foreign key with triggers on both tables. psql looks for keys only if there are some. */
   hasTriggers(table: TableDefinition): boolean {
     const children = this.reader.definitions.tablesReferencing(table.oid ?? 0)
-    return foreignKeysOf(table).length > 0 || children.some((child) => this.maySee(child))
+    return (
+      table.triggers !== undefined ||
+      foreignKeysOf(table).length > 0 ||
+      children.some((child) => this.maySee(child))
+    )
   }
 }
 

@@ -36,6 +36,7 @@ import {
 } from './operator-classes.ts'
 import { checkSchemaName } from './portability.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
+import { triggerRows } from './trigger-rows.ts'
 import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
 
 /** A row, or several objects that each have some of its columns. Spreading them into one is several times slower. */
@@ -118,6 +119,7 @@ export const pgCatalogRows: Readonly<
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
   pg_timezone_abbrevs: zoneAbbreviationRows,
   pg_timezone_names: zoneNameRows,
+  pg_trigger: triggerRows,
   pg_type: typeRows,
   pg_views: viewView,
 }

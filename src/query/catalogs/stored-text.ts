@@ -1,6 +1,7 @@
-/** The text of a default, a check or an index expression, as pg_get_expr() prints it. */
+/** The text of a default, a check, an index expression or a trigger's condition, as PostgreSQL prints it. */
 
-import { currentSource } from '../../sql/ddl/source-text.ts'
+import { conditionEnvironment, triggerScope } from '../../sql/binder/trigger-condition.ts'
+import { currentSource, withCurrentNames } from '../../sql/ddl/source-text.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { bind } from '../../sql/expression-binder/bind.ts'
@@ -9,13 +10,16 @@ import { tableScope } from '../../sql/expression-binder/scope.ts'
 import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
+import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
 import { BoundText, unprintable } from '../../sql/printer/deparse/bound-text.ts'
 import { ExpressionPrinter } from '../../sql/printer/deparse/expression-printer.ts'
 import { render } from '../../sql/printer/deparse/layout.ts'
 import type { TermKind } from '../../sql/printer/deparse/term.ts'
 import type { PrintStyle } from '../../sql/printer/deparse/term-builder.ts'
 import type { StoredExpression, TableDefinition } from '../../sql/schema/definition.ts'
+import type { GatewayExpression } from '../../sql/schema/definition-parts.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
+import { BOOLEAN } from '../../sql/types/sql-type.ts'
 import type { CatalogObjects, CatalogReader } from './objects.ts'
 
 interface PrintedExpression {
@@ -98,4 +102,37 @@ function print(
     if (error instanceof SqlFailure) return { text, kind: 'operator' }
     throw error
   }
+}
+
+export function printTriggerCondition(
+  condition: GatewayExpression,
+  table: TableDefinition,
+  { reader: { definitions, environment }, meter }: CatalogObjects,
+  style: PrintStyle,
+): string {
+  const text = withCurrentNames(condition, table, definitions)
+  try {
+    const { expression, literals } = parseExpressionText(text)
+    const own = conditionEnvironment(condition, table, environment)
+    const source = new BoundText(text, inputsOf(literals, [], meter, own, definitions))
+    bind(expression, triggerScope(table, source.inputs))
+    const printer = new ExpressionPrinter(source, style, {
+      column: (syntax) => ({ kind: 'column', type: source.bound(syntax).type, text: rowReference(syntax) }),
+      star: unprintable,
+      subquery: unprintable,
+    })
+    return render(printer.typed(expression, BOOLEAN).text) ?? text
+  } catch (error) {
+    if (error instanceof SqlFailure) return text
+    throw error
+  }
+}
+
+/** NEW.c, (NEW).c, NEW or NEW.* */
+function rowReference(syntax: ExpressionSyntax): string {
+  if (syntax.kind === 'star') return `${syntax.table}.*`
+  if (syntax.kind === 'column')
+    return syntax.table === '' ? `${syntax.name}.*` : `${syntax.table}.${quoteIdentifier(syntax.name)}`
+  if (syntax.kind !== 'field' || syntax.name === null) return unprintable()
+  return rowReference(syntax.operand).slice(0, -1) + quoteIdentifier(syntax.name)
 }

@@ -99,7 +99,9 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
       (own, end) => alterTable(host, own, statement, end, { host, reads }),
       done,
     )
-  replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) => {
+  // The modes of triggers do not depend on the table being empty.
+  const hasRows = ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode')
+  replaceTable(host, call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, done, (version) => {
     const message =
       vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
     const loss = ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null

@@ -11,9 +11,9 @@ import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isSameTable } from '../../sql/ddl/create-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { changedTriggers, emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import {
   type Constraint,
   isBeingChanged,
@@ -52,6 +52,8 @@ export function replaceTable(
   done: StatementCallback,
   then: (version: number) => void,
 ): void {
+  if (planned.defersKeys && call.environment.clusterVersion < ROUTINES_LEVEL)
+    return done(refusedWith('UPGRADING'))
   const { isRewritten } = effects
   const objects = [...effects.objects, ...viewsLosingKey(call, table, planned, isCascade)]
   const own = {
@@ -79,18 +81,11 @@ export function replaceTable(
       key.parent === table.oid &&
       after.indexes.some((index) => index.id === key.parentIndex && isUnvalidated(index)),
   )
-  // Open transactions rely on the timing of a key, and the end of a job does not wait for them.
-  const changesTiming = foreignKeysOf(after).some(({ oid, timing }) =>
-    foreignKeysOf(table).some((old) => old.oid === oid && old.timing !== timing),
-  )
-  // Likewise, their rows would escape a NOT VALID check that took effect only then. A new check has no OID yet.
-  const addsNotValidCheck = after.checks.some(({ oid, state }) => oid === undefined && state === 'not valid')
   // Only the table's own definition can be pending, and writes must be able to check its new keys at once.
   if (
     convertsRows ||
     needsNewIndex ||
-    changesTiming ||
-    addsNotValidCheck ||
+    mustWaitForWriters(table, after) ||
     change.objects.length > 0 ||
     change.tables.length > 1
   ) {
@@ -114,6 +109,18 @@ export function replaceTable(
     done,
     (id) => awaitJob(host, call, id, fail, () => then(after.version)),
   )
+}
+
+function mustWaitForWriters(table: TableDefinition, after: TableDefinition): boolean {
+  // Open transactions rely on the timing of a key, and the end of a job does not wait for them.
+  const changesTiming = foreignKeysOf(after).some(({ oid, timing }) =>
+    foreignKeysOf(table).some((old) => old.oid === oid && old.timing !== timing),
+  )
+  // Likewise, their rows would escape a NOT VALID check that took effect only then. A new check has no OID yet.
+  const addsNotValidCheck = after.checks.some(({ oid, state }) => oid === undefined && state === 'not valid')
+  // F2: a commit relies on the triggers of its tables having stayed the same.
+  const changesTriggers = changedTriggers(table, after).length > 0 || table.defersKeys !== after.defersKeys
+  return changesTiming || addsNotValidCheck || changesTriggers
 }
 
 /**

@@ -59,6 +59,7 @@ import { changeIdentity, dropGeneration, withGeneration } from './generated-colu
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { storedDefault, valueForExistingRows } from './stored-expression.ts'
+import { withTriggerMode } from './triggers.ts'
 
 const SOME_LOST = 'some values might not fit'
 
@@ -154,6 +155,11 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
       return { table: dropGeneration(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
     case 'vector index':
       return changeMetric(table, change)
+    case 'trigger mode':
+      return {
+        table: withTriggerMode(table, change, ddl.definitions),
+        said: `${change.mode === 'disabled' ? 'DISABLE' : 'ENABLE'} TRIGGER`,
+      }
     case 'no effect':
       return { table, said: 'an option without effect' }
     case 'options':

@@ -27,6 +27,7 @@ import {
 } from '../schema/resolver.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
 import { findRoutine } from './routine-names.ts'
+import { triggerNamed, withTrigger } from './triggers.ts'
 
 export type Commented = NamespaceDefinition | TableDefinition | SchemaObject
 
@@ -51,6 +52,13 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
       return withIndexComment(resolution, target.name, text)
     case 'column':
       return withColumnComment(resolution, relationNamed(resolution, target.name), target.part, text)
+    case 'trigger': {
+      const table = relationNamed(resolution, target.name)
+      if (!isTable(table))
+        throw new SqlFailure('UNKNOWN_TRIGGER', [target.part.text, table.name], target.part.at)
+      const trigger = triggerNamed(table, target.part)
+      return withTrigger(table, trigger, noted(trigger, 'comment', text))
+    }
     case 'constraint':
       return withConstraintComment(resolution, relationNamed(resolution, target.name), target.part, text)
     case 'type': {

@@ -197,7 +197,7 @@ function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
   return copy
 }
 
-const OID_FIELDS: ReadonlySet<string> = new Set(['oid', 'typeOid', 'parent', 'arrayOid', 'owner'])
+const OID_FIELDS: ReadonlySet<string> = new Set(['oid', 'typeOid', 'parent', 'arrayOid', 'owner', 'routine'])
 
 /** These hold SQL values, whose contents are up to the user. */
 const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'values', 'initial'])

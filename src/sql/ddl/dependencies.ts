@@ -13,9 +13,17 @@ import {
   primaryKeyNeeds,
   type StoredExpression,
   type TableDefinition,
+  triggersOf,
+  withTriggers,
 } from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
-import { expressionsOf, neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
+import {
+  expressionsOf,
+  neededBy,
+  oidsIn,
+  triggerDependencies,
+  typeDependency,
+} from '../schema/needed-objects.ts'
 import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../schema/object-users.ts'
 import type { Dependency, SchemaObject, TopicDefinition, ViewDefinition } from '../schema/objects.ts'
 import { busyFailure } from '../schema/pending-change.ts'
@@ -88,13 +96,10 @@ class Cascade {
   }
 
   run(): void {
-    const isTypeOrSequence = ({ oid }: Dependency): boolean =>
-      (this.#definitions.objectByOid(oid)?.kind ?? 'view') !== 'view'
     for (const gone of this.dropped) {
       for (const user of usersOf(this.#definitions, gone.oid)) this.#dropIfUsing(user, gone)
       const object = this.#definitions.objectByOid(gone.oid)
       if (object?.kind === 'extension') this.#dropVectors(databaseOf(object.namespace))
-      if (!isTypeOrSequence(gone)) continue
       for (const table of tablesUsing(this.#definitions, gone.oid)) this.#strip(table, gone)
     }
   }
@@ -120,6 +125,11 @@ class Cascade {
       const dependency = { oid, column: column.id }
       if (next === undefined) this.dropped.push(dependency)
       else if (isRetyped(column, next)) {
+        const trigger = triggersOf(before).find((each) =>
+          includes(triggerDependencies(each, before), dependency),
+        )
+        if (trigger !== undefined)
+          throw new SqlFailure('USED_BY_TRIGGER', [trigger.name, before.name, column.name])
         for (const user of usersOf(this.#definitions, oid).filter((each) => uses(each, dependency))) {
           if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, column.name])
           if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), column.name])
@@ -158,11 +168,18 @@ class Cascade {
     this.#objects.set(topic.oid, { oid: topic.oid, after: { ...topic, sources } })
   }
 
-  /** Removes the columns, defaults, checks and indexes of a table that need a dropped type or sequence. */
+  /** Removes the columns, defaults, checks, indexes and triggers of a table that need what is dropped. */
   #strip(table: TableDefinition, gone: Dependency): void {
     const replacement = this.#tables.get(table.id)
     const current = replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
     if (current === null || !neededBy(current).has(gone.oid)) return
+    const triggers = triggersOf(current).filter((trigger) => {
+      const isLost = includes(triggerDependencies(trigger, table), gone)
+      if (isLost) this.#blame(`trigger ${trigger.name} on table ${table.name}`, gone)
+      return !isLost
+    })
+    // Only triggers depend on single columns.
+    if (gone.column !== 0 && triggers.length === triggersOf(current).length) return
     if (current.pending !== undefined) throw busyFailure(table)
     const needs = (stored: StoredExpression | null | undefined): boolean => oidsIn(stored).includes(gone.oid)
     const blame = <T>(what: string, result: T): T => {
@@ -175,7 +192,7 @@ class Cascade {
     for (const { id, name } of lost)
       blame(`column ${name}`, this.dropped.push({ oid: table.oid ?? 0, column: id }))
     const stripped: TableDefinition = {
-      ...current,
+      ...withTriggers(current, triggers),
       columns: current.columns.map((column) =>
         needs(column.default) && !lost.includes(column)
           ? blame(`default value for column ${column.name}`, { ...column, default: null })

@@ -26,6 +26,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../schema/definition.ts'
+import type { GatewayExpression } from '../schema/definition-parts.ts'
 import { vectorExtension } from '../schema/extensions.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
 import { withStandardSigns } from '../types/postgres/interval-input.ts'
@@ -154,23 +155,31 @@ export function currentSource(
 ): string {
   const { source, references, expression, values } = stored
   const printer = new DdlPrinter(definitions, 'postgres')
-  if (source !== undefined && references !== undefined) {
-    const byToken = new Map(references.map((reference) => [reference.at, reference]))
-    const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
-    return replaceTokens(source, (at, tokens) => {
-      const { column, oid, type } = byToken.get(at) ?? {}
-      if (column !== undefined) return names.get(column)
-      if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
-      const object = definitions.objectByOid(oid ?? 0)
-      if (object === null) return undefined
-      return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
-    })
-  }
+  if (source !== undefined && references !== undefined)
+    return withCurrentNames({ source, references }, table, definitions)
   if (source !== undefined && isUpToDate(source, stored, table)) return source
   const value = expression.kind === 'value' ? (values[expression.index] ?? null) : null
   const text = value === null ? '' : postgresText(value, expression.type, 'UTC')
   // A number needs no cast to be the default of a numeric column.
   return /^-?\d+(\.\d+)?$/.test(text) && typeof value !== 'string' ? text : printer.expression(stored, table)
+}
+
+export function withCurrentNames(
+  { source, references }: Pick<GatewayExpression, 'source' | 'references'>,
+  table: TableDefinition,
+  definitions: Definitions,
+): string {
+  const printer = new DdlPrinter(definitions, 'postgres')
+  const byToken = new Map(references.map((reference) => [reference.at, reference]))
+  const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
+  return replaceTokens(source, (at, tokens) => {
+    const { column, oid, type } = byToken.get(at) ?? {}
+    if (column !== undefined) return names.get(column)
+    if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
+    const object = definitions.objectByOid(oid ?? 0) ?? definitions.tableByOid(oid ?? 0)
+    if (object === null) return undefined
+    return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
+  })
 }
 
 /** Cluster version 12 stored no references. Its text serves if it names only columns, and they still have the names. */

@@ -32,6 +32,7 @@ import { tableErrors } from './subjects/tables.ts'
 import { timeErrors } from './subjects/times.ts'
 import { topicErrors } from './subjects/topics.ts'
 import { transactionErrors } from './subjects/transactions.ts'
+import { triggerDefinitionErrors } from './subjects/trigger-definitions.ts'
 import { typeErrors } from './subjects/types.ts'
 import { vectorErrors } from './subjects/vectors.ts'
 import { viewErrors } from './subjects/views.ts'
@@ -57,6 +58,7 @@ const forms = {
   ...namespaceErrors,
   ...objectErrors,
   ...viewErrors,
+  ...triggerDefinitionErrors,
   ...sequenceErrors,
   ...migrationErrors,
   ...transactionErrors,

@@ -19,6 +19,7 @@ export interface CatalogLookup {
   expressionText(tree: string, isPretty: boolean): string | null
   /** The whole definition, or only a key if `key` is not 0. */
   indexText(oid: number, key: number, isPretty: boolean): string | null
+  triggerText(oid: number, isPretty: boolean): string | null
   constraintText(oid: number, isPretty: boolean): string | null
   viewText(oid: number, isPretty: boolean): string | null
   /** An estimate in bytes. */

@@ -19,13 +19,14 @@ import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
+import { parseTriggerMode } from './triggers.ts'
 import { parseCollation, parseType } from './types.ts'
 
-/** P26: storage options, and actions that ask for what is already so. DISABLE TRIGGER ALL would affect foreign keys. */
+/** P26: storage options, and actions that ask for what is already so. */
 const WITHOUT_EFFECT = [
   ...['without oids', 'without cluster', 'logged', 'unlogged'].map((words) => `set ${words}`),
   ...['default', 'full', 'nothing'].map((word) => `replica identity ${word}`),
-  ...['enable trigger all', 'enable trigger user', 'disable trigger user', 'disable row level security'],
+  'disable row level security',
 ]
 
 /** Called after ALTER. */
@@ -44,6 +45,8 @@ export function parseAlterTable(reader: TokenReader, at: number): StatementSynta
 function parseChange(reader: TokenReader): TableChange {
   const { at, word } = reader
   if (reader.dialect === 'postgres' && takeWithoutEffect(reader)) return { kind: 'no effect', at }
+  const mode = reader.dialect === 'postgres' ? parseTriggerMode(reader) : null
+  if (mode !== null) return mode
   reader.advance()
   switch (word) {
     case 'add':

@@ -10,6 +10,7 @@ import type { StatementSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
+import { parseTriggerName } from './triggers.ts'
 
 /** The values of each option of CREATE DATABASE that describe what every database is. */
 const C_LOCALE = /^(c|posix|c\.utf-?8|default)$/i
@@ -30,15 +31,7 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
 export const BUILT_IN_EXTENSIONS: readonly string[] = ['uuid-ossp', 'plpgsql', 'pg_stat_statements']
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
-const ABSENT_KINDS = [
-  'trigger',
-  'policy',
-  'rule',
-
-  'aggregate',
-  'statistics',
-  'publication',
-]
+const ABSENT_KINDS = ['policy', 'rule', 'aggregate', 'statistics', 'publication']
 const OWNED = ['table', 'view', 'schema', 'database']
 
 /** Returns null if another statement follows. */
@@ -168,6 +161,10 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'procedure':
     case 'routine':
       return parseRoutineName(reader, kind)
+    case 'trigger': {
+      const { name: part, table: name } = parseTriggerName(reader)
+      return { kind, name, part }
+    }
     case 'column':
       return parseColumnName(reader)
     case 'constraint': {

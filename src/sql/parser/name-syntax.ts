@@ -4,11 +4,11 @@ import type { QualifiedName } from '../names/object-name.ts'
 import type { Name, Positioned, QuerySyntax } from './query-syntax.ts'
 import type { RoutineName } from './routine-syntax.ts'
 
-/** The object of COMMENT ON or OWNER TO. For a column or constraint, `name` is that of its table. */
+/** The object of COMMENT ON or OWNER TO. For a column, constraint or trigger, `name` is that of its table. */
 export type ObjectName =
   | RoutineName
   | { readonly kind: 'table' | 'view' | 'index' | 'sequence' | 'type'; readonly name: QualifiedName }
-  | { readonly kind: 'column' | 'constraint'; readonly name: QualifiedName; readonly part: Name }
+  | { readonly kind: 'column' | 'constraint' | 'trigger'; readonly name: QualifiedName; readonly part: Name }
   | { readonly kind: 'schema' | 'database' | 'extension'; readonly name: Name }
 
 export interface CreateViewSyntax extends Positioned {

@@ -31,6 +31,7 @@ import type { ExplainOptions, StatementSyntax } from './syntax.ts'
 import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseTopicStatement } from './topics.ts'
+import { parseTriggerStatement } from './triggers.ts'
 import { parseUnsupported } from './unsupported.ts'
 import { parseViewStatement } from './views.ts'
 import { depthOfSyntax } from './walk.ts'
@@ -110,6 +111,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
         parseViewStatement(reader) ??
         parseConsumerStatement(reader) ??
         parseTopicStatement(reader) ??
+        parseTriggerStatement(reader) ??
         parseUnsupported(reader))) ??
     parseKnown(reader)
   if (!reader.isEnd()) reader.fail()

@@ -4,7 +4,7 @@
  */
 
 import type { QualifiedName } from '../names/object-name.ts'
-import type { KeyTiming, VectorMetric } from '../schema/definition-parts.ts'
+import type { KeyTiming, TriggerEvent, TriggerMode, VectorMetric } from '../schema/definition-parts.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
@@ -144,6 +144,21 @@ export interface TableContents {
   readonly hasData: boolean
 }
 
+export interface CreateTriggerSyntax extends Positioned {
+  readonly kind: 'create trigger'
+  readonly isReplace: boolean
+  readonly name: Name
+  readonly table: QualifiedName
+  readonly timing: 'before' | 'after'
+  readonly level: 'row' | 'statement'
+  readonly events: readonly TriggerEvent[]
+  /** UPDATE OF. */
+  readonly columns: readonly Name[]
+  readonly condition: WrittenExpression | null
+  readonly routine: QualifiedName
+  readonly args: readonly string[]
+}
+
 export type TableChange = Positioned &
   (
     | { readonly kind: 'add column'; readonly column: ColumnSyntax; readonly ifNotExists: boolean }
@@ -195,6 +210,8 @@ export type TableChange = Positioned &
       }
     /** KalamDB's CREATE INDEX column USING metric. DROP INDEX column has no metric. */
     | { readonly kind: 'vector index'; readonly column: Name; readonly metric: VectorMetric | null }
+    /** ENABLE and DISABLE TRIGGER. */
+    | { readonly kind: 'trigger mode'; readonly target: Name | 'all' | 'user'; readonly mode: TriggerMode }
     /** P26: OWNER TO and storage options. */
     | { readonly kind: 'no effect' }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */
@@ -230,6 +247,19 @@ export type StatementSyntax = Positioned &
     | NameStatementSyntax
     | RoutineStatementSyntax
     | TopicStatementSyntax
+    | CreateTriggerSyntax
+    | {
+        readonly kind: 'alter trigger'
+        readonly name: Name
+        readonly table: QualifiedName
+        readonly to: Name
+      }
+    | {
+        readonly kind: 'drop trigger'
+        readonly name: Name
+        readonly table: QualifiedName
+        readonly ifExists: boolean
+      }
     | {
         readonly kind: 'drop table'
         readonly tableKind: CreateTableSyntax['tableKind']

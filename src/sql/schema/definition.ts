@@ -145,11 +145,9 @@ export interface ForeignKeyDefinition extends Numbered {
 }
 
 /** F1. Replicas store it, and only the gateway node fires it. From cluster version 17 on. */
-export interface TriggerDefinition {
-  readonly oid: number
+export interface TriggerDefinition extends Omit<Numbered, 'dialect'> {
   /** Unique in its table. */
   readonly name: string
-  readonly comment?: string
   readonly timing: 'before' | 'after'
   readonly level: 'row' | 'statement'
   /** In the order of TRIGGER_EVENTS. */
@@ -366,4 +364,10 @@ export function liveColumns({ columns }: TableDefinition): readonly ColumnDefini
 /** The definition after TRUNCATE: no entries of dropped indexes are left to remove. */
 export function emptied(table: TableDefinition): TableDefinition {
   return { ...table, indexes: table.indexes.filter(({ state }) => state !== 'dropped') }
+}
+
+/** The old and new forms of the triggers that a planned change affects. Planning copies only those. */
+export function changedTriggers(before: TableDefinition, after: TableDefinition): TriggerDefinition[] {
+  const [old, next] = [triggersOf(before), triggersOf(after)]
+  return [...old.filter((each) => !next.includes(each)), ...next.filter((each) => !old.includes(each))]
 }

@@ -7,7 +7,10 @@ import {
   liveColumns,
   type StoredExpression,
   type TableDefinition,
+  type TriggerDefinition,
+  triggersOf,
 } from './definition.ts'
+import type { Dependency } from './definition-parts.ts'
 
 export function oidsIn(stored: StoredExpression | null | undefined): readonly number[] {
   return stored?.dependsOn?.map(({ oid }) => oid) ?? []
@@ -21,9 +24,21 @@ export function expressionsOf({
   return state === 'dropped' ? [] : [predicate, ...keys.map(({ expression }) => expression)]
 }
 
+/** Its function, the columns of UPDATE OF, and what its condition uses. */
+export function triggerDependencies(
+  { routine, columns, condition }: TriggerDefinition,
+  { oid = 0 }: TableDefinition,
+): readonly Dependency[] {
+  return [
+    { oid: routine, column: 0 },
+    ...columns.map((column) => ({ oid, column })),
+    ...(condition?.dependsOn ?? []),
+  ]
+}
+
 const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
 
-/** The types and sequences that a table or its pending change uses. */
+/** The objects that a table or its pending change uses. A trigger that names columns uses the table itself. */
 export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const known = neededByTable.get(table)
   if (known !== undefined) return known
@@ -35,6 +50,7 @@ export function neededBy(table: TableDefinition): ReadonlySet<number> {
     ]),
     ...table.checks.flatMap(({ condition }) => oidsIn(condition)),
     ...table.indexes.flatMap(expressionsOf).flatMap(oidsIn),
+    ...triggersOf(table).flatMap((trigger) => triggerDependencies(trigger, table).map(({ oid }) => oid)),
     ...(table.pending === undefined ? [] : neededBy(table.pending)),
   ])
   needed.delete(0)

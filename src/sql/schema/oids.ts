@@ -1,6 +1,12 @@
 /** OIDs (P3): which numbers a definition occupies, and how a table gets those that it lacks. */
 
-import { foreignKeysOf, type TableDefinition, withForeignKeys } from './definition.ts'
+import {
+  foreignKeysOf,
+  type TableDefinition,
+  triggersOf,
+  withForeignKeys,
+  withTriggers,
+} from './definition.ts'
 import type { SchemaObject } from './objects.ts'
 
 /** As in PostgreSQL, lower OIDs belong to built-in objects. */
@@ -51,7 +57,8 @@ export function withOids(
     oid: key.oid ?? take(1),
     parent: key.parent || oid,
   }))
-  const numbered = withForeignKeys({ ...table, oid, indexes, checks }, keys)
+  const triggers = triggersOf(table).map((trigger) => ({ ...trigger, oid: trigger.oid ?? take(1) }))
+  const numbered = withTriggers(withForeignKeys({ ...table, oid, indexes, checks }, keys), triggers)
   return table.pending === undefined
     ? numbered
     : { ...numbered, pending: withOids(table.pending, numbered, take) }

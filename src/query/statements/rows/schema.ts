@@ -13,10 +13,11 @@ import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'
 import { dropTable, truncate } from '../../schema/tables.ts'
+import { alterTrigger, createTrigger, dropTrigger } from '../../schema/triggers.ts'
 import { alterView, createView, dropView } from '../../schema/views.ts'
 import { alterTopic, clearTopic, createTopic, dropTopic } from '../../topic-statements/topic-ddl.ts'
 import { BY_NAME } from '../audit-notes.ts'
-import type { StatementRows } from '../spec.ts'
+import type { StatementRows, StatementSpec } from '../spec.ts'
 import {
   alterSequenceUses,
   alterTableUses,
@@ -26,6 +27,13 @@ import {
 } from './schema-uses.ts'
 
 const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
+
+const TRIGGER: Omit<StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>, 'run'> = {
+  role: ['service', 'change triggers'],
+  changes: 'schema',
+  audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
+  uses: ({ table }) => [{ name: table, use: 'alter' }],
+}
 
 export const SCHEMA_ROWS = {
   // TEMPLATE relies on this role, which may read every shared table.
@@ -118,6 +126,10 @@ export const SCHEMA_ROWS = {
     audit: { targets: ({ indexes }) => indexes },
     run: dropIndex,
   },
+
+  'create trigger': { ...TRIGGER, run: createTrigger },
+  'alter trigger': { ...TRIGGER, run: alterTrigger },
+  'drop trigger': { ...TRIGGER, run: dropTrigger },
 
   'create view': {
     role: ['service', 'create views'],

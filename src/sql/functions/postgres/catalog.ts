@@ -248,6 +248,12 @@ export const catalogSet: FunctionSet = {
       'oid [boolean] -> text',
       (lookup, [oid, isPretty = false]) => lookup.constraintText(oid, isPretty),
     ),
+    catalogFunction<[number, boolean?]>(
+      2200,
+      'pg_get_triggerdef',
+      'oid [boolean] -> text',
+      (lookup, [oid, isPretty = false]) => lookup.triggerText(oid, isPretty),
+    ),
     // The only rules are those of views, and have their OIDs.
     catalogFunction<[number, boolean?]>(
       3480,
@@ -273,7 +279,6 @@ export const catalogSet: FunctionSet = {
       lookup.nameOf('regclass', oid) === null ? null : false,
     ),
     absent(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text'),
-    absent(2200, 'pg_get_triggerdef', 'oid [boolean] -> text'),
     absent(
       2201,
       'pg_get_functiondef,pg_get_function_result,pg_get_function_arguments,pg_get_function_identity_arguments',

@@ -1,0 +1,67 @@
+/** CREATE, ALTER and DROP TRIGGER. */
+
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
+import { ROUTINES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, ddlContext, nextVersion, replaced } from './change-schema.ts'
+import { confirmUnchanged } from './objects.ts'
+
+export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement, done) => {
+  if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
+  const author = isAtLeast(call.actor.role, 'dba') ? ROOT_AUTHOR : SERVICE_AUTHOR
+  changeTriggers(host, call, statement, 'created', done, (table) =>
+    withCreatedTrigger(table, statement, author, ddlContext(host, call, table)),
+  )
+}
+
+export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement, done) =>
+  changeTriggers(host, call, statement, 'renamed', done, (table) => {
+    const trigger = triggerNamed(table, statement.name)
+    return withTrigger(table, trigger, { ...trigger, name: statement.to.text })
+  })
+
+export const dropTrigger: RunnerOf<'drop trigger'> = (host, call, statement, done) => {
+  const { name, table: wanted, ifExists } = statement
+  const found = lookUpRelation(call, wanted)
+  if (ifExists && (found === null || !isTable(found) || findTrigger(found, name) === undefined)) {
+    const missing = `${found === null ? '' : `trigger "${name.text}" for `}relation "${wanted.name}"`
+    return confirmUnchanged(host, call, `${missing} does not exist, skipping`, done)
+  }
+  changeTriggers(host, call, statement, 'dropped', done, (table) =>
+    withTrigger(table, triggerNamed(table, name)),
+  )
+}
+
+function changeTriggers(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'create trigger' | 'alter trigger' | 'drop trigger'>,
+  verb: string,
+  done: StatementCallback,
+  change: (table: TableDefinition) => TableDefinition,
+): void {
+  const { name, table: wanted } = statement
+  const found = findRelation(call, wanted)
+  if (!isTable(found)) {
+    if (statement.kind !== 'create trigger')
+      throw new SqlFailure('UNKNOWN_TRIGGER', [name.text, found.name], name.at)
+    if (found.kind === 'view' && statement.level === 'statement' && !statement.events.includes('truncate'))
+      throw new SqlFailure('NOT_SUPPORTED', ['a trigger on a view', 'views are read-only'], wanted.at)
+    throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
+  }
+  const table = tableOf(call, wanted)
+  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  changeSchema(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, done, () =>
+    done(messageResult(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)),
+  )
+}

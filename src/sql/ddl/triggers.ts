@@ -1,0 +1,113 @@
+/** Trigger DDL (F1): computes the definition of a table with a new, renamed, enabled or disabled trigger. */
+
+import { limits } from '../../protocol/limits.ts'
+import { defineTriggerCondition } from '../binder/trigger-condition.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { Name } from '../parser/query-syntax.ts'
+import type { CreateTriggerSyntax, TableChange } from '../parser/syntax.ts'
+import {
+  type Definitions,
+  foreignKeysOf,
+  type TableDefinition,
+  type TriggerDefinition,
+  triggersOf,
+  withTriggers,
+} from '../schema/definition.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
+import type { NameResolution } from '../schema/resolver.ts'
+import { PSEUDO_TYPES } from '../schema/routine-signature.ts'
+import { inputKey, lookUpRoutines } from '../schema/routines.ts'
+import { columnNamed } from './columns.ts'
+import type { TableDdlContext } from './constraints.ts'
+
+/** PostgreSQL's own trigger functions, which are written in C. */
+const BUILT_IN_FUNCTION = /^(suppress_redundant_updates_trigger|tsvector_update_trigger(_column)?)$/
+
+export function findTrigger(table: TableDefinition, { text }: Name): TriggerDefinition | undefined {
+  return triggersOf(table).find(({ name }) => name === text)
+}
+
+/** Throws SqlFailure if there is none. */
+export function triggerNamed(table: TableDefinition, name: Name): TriggerDefinition {
+  const found = findTrigger(table, name)
+  if (found !== undefined) return found
+  throw new SqlFailure('UNKNOWN_TRIGGER', [name.text, table.name], name.at)
+}
+
+/** Puts `trigger` in the place of `old`. Either may be absent. Throws SqlFailure. */
+export function withTrigger(
+  table: TableDefinition,
+  old: TriggerDefinition | undefined,
+  trigger?: TriggerDefinition,
+): TableDefinition {
+  const others = triggersOf(table).filter((each) => each !== old)
+  if (trigger === undefined) return withTriggers(table, others)
+  if (others.some(({ name }) => name === trigger.name))
+    throw new SqlFailure('TRIGGER_EXISTS', [trigger.name, table.name])
+  if (others.length >= limits.sqlTriggers)
+    throw new SqlFailure('SCHEMA_LIMIT', ['triggers on a table', `${limits.sqlTriggers}`, 'sqlTriggers'])
+  return withTriggers(
+    table,
+    [...others, trigger].sort((a, b) => Buffer.from(a.name).compare(Buffer.from(b.name))),
+  )
+}
+
+/** A replaced trigger keeps its OID and its comment, and is enabled again. Throws SqlFailure. */
+export function withCreatedTrigger(
+  table: TableDefinition,
+  statement: CreateTriggerSyntax,
+  author: number,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { name, timing, level, events, args, condition: written, at } = statement
+  if (level === 'row' && events.includes('truncate'))
+    throw new SqlFailure('NOT_SUPPORTED', ['a TRUNCATE trigger FOR EACH ROW', 'use FOR EACH STATEMENT'], at)
+  if (args.reduce((sum, arg) => sum + arg.length + 1, written?.text.length ?? 0) > limits.sqlTriggerLength)
+    throw new SqlFailure(
+      'SCHEMA_LIMIT',
+      ['characters in a trigger', `${limits.sqlTriggerLength}`, 'sqlTriggerLength'],
+      at,
+    )
+  const condition = written && defineTriggerCondition(statement, written, table, ddl.definitions, ddl)
+  const routine = triggerFunction({ ...ddl, environment: ddl.inputs.environment }, statement.routine).oid
+  const columns: number[] = []
+  for (const column of statement.columns) {
+    const { id } = columnNamed(table.columns, column, 'postgres')
+    if (columns.includes(id)) throw new SqlFailure('SAME_COLUMN', [column.text], column.at)
+    columns.push(id)
+  }
+  const old = statement.isReplace ? findTrigger(table, name) : undefined
+  const { condition: _old, ...kept }: Partial<TriggerDefinition> = old ?? {}
+  const own = { name: name.text, timing, level, events, columns, routine, args, author }
+  return withTrigger(table, old, { ...kept, ...own, ...(condition && { condition }), mode: 'origin' })
+}
+
+function triggerFunction(resolution: NameResolution, name: QualifiedName): RoutineDefinition {
+  const shown = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
+  if (name.namespace === 'pg_temp')
+    throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a trigger', ''], name.at)
+  const found = lookUpRoutines(resolution, name).find((routine) => inputKey(routine) === '')
+  if (found?.typeOid === PSEUDO_TYPES.trigger) return found
+  if (found !== undefined)
+    throw new SqlFailure('INVALID_DEFINITION', [`function ${shown} must return type trigger`], name.at)
+  if (BUILT_IN_FUNCTION.test(name.name))
+    throw new SqlFailure('NOT_SUPPORTED', [`the function ${shown}()`, 'write it in PL/pgSQL'], name.at)
+  throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${shown}()`], name.at)
+}
+
+/** F7: PostgreSQL enforces foreign keys with triggers, so ALL concerns them too. Throws SqlFailure. */
+export function withTriggerMode(
+  table: TableDefinition,
+  { target, mode }: Extract<TableChange, { readonly kind: 'trigger mode' }>,
+  definitions: Definitions,
+): TableDefinition {
+  const chosen = typeof target === 'string' ? triggersOf(table) : [triggerNamed(table, target)]
+  const triggers = triggersOf(table).map((each) =>
+    chosen.includes(each) && each.mode !== mode ? { ...each, mode } : each,
+  )
+  if (target !== 'all') return withTriggers(table, triggers)
+  const { defersKeys: _old, ...rest } = withTriggers(table, triggers)
+  const hasKeys = foreignKeysOf(table).length + definitions.tablesReferencing(table.oid ?? 0).length > 0
+  return mode === 'disabled' && hasKeys ? { ...rest, defersKeys: true } : rest
+}

@@ -1,0 +1,14 @@
+/** Errors of the statements that define triggers. */
+
+import type { SqlErrorSpecs } from '../error-spec.ts'
+
+export const triggerDefinitionErrors = {
+  TRIGGER_EXISTS: { number: 2600, state: '42710', text: 'trigger "{0}" for relation "{1}" already exists' },
+  UNKNOWN_TRIGGER: { number: 2601, state: '42704', text: 'trigger "{0}" for table "{1}" does not exist' },
+  USED_BY_TRIGGER: {
+    number: 2602,
+    state: '0A000',
+    text: 'cannot alter type of a column used in a trigger definition',
+    fields: { detail: 'trigger {0} on table {1} depends on column "{2}"' },
+  },
+} as const satisfies SqlErrorSpecs

@@ -1,0 +1,127 @@
+/** Grammar of CREATE, ALTER and DROP TRIGGER, which the `postgres` dialect adds. */
+
+import type { QualifiedName } from '../names/object-name.ts'
+import { TRIGGER_EVENTS, type TriggerEvent } from '../schema/definition-parts.ts'
+import { parseWritten } from './indexes.ts'
+import { INTEGER, NUMBER, TEXT } from './lexer.ts'
+import type { Name } from './query-syntax.ts'
+import type { CreateTriggerSyntax, StatementSyntax, TableChange } from './syntax.ts'
+import { parseCascade } from './tables.ts'
+import type { TokenReader } from './token-reader.ts'
+
+/** Returns null if another statement follows. */
+export function parseTriggerStatement(reader: TokenReader): StatementSyntax | null {
+  const { at } = reader
+  if (reader.dialect !== 'postgres') return null
+  const isReplace = reader.takeAll('create or replace trigger')
+  if (isReplace || reader.takeAll('create trigger')) return parseCreateTrigger(reader, isReplace, at)
+  if (reader.takeAll('alter trigger')) {
+    const target = parseTriggerName(reader)
+    if (reader.is('depends') || reader.is('no')) reader.unsupported('ALTER TRIGGER … DEPENDS ON EXTENSION')
+    reader.expect('rename')
+    reader.expect('to')
+    return { kind: 'alter trigger', ...target, to: reader.name('a trigger name'), at }
+  }
+  if (!reader.takeAll('drop trigger')) return null
+  const ifExists = reader.takeAll('if exists')
+  const target = parseTriggerName(reader)
+  // Nothing can depend on a trigger.
+  parseCascade(reader)
+  return { kind: 'drop trigger', ...target, ifExists, at }
+}
+
+/** name ON table */
+export function parseTriggerName(reader: TokenReader): {
+  readonly name: Name
+  readonly table: QualifiedName
+} {
+  const name = reader.name('a trigger name')
+  reader.expect('on')
+  return { name, table: reader.qualified() }
+}
+
+const MODES = [
+  ['disable', 'disabled'],
+  ['enable', 'origin'],
+  ['enable replica', 'replica'],
+  ['enable always', 'always'],
+] as const
+
+/** The actions ENABLE and DISABLE TRIGGER of ALTER TABLE. Returns null if another action follows. */
+export function parseTriggerMode(reader: TokenReader): TableChange | null {
+  const { at } = reader
+  const [, mode] = MODES.find(([words]) => reader.takeAll(`${words} trigger`)) ?? []
+  if (mode === undefined) return null
+  const groups = mode === 'origin' || mode === 'disabled' ? (['all', 'user'] as const) : []
+  const target = groups.find((word) => reader.take(word)) ?? reader.name('a trigger name')
+  return { kind: 'trigger mode', target, mode, at }
+}
+
+function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number): CreateTriggerSyntax {
+  const name = reader.name('a trigger name')
+  if (reader.is('instead')) reader.unsupported('an INSTEAD OF trigger', 'write to the tables of the view')
+  const timing = reader.expectOne(['before', 'after']) as 'before' | 'after'
+  const events = parseEvents(reader)
+  reader.expect('on')
+  const table = reader.qualified()
+  if (reader.is('referencing')) reader.unsupported('a transition table', 'use a trigger FOR EACH ROW')
+  const hasLevel = reader.takeAll('for each') || reader.take('for')
+  const level = hasLevel && reader.expectOne(['row', 'statement']) === 'row' ? 'row' : 'statement'
+  let condition: CreateTriggerSyntax['condition'] = null
+  if (reader.take('when')) {
+    reader.expect('(')
+    condition = parseWritten(reader)
+    reader.expect(')')
+  }
+  reader.expect('execute')
+  reader.expectOne(['function', 'procedure'])
+  const routine = reader.qualified('a function name')
+  const args = parseArguments(reader)
+  return {
+    kind: 'create trigger',
+    isReplace,
+    name,
+    timing,
+    ...events,
+    table,
+    level,
+    condition,
+    routine,
+    args,
+    at,
+  }
+}
+
+function parseEvents(reader: TokenReader): Pick<CreateTriggerSyntax, 'events' | 'columns'> {
+  const written = new Set<string>()
+  const columns: Name[] = []
+  do {
+    if (written.has(reader.word)) reader.fail('duplicate trigger events specified')
+    const event = reader.expectOne(TRIGGER_EVENTS) as TriggerEvent
+    written.add(event)
+    if (event !== 'update' || !reader.take('of')) continue
+    do columns.push(reader.name('a column name'))
+    while (reader.take(','))
+  } while (reader.take('or'))
+  return { events: TRIGGER_EVENTS.filter((event) => written.has(event)), columns }
+}
+
+function parseArguments(reader: TokenReader): string[] {
+  const args: string[] = []
+  reader.expect('(')
+  if (reader.take(')')) return args
+  do args.push(parseArgument(reader))
+  while (reader.take(','))
+  reader.expect(')')
+  return args
+}
+
+/** Numbers and names become strings. */
+function parseArgument(reader: TokenReader): string {
+  const { kind, at } = reader
+  if (kind === TEXT) return reader.quoted()
+  if (kind !== INTEGER && kind !== NUMBER) return reader.anyName('a string').text
+  const text = reader.tokens.slice(at)
+  reader.advance()
+  return kind === INTEGER && Number(text) < 2 ** 31 ? `${Number(text)}` : text
+}
