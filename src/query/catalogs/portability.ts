@@ -51,7 +51,7 @@ export function isPortable(stored: StoredExpression): boolean {
 }
 
 function isDump(session: SessionState): boolean {
-  return session.setting('application_name') === 'pg_dump'
+  return session.applicationName === 'pg_dump'
 }
 
 /** pg_dump takes every schema with this prefix for a system schema, and skips it. Only `classic` allows the prefix. */

@@ -70,6 +70,8 @@ export interface SavedSettings {
 interface CommonSettings {
   readonly values: SettingValues
   readonly defaults: SettingValues
+  readonly applicationName: string
+  readonly logFromMs: number | undefined
   readonly timeZone: string
   readonly intervalStyle: IntervalStyle
   readonly statementTimeoutMs: number
@@ -148,6 +150,10 @@ export class SessionState implements GatewaySession {
     return this.#common.intervalStyle
   }
 
+  get applicationName(): string {
+    return this.#common.applicationName
+  }
+
   get timeZone(): string {
     return this.#common.timeZone
   }
@@ -164,7 +170,7 @@ export class SessionState implements GatewaySession {
 
   /** log_min_duration_statement; -1 if nothing is logged. */
   get logFromMs(): number {
-    return Number(this.#values.get(LOG_MIN_DURATION) ?? this.#node.logFromMs)
+    return this.#common.logFromMs ?? this.#node.logFromMs
   }
 
   get isReadOnly(): boolean {
@@ -385,6 +391,8 @@ function commonSettings(values: SettingValues, defaults: SettingValues): CommonS
   return {
     values,
     defaults,
+    applicationName: values.get('application_name') ?? '',
+    logFromMs: values.has(LOG_MIN_DURATION) ? Number(values.get(LOG_MIN_DURATION)) : undefined,
     timeZone: values.get('timezone') ?? 'UTC',
     intervalStyle: (values.get('intervalstyle') ?? 'postgres') as IntervalStyle,
     idleSessionTimeoutMs: Number(values.get('idle_session_timeout') ?? 0),

@@ -5,25 +5,37 @@ import type { SessionClock, TextSettings } from '../../sql/types/postgres/text-s
 import type { QueryHost } from '../host.ts'
 import type { SessionState } from './session-state.ts'
 
-export function textSettingsOf({
-  session,
-  host,
-}: {
+interface HostedSession {
   readonly session: SessionState
   readonly host: QueryHost
-}): TextSettings {
-  const readClock: SessionClock['readClock'] = () => {
-    const logTimeMs = session.transactionMs ?? host.hosts.transactionTimeMs(session.principal)
-    const micros = host.hosts.meta.group.state.wallTime.toWall(Math.floor(logTimeMs)) * 1000
-    return { micros, timeZone: session.timeZone }
+}
+
+export function textSettingsOf(owner: HostedSession): TextSettings {
+  return new SessionTextSettings(owner)
+}
+
+/** Every parameter and result reads these. V8 keeps an object literal with getters as a slow dictionary. */
+class SessionTextSettings implements TextSettings, SessionClock {
+  readonly clock: SessionClock = this
+  readonly #session: SessionState
+  readonly #hosts: QueryHost['hosts']
+
+  constructor({ session, host }: HostedSession) {
+    this.#session = session
+    this.#hosts = host.hosts
   }
-  return {
-    get timeZone(): string {
-      return session.timeZone
-    },
-    get intervalStyle(): IntervalStyle {
-      return session.intervalStyle
-    },
-    clock: { readClock },
+
+  get timeZone(): string {
+    return this.#session.timeZone
+  }
+
+  get intervalStyle(): IntervalStyle {
+    return this.#session.intervalStyle
+  }
+
+  readClock(): ReturnType<SessionClock['readClock']> {
+    const { transactionMs, principal, timeZone } = this.#session
+    const logTimeMs = transactionMs ?? this.#hosts.transactionTimeMs(principal)
+    return { micros: this.#hosts.meta.group.state.wallTime.toWall(Math.floor(logTimeMs)) * 1000, timeZone }
   }
 }

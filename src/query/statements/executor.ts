@@ -269,7 +269,7 @@ export class StatementExecutor implements SessionExecutor {
 
   /** The time of a nested statement belongs to the one that contains it. */
   #measured(statements: readonly ParsedStatement[], end: StepCallback): StepCallback {
-    return this.#outer === null ? measure(this.#host, this, statements, end) : end
+    return this.#outer === null ? measure(this.#host, this, this.#scope.client, statements, end) : end
   }
 
   /** Runs one statement of the current step, in `session.transaction` if that is open. */

@@ -3,7 +3,7 @@
 import type { Actor } from '../../api/actor.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { StatementIdentity } from '../../api/statement-statistics.ts'
-import type { Dialect } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../../sql/environment.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { normalizeSql } from '../../sql/parser/redact.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
@@ -29,6 +29,7 @@ const normalized = new WeakMap<StatementSyntax, NormalizedStatement>()
 export function measure(
   { clock, backends }: QueryHost,
   executor: SessionExecutor & { readonly actor: Actor | null },
+  { dialect = 'classic', database: chosen = DEFAULT_DATABASE }: DialectChoice,
   statements: readonly ParsedStatement[],
   done: StepCallback,
 ): StepCallback {
@@ -38,8 +39,7 @@ export function measure(
   return (outcome) => {
     const { actor } = executor
     if (actor === null || (outcome.kind === 'error' && !isInterruption(outcome.error))) return done(outcome)
-    const { environment } = executor.resolution
-    const database = canonicalDatabase(environment.database)
+    const database = dialect === 'postgres' ? canonicalDatabase(chosen) : DEFAULT_DATABASE
     const { length } = statements
     // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
     const interrupted = outcome.kind === 'error' && !control.isDropped ? 1 : 0
@@ -49,11 +49,17 @@ export function measure(
     const { logFromMs } = session
     const results = outcome.kind === 'results' ? outcome.results : []
     for (let at = 0; at < length; at++) {
-      const { query, queryId } = normalize(statements[at] as ParsedStatement, environment.dialect)
+      const { query, queryId } = normalize(statements[at] as ParsedStatement, dialect)
       // The results of a command begin with that of BEGIN.
       const result = results[results.length > length ? at + 1 : at]
       const execution = {
-        identity: { owner: actor.owner, user: actor.user, database, queryId, query },
+        identity: {
+          owner: actor.owner,
+          user: actor.user,
+          database,
+          queryId,
+          query,
+        },
         counters: {
           calls: 1,
           interrupted,

@@ -29,7 +29,8 @@ export class FieldReader {
     this.#type = type
     this.#base = withoutModifiers(asPostgresType(type))
     this.#needsCast = !isSameType(this.#base, type)
-    this.#settings = { ...settings, isExplicit: false }
+    const { timeZone, intervalStyle, clock } = settings
+    this.#settings = { timeZone, intervalStyle, clock, isExplicit: false }
     this.#safeDigits = SAFE_DIGITS[type.kind] ?? 0
   }
 

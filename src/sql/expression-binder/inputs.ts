@@ -114,13 +114,22 @@ export function inputsOf(
   definitions: Definitions | null = null,
 ): StatementInputs {
   const { dialect } = environment
-  const all = literals.map((literal) => literalInput(literal, dialect))
-  for (const parameter of parameters) all.push(parameterInput(parameter, dialect))
+  const count = literals.length + parameters.length
+  const types = new Array<SqlType>(count)
+  const values = new Array<Value>(count)
+  for (let at = 0; at < count; at++) {
+    const { type, value } =
+      at < literals.length
+        ? literalInput(literals[at] as Literal, dialect)
+        : parameterInput(parameters[at - literals.length] as ParameterInput, dialect)
+    types[at] = type
+    values[at] = value
+  }
   return {
     environment,
     definitions,
-    types: all.map(({ type }) => type),
-    values: all.map(({ value }) => value),
+    types,
+    values,
     literals: literals.length,
     assumptions: [],
     bound: { nodes: 0, calls: 0, wholeRows: 0 },
@@ -232,15 +241,20 @@ function parameterInput(value: ParameterInput, dialect: Dialect): TypedValue {
     : { type: STRUCTURED, value: value.json }
 }
 
+const INT: SqlType = { kind: 'int' }
+const BIGINT: SqlType = { kind: 'bigint' }
+
 /** Picks the first type that fits: INT, BIGINT, and then numeric, or in classic DECIMAL or DOUBLE. */
 function numberInput(text: string, dialect: Dialect): TypedValue {
-  const size = Math.abs(Number(text))
+  const number = Number(text)
+  const size = Math.abs(number)
   if (/^-?\d{1,19}$/.test(text)) {
     // Most integers are small. Adding 0 turns -0 into 0.
-    if (size <= INT_MAX) return { type: { kind: 'int' }, value: Number(text) + 0 }
+    if (size <= INT_MAX) return { type: INT, value: number + 0 }
+    if (Number.isSafeInteger(number)) return { type: BIGINT, value: number }
     const value = BigInt(text)
     if (value <= BIGINT_MAX && value >= -BIGINT_MAX) {
-      return { type: { kind: 'bigint' }, value: integerOf(value) }
+      return { type: BIGINT, value: integerOf(value) }
     }
   }
   if (dialect === 'postgres') return { type: { kind: 'numeric' }, value: readNumeric(text) }

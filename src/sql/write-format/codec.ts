@@ -60,8 +60,11 @@ export interface ResultsSection {
   readonly queries: readonly (Buffer | null)[]
 }
 
+/** Every write takes this much of the buffer pool, which is slow to refill. */
+const USUAL_HEADER_BYTES = 64
+
 export function encodeHeader(header: WritePlanHeader): Buffer {
-  const writer = new ByteWriter()
+  const writer = new ByteWriter(Buffer.allocUnsafe(USUAL_HEADER_BYTES))
   const { owner, results } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
