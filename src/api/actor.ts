@@ -12,6 +12,8 @@ export interface Actor {
   readonly role: AccountRole
   /** The account's revision, which changes when its privileges do. */
   readonly revision: number
+  /** F26: it runs code whose author could not impersonate the account, so what is private to that is out of reach. */
+  readonly isConfined?: boolean
 }
 
 const ROOT: Actor = { user: 'root', owner: 'root', role: 'system', revision: 0 }

@@ -30,9 +30,20 @@ export function errorOfReservation(result: ExecuteResult): StatementError | null
   return isLost ? clusterError('NO_QUORUM') : error
 }
 
+/** Carries the error of a nested statement through the expressions and operators of the one that contains it. */
+export class NestedError extends Error {
+  readonly error: StatementError
+
+  constructor(error: StatementError) {
+    super(error.report?.message)
+    this.error = error
+  }
+}
+
 /** No SQL text may crash a node, even if it hits a bug: unexpected errors become INTERNAL. */
 export function errorOf(host: { readonly onBug: (error: Error) => void }, error: unknown): StatementError {
   if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
+  if (error instanceof NestedError) return error.error
   host.onBug(error as Error)
   return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not started', effect: 'none' }
 }

@@ -115,6 +115,8 @@ export type StatementError = (
   readonly effect?: RequestEffect
   /** Set if the error has ended a routine. It has the routine's line, and the SQLSTATE and fields of RAISE. */
   readonly report?: ErrorReport
+  /** False if the exception handlers of enclosing routines must not catch it. */
+  readonly isCatchable?: boolean
 }
 
 export function clusterError(code: ErrorCode, detail = ''): StatementError {

@@ -10,7 +10,7 @@
  */
 
 import type { Clock } from './clock.ts'
-import type { Slice } from './slice.ts'
+import { NO_TIME, type Slice } from './slice.ts'
 
 /** Leaves room for a garbage collection in the same iteration: together they stay below 5 ms. */
 const BUDGET_MS = 3
@@ -61,11 +61,17 @@ export class Scheduler {
   readonly #tasks: Record<Priority, Set<Task>> = { high: new Set(), normal: new Set(), low: new Set() }
   readonly #callbacks: (() => void)[] = []
   #isScheduled = false
+  #currentSlice = NO_TIME
   #endedMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: SchedulerClock) {
     this.#clock = clock
     this.#slice = new TimedSlice(clock)
+  }
+
+  /** The slice of the task that is running, for work that continues inside it. Outside a task there is no time. */
+  get currentSlice(): Slice {
+    return this.#currentSlice
   }
 
   /** Makes a task runnable, unless it already is. The task never runs within this call. */
@@ -114,7 +120,9 @@ export class Scheduler {
     for (const task of tasks) {
       tasks.delete(task)
       slice.begin(nowMs, tasks.size === 0 ? endMs : Math.min(endMs, nowMs + QUANTUM_MS))
+      this.#currentSlice = slice
       if (task.step(slice) === 'again') tasks.add(task)
+      this.#currentSlice = NO_TIME
       nowMs = this.#clock.monotonicMs()
       if (nowMs >= endMs || slice.isSpent) return
     }

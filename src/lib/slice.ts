@@ -10,6 +10,8 @@ export interface Slice {
   keep?(bytes: number): void
 }
 
+export const NO_TIME: Slice = { shouldContinue: () => false }
+
 /** Allows steps until they have reported this many bytes. */
 export class WeighedSlice implements Slice {
   #left: number

@@ -33,7 +33,12 @@ import {
   type TableDefinition,
   type TableKind,
 } from '../sql/schema/definition.ts'
-import { SERVICE_AUTHOR, type SequenceDefinition, type ViewDefinition } from '../sql/schema/objects.ts'
+import {
+  ROOT_AUTHOR,
+  SERVICE_AUTHOR,
+  type SequenceDefinition,
+  type ViewDefinition,
+} from '../sql/schema/objects.ts'
 import {
   lookUpIndex,
   lookUpPrimaryKey,
@@ -218,15 +223,26 @@ export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailur
   return failure.code === 'TABLE_NOT_FOUND' ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 
+/** F26: `actor` as it runs the code of `author`. `account` is the role of the session's account. */
+export function limitedByAuthor(author: number, actor: Actor, account: AccountRole): Actor {
+  if (author === ROOT_AUTHOR) return actor
+  const role = isAtLeast(actor.role, 'service') ? 'service' : actor.role
+  return { ...actor, role, isConfined: isAtLeast(account, 'dba') }
+}
+
 /** Authorizes a bound query or write. `start` is its source position. Throws SqlFailure. */
 export function authorizeUses(
-  { role }: Actor,
+  { role, isConfined }: Actor,
   { relations }: StatementUses,
   definitions: Definitions,
   start: number,
 ): void {
   if (isAtLeast(role, 'dba')) return
   for (const { relation, use, at } of relations) {
+    if (isConfined && isTable(relation) && isOwned(relation)) {
+      const what = `use an administrator's rows of '${relation.namespace}.${relation.name}' in the code of a service`
+      throw new SqlFailure('NOT_PERMITTED', [what], at)
+    }
     if (!isTable(relation)) authorizeObjectUse(role, definitions, relation, 'read', at)
     // P13: locking a row requires the privilege to write it.
     else if (use === 'lock') authorizeTableUse(role, relation, 'write to', start)

@@ -9,11 +9,14 @@ import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
 import type { EvalFrame } from '../sql/expression/expression.ts'
+import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { Name } from '../sql/parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import type { QueryPlan } from '../sql/planner/plan.ts'
+import type { ErrorReport } from '../sql/printer/error-report.ts'
 import type { Definitions, TableDefinition } from '../sql/schema/definition.ts'
+import type { RoutineDefinition } from '../sql/schema/objects.ts'
 import type { NameResolution } from '../sql/schema/resolver.ts'
 import type { CatalogView, QueryHost } from './host.ts'
 import type {
@@ -25,6 +28,7 @@ import type {
 } from './runtime/outcome.ts'
 import type { ResultType } from './runtime/result-type.ts'
 import type { RunControl } from './runtime/run-control.ts'
+import type { SharedSnapshot } from './scans/shared-snapshot.ts'
 import type { SessionState } from './session/session-state.ts'
 import type { Transaction } from './transactions/transaction.ts'
 
@@ -117,20 +121,58 @@ export type RunnerOf<K extends StatementKind, Services = never> = (
   ...services: [Services] extends [never] ? [] : [Services]
 ) => void
 
-/** The name and the privileges that a nested statement runs with. Its rows remain those of the session's account. */
-export type RunAs = Pick<Actor, 'user' | 'role'>
+/** How the statements of one call of a stored routine run. */
+export interface RoutineFrame {
+  readonly definition: RoutineDefinition
+  /** F26: its name and role may differ from those of the session's account, but its rows never do. */
+  readonly actor: Actor
+  readonly database: string
+  /** That of the calling statement. It is undefined if the routine may end the transaction of its session. */
+  readonly transaction: Transaction | null | undefined
+  /** F5: set in and below a routine that is not volatile, where nothing may write. */
+  readonly snapshot: SharedSnapshot | null
+  /** now() of the calling statement. */
+  readonly nowMs: number
+  /** The number of calls up to this one. */
+  readonly depth: number
+}
+
+/** F6: ends the session's transaction, and opens the next. `done` gets null on success. */
+export type EndTransaction = (
+  isCommit: boolean,
+  isChained: boolean,
+  done: (error: ErrorReport | null) => void,
+) => void
 
 /** What the layers below StatementExecutor see of it. */
 export interface SessionExecutor
   extends Pick<StatementCall, 'session' | 'control' | 'options' | 'isRequest'> {
   /** The current statement is neither nested nor one of several in its step. */
   readonly isWholeStep: boolean
+  /** The innermost stored routine that contains the current statement, if there is one. */
+  readonly routine: RoutineFrame | null
+  /** The open transaction that its statements belong to. */
+  readonly transaction: Transaction | null
+  /** Set while the current statement runs in a transaction of its own. */
+  ownTransaction: Transaction | null
+  /** Set while the current statement shares its snapshot with its routines. */
+  snapshot: SharedSnapshot | null
+  /** Null unless the current statement is a CALL or DO that may commit. */
+  endTransaction: EndTransaction | null
   /** What names mean now. */
   readonly resolution: NameResolution
   /** Throws SqlFailure if the actor may not use the objects that the statement's names mean in `resolution`. */
   authorizeNames(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
   /** An executor for one statement inside the current one. Throws SqlFailure if that is nested too deeply. */
-  nested(rows: SqlRequest['rows'], runAs?: RunAs): SessionExecutor
+  nested(rows: SqlRequest['rows']): SessionExecutor
+  /** The routines that the expressions and triggers of `call` invoke. */
+  routinesOf(call: StatementCall, nowMs: number): RoutineAccess
+  /** The executor for the body of such a routine. */
+  enter(routine: RoutineFrame): SessionExecutor
+  /** F6: undoes what the routines of the current statement have done to the session. Returns why it cannot, or null. */
+  restartRoutines(): SqlFailure | null
+  /** An authorized call of a statement, which is not run. Throws SqlFailure. */
+  callOf(parsed: ExecutableStatement): StatementCall
   /** Runs one statement, or all from BEGIN to the end of their transaction as one command. */
   execute(step: readonly ExecutableStatement[], done: StepCallback): void
   /** Gives an authorized call of the statement to `work`, and another after each 'again'. */

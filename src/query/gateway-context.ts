@@ -4,6 +4,7 @@ import type { Slice } from '../lib/slice.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
 import type { StatementContext } from '../sql/expression/expression.ts'
+import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
@@ -24,6 +25,7 @@ export class GatewayContext implements StatementContext {
   #host: QueryHost
   #ids: NodeIds | null
   #catalogs: CatalogLookup | undefined
+  #routines: RoutineAccess | undefined
   /** Whether statement_timestamp() or 'now' has been evaluated here. */
   hasShownTime = false
 
@@ -46,6 +48,8 @@ export class GatewayContext implements StatementContext {
 
   #readTime(): number {
     const transactionMs = this.gateway?.session.transactionMs ?? null
+    const routine = this.gateway?.executor.routine
+    if (routine && routine.transaction !== undefined) return routine.nowMs
     const { group } = transactionMs === null ? this.#host : this.#host.hosts.meta
     return group.state.wallTime.toWall(Math.floor(transactionMs ?? group.logTimeMs()))
   }
@@ -88,6 +92,11 @@ export class GatewayContext implements StatementContext {
   get catalogs(): CatalogLookup | undefined {
     this.#catalogs ??= this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter))
     return this.#catalogs
+  }
+
+  get routines(): RoutineAccess | undefined {
+    this.#routines ??= this.gateway?.executor.routinesOf(this.gateway, this.nowMs)
+    return this.#routines
   }
 
   snowflakeId(): Integer {

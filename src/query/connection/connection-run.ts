@@ -105,7 +105,10 @@ export class ConnectionRun implements StatementRun {
   get mayCommitChanges(): boolean {
     if (this.#isChange || this.#joinsImplicit) return true
     if (this.#state.block.status === 'idle')
-      return this.#statements.some(mayWrite) || this.#lookahead().mayUse(this.#statements, 'notifications')
+      return (
+        this.#statements.some(mayWrite) ||
+        this.#lookahead().mayUse(this.#statements, 'notifications', 'volatileRoutines')
+      )
     return this.#at < this.#statements.length - 1
   }
 
@@ -189,7 +192,8 @@ export class ConnectionRun implements StatementRun {
   #reportError(): void {
     const { session, block } = this.#state
     // A statement that may have changes or locks to undo must stop before its transaction is rolled back.
-    if (this.#running > 0 && (session.transaction !== null || session.holder !== null)) return
+    const mayUndo = session.transaction !== null || session.holder !== null || this.#control.hasCalledRoutine
+    if (this.#running > 0 && mayUndo) return
     // The error may wait for long, and the memory of an evicted run is no longer counted.
     if (this.#running === 0) this.#statements.length = 0
     if (!this.#output.isFull) this.#finish()

@@ -92,6 +92,7 @@ export class ConnectionState {
       deallocate: (name) => this.statements.remove(name),
       discard: () => this.#discard(),
       notice: (report) => this.notice(report),
+      sendNotice: (report) => this.output?.notice(report),
       holdSettings: (length) => this.hold('settings', length),
       channels: () => [...this.listener.channels],
       cursors: () => this.block.portals.named,
@@ -150,7 +151,10 @@ export class ConnectionState {
   }
 
   notice(report: ErrorReport): void {
-    if (this.session.wants(report.severity)) this.output?.notice(report)
+    const { session } = this
+    if (!session.wants(report.severity)) return
+    if (session.heldNotices === null) this.output?.notice(report)
+    else session.heldNotices.push(report)
   }
 
   reportOf(thrown: unknown, text = ''): ErrorReport {

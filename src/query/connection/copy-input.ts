@@ -85,7 +85,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     const hasLocks = session.transaction !== null && (session.holder?.lockCount ?? 0) > 0
     this.#limitIdleTime(hasLocks && !this.isFull ? session.idleTimeoutMs(true) : 0)
     try {
-      while (!this.isFull) yield* run.pause('wait')
+      while (!this.isFull) yield* run.pause('waiting')
     } catch (thrown) {
       throw this.#errorOf(thrown)
     } finally {

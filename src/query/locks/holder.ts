@@ -315,7 +315,10 @@ export class Holder implements RegisteredHolder {
     const client = this.#isCreated
       ? null
       : { processId: this.#owner.processId, account: user, isLimited: role === 'user' }
-    if (this.#number === 0 || isAtLeast(call.actor.role, this.#role)) this.#role = call.actor.role
+    // F26: a SECURITY DEFINER routine may have a higher role than the account ever had.
+    const isRaised = isUnchanged(call.actor, call.options.principal) && isAtLeast(call.actor.role, role)
+    const needed = isRaised ? role : call.actor.role
+    if (this.#number === 0 || isAtLeast(needed, this.#role)) this.#role = needed
     this.#number ||= this.#registry.add(this)
     this.#client = call.options
     const command = ++this.#lastCommand

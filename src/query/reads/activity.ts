@@ -58,7 +58,7 @@ function zeros(columns: string, pattern: RegExp): SystemRow {
 type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options' | 'control'>
 
 function isVisible({ actor }: Reader, { client }: HolderRecord): boolean {
-  return isAtLeast(actor.role, 'dba') || client.account === actor.user
+  return isAtLeast(actor.role, 'dba') || (client.account === actor.user && !actor.isConfined)
 }
 
 interface GroupHolder {
@@ -192,7 +192,7 @@ export class ClusterActivity implements BackendAccess {
   #visible(): ListedBackend[] {
     const { actor } = this.#reader
     return [...this.#backends.values()].filter(
-      ({ user }) => isAtLeast(actor.role, 'dba') || user === actor.user,
+      ({ user }) => isAtLeast(actor.role, 'dba') || (user === actor.user && !actor.isConfined),
     )
   }
 

@@ -4,6 +4,7 @@
  */
 
 import { errorOfResult } from '../../api/command-error.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
@@ -69,7 +70,8 @@ export function pointRead(
   host: QueryHost,
   { table }: TableQuery,
   target: PointReadTarget,
-  { options, tables, transaction, actor }: StatementCall,
+  { tables, transaction, actor }: StatementCall,
+  options: ExecuteOptions,
   done: (outcome: PointReadOutcome) => void,
 ): void {
   const writeSet = transaction?.state.writeSet

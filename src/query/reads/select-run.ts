@@ -88,6 +88,10 @@ export class SelectRun {
     return this.#compiled.plan
   }
 
+  get hasLargePlan(): boolean {
+    return this.#compiled.bytes > SMALL_PLAN_BYTES
+  }
+
   /** The number of rows in the result. */
   get resultRows(): number {
     return this.#answer?.count ?? 0

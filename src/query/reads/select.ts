@@ -22,6 +22,7 @@ import { bytesOfConstants, bytesOfParameters } from '../runtime/kept-values.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts'
+import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
 import { runAdvisoryQuery } from './advisory-query.ts'
@@ -128,7 +129,11 @@ function executeSelect(
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
-  if (run.call.environment.dialect === 'postgres') run.schema = run.call.tables
+  const { environment, tables, control } = run.call
+  const { routines, relations } = run.plan.uses
+  if (environment.dialect === 'postgres' || routines) run.schema = tables
+  control.relations = relations
+  control.hasLargePlan = run.hasLargePlan
   const failure = run.holdPlan()
   if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure } })
   if (!run.plan.isVolatile) return readSource(host, reads, run, done)
@@ -157,7 +162,8 @@ function readSource(
       readSource(host, reads, run, done)
     })
   } else if (views.length > 0) readViews(host, reads, run, end)
-  else if (tableQuery === null) readTables(host, reads, run, end)
+  else if (tableQuery === null || uses.routines || run.call.executor.routine?.snapshot)
+    readTables(host, reads, run, end)
   else readOneTable(host, reads, run, tableQuery, end)
 }
 
@@ -168,7 +174,7 @@ function readViews(
   run: SelectRun,
   end: (outcome: SqlReadOutcome) => void,
 ): void {
-  reads.confirm(run.call.options, (error) => {
+  reads.confirm(reads.optionsOf(run.call, []), (error) => {
     const { definitions } = run.call.tables
     if (error !== null) end({ kind: 'error', error })
     else if (run.plan.views.some((view) => definitions.objectByOid(view.oid) !== view)) end({ kind: 'again' })
@@ -181,9 +187,23 @@ function readTables(
   host: QueryHost,
   reads: SqlReads,
   run: SelectRun,
-  end: (outcome: SqlReadOutcome) => void,
+  done: (outcome: SqlReadOutcome) => void,
 ): void {
   const { call } = run
+  const { executor, transaction, control } = call
+  const { routines } = run.plan.uses
+  const inherited = executor.routine?.snapshot ?? null
+  const isShared = routines !== undefined && [...routines].some(({ volatility }) => volatility !== 'volatile')
+  const own = isShared && inherited === null ? new SharedSnapshot() : null
+  executor.snapshot = own
+  const end: typeof done =
+    own === null
+      ? done
+      : (outcome) => {
+          own.release()
+          executor.snapshot = null
+          done(outcome)
+        }
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || storedSystemTable(table, call.actor))
   const { meta } = host.hosts
@@ -195,7 +215,7 @@ function readTables(
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
     return run.over((table) => must(sources.get(table), 'source of a table'), ready, writer)
   }
-  if (stored.length > 0) {
+  if (stored.length > 0 || (own !== null && !transaction?.snapshot)) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
       const writer = run.openWriter?.({ ready, releaseSnapshot, heldBytes: () => run.heldBytes })
       return over(
@@ -216,8 +236,9 @@ function readTables(
       )
     }
     // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
-    return reads.pinnedTables(call, call.transaction?.snapshot ? stored : tables, begin, end)
+    return reads.pinnedTables(call, transaction?.snapshot ? stored : tables, begin, end, own ?? inherited)
   }
+  own?.fix(call.tables, transaction?.state.writeSet)
   const begin = (): void =>
     reads.run(
       call,
@@ -227,8 +248,12 @@ function readTables(
     )
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
-  if (tables.length === 0 && !readsSchema) begin()
-  else reads.confirm(call.options, (error) => (error === null ? begin() : end({ kind: 'error', error })))
+  if (tables.length === 0 && !readsSchema && routines === undefined) return begin()
+  reads.confirm(reads.optionsOf(call, []), (error) => {
+    if (error !== null) return end({ kind: 'error', error })
+    control.isFresh ||= call.options.consistency === 'linearizable'
+    begin()
+  })
 }
 
 /** A count, or a few rows by key, needs no pinned state. */
@@ -245,8 +270,9 @@ function readOneTable(
   if (transaction?.allowsFastPath(table.id) === false) return readTables(host, reads, run, end)
   const answer = (source: RowSource): void =>
     reads.runAtOnce(call, () => run.over(() => source, NEVER_WAITS), end)
+  const options = call.control.outer === null ? call.options : reads.optionsOf(call, [table])
   if (query.isCounted) {
-    return reads.confirm(call.options, (error) => {
+    return reads.confirm(options, (error) => {
       if (error !== null) end({ kind: 'error', error })
       else if (!isCurrent(table, tables.definitions)) end({ kind: 'again' })
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
@@ -261,7 +287,7 @@ function readOneTable(
     throw error
   }
   if (target === null) return readTables(host, reads, run, end)
-  pointRead(host, query, target, call, (outcome) => {
+  pointRead(host, query, target, call, options, (outcome) => {
     if (outcome.kind === 'many') return readTables(host, reads, run, end)
     if (outcome.kind !== 'rows') return end(outcome)
     for (const { key, value } of outcome.rows)

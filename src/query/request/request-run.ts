@@ -63,8 +63,8 @@ export class RequestRun {
   #record: StepRecord | null = null
   /** Whether the finished steps have changed anything. */
   #hasChanged = false
-  /** Whether the current step has notifications to commit, which its results do not show. */
-  #notifies = false
+  /** Whether the current step commits notifications or the changes of routines, which its results do not show. */
+  #hasHiddenChanges = false
   /** The first statement whose answer a repeat could not get; -1: none. */
   #lostAt = -1
   /** Statements and transactions, in their order. */
@@ -86,6 +86,7 @@ export class RequestRun {
     this.#statements = statements
     this.#done = done
     this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
+    session.isRepeatable = request.idempotency === null && looksLikeRead(request, statements)
   }
 
   /** Starts the request. `beganMs` is when parsing began. */
@@ -172,8 +173,8 @@ export class RequestRun {
     executor.runStep((outcome) => {
       if (outcome.kind !== 'error' || !outcome.needsTransaction) return done(outcome)
       const { idempotency } = this.#request
-      if (this.#idempotency === idempotency || !this.#mayNotify()) return this.#runOnWriteSet(done)
-      // The request seemed only to read, but one of its views notifies. The step starts again with the key.
+      if (this.#idempotency === idempotency || !this.#mayHideChanges()) return this.#runOnWriteSet(done)
+      // The request seemed only to read, but it notifies or calls a routine. The step starts again with the key.
       this.#idempotency = idempotency
       executor.endStep()
       this.#steps.next()
@@ -182,19 +183,20 @@ export class RequestRun {
 
   #runOnWriteSet(done: StepCallback): void {
     const transaction = new RequestTransaction(this.#executor, this.#record, (outcome) => {
-      // A stored answer does not say whether its step has notified.
-      this.#notifies = this.#record?.isReplay === true ? this.#mayNotify() : transaction.hasNotifications
+      // A stored answer does not say whether its step has made such changes.
+      this.#hasHiddenChanges =
+        this.#record?.isReplay === true ? this.#mayHideChanges() : transaction.hasHiddenChanges
       done(outcome)
     })
     transaction.begin()
   }
 
-  #mayNotify(): boolean {
+  #mayHideChanges(): boolean {
     const { step } = this.#executor
     if (step.at(-1)?.statement.kind === 'rollback') return false
     return (
       step.some(({ statement }) => statement.kind === 'notify') ||
-      new Lookahead(this.#executor).mayUse(step, 'notifications')
+      new Lookahead(this.#executor).mayUse(step, 'notifications', 'volatileRoutines', 'triggers')
     )
   }
 
@@ -220,8 +222,8 @@ export class RequestRun {
       }
       this.#hasChanged ||= hasChanged(step, outcome.results)
     }
-    this.#hasChanged ||= this.#notifies
-    this.#notifies = false
+    this.#hasChanged ||= this.#hasHiddenChanges
+    this.#hasHiddenChanges = false
     const { statement } = step[0] as ParsedStatement
     if (statement.kind === 'use namespace') this.#use(statement.name.text)
     session.endTransaction(true)
@@ -280,7 +282,7 @@ export class RequestRun {
   #effect(error: StatementError | null): RequestEffect {
     if (error === null) return this.#hasChanged || this.#lostAt >= 0 ? 'applied' : 'none'
     const { step } = this.#executor
-    const own = mayChange(step) || this.#notifies ? effectOfError(error) : 'none'
+    const own = mayChange(step) || this.#hasHiddenChanges ? effectOfError(error) : 'none'
     return effectOfRequest(own, this.#hasChanged, this.#at + step.length === this.#statements.length)
   }
 }
@@ -295,4 +297,11 @@ function usesKey(parsed: ParsedStatement): boolean {
     needsTransaction(parsed) ||
     callsFunction(parsed.statement, ['pg_notify'])
   )
+}
+
+/** F3: clients send a lone query, or a batch of queries, again after a failure even if it has no key. */
+function looksLikeRead({ batch }: SqlRequest, statements: readonly ParsedStatement[]): boolean {
+  if (batch === undefined && statements.length > 1) return false
+  const own = batch === undefined ? statements : statements.slice(1, -1)
+  return own.every((parsed) => parsed.statement.kind === 'select' && !hasUncountedWrites(parsed))
 }

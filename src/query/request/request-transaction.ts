@@ -39,8 +39,8 @@ import type { StepRecord } from './step-record.ts'
 const ATTEMPTS_BEFORE_TABLE_LOCKS = 4
 
 export class RequestTransaction {
-  /** Its last attempt to commit had notifications. */
-  hasNotifications = false
+  /** Its last attempt to commit had notifications, or changes that a routine may have made. */
+  hasHiddenChanges = false
   readonly #host: QueryHost
   readonly #executor: StatementExecutor
   readonly #record: StepRecord | null
@@ -155,7 +155,10 @@ export class RequestTransaction {
     if (!isKept) return this.#end({ kind: 'results', results })
     const answer = record && { idempotency: record.idempotency, reply: storedAnswerOf(results) }
     this.#noteReads()
-    this.hasNotifications = this.#transaction.state.notifications.bytes > 0
+    const { session, hasRunRoutines } = this.#executor
+    const hasRoutineChanges = hasRunRoutines && this.#transaction.hasChanged()
+    if (hasRoutineChanges && session.isRepeatable) return this.#end(failed(new SqlFailure('WRITE_NEEDS_KEY')))
+    this.hasHiddenChanges = hasRoutineChanges || this.#transaction.state.notifications.bytes > 0
     commitTransaction(
       this.#transaction,
       call,

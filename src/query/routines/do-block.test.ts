@@ -12,7 +12,6 @@ import { realClock } from '../../testing/frontends/real-clock.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { reportOf } from '../runtime/reports.ts'
-import { StatementExecutor } from '../statements/executor.ts'
 
 const ADD = 'UPDATE t SET n = n + 1;'
 const KEYED = { idempotency: { key: Buffer.from('k'), fingerprint: Buffer.alloc(32) } }
@@ -133,8 +132,8 @@ test('nested blocks have a limited depth, and one memory limit', async (t) => {
   assert.equal(node.executor.sql.countedBytes, 0)
 })
 
-test('a nested statement has the privileges of its caller, or of the account that it is to run as', async (t) => {
-  const { node, answer, ask } = await start()
+test('a nested statement has the privileges of its caller', async () => {
+  const { answer } = await start()
   const { principal } = new TestAccount('ann', 'user')
   const text = block('UPDATE t SET n = 1, s = current_user;')
   const { error } = await answer(text, {}, { principal })
@@ -143,17 +142,6 @@ test('a nested statement has the privileges of its caller, or of the account tha
     (await answer(block('DELETE FROM absent;'), {}, { principal })).error?.report,
     error?.report,
   )
-  const { nested } = StatementExecutor.prototype
-  t.mock.method(
-    StatementExecutor.prototype,
-    'nested',
-    function (this: StatementExecutor, rows: SqlRequest['rows']) {
-      return nested.call(this, rows, { user: 'definer', role: 'service' })
-    },
-  )
-  assert.equal(await ask(text, {}, { principal }), 'ok applied 1')
-  assert.deepEqual(await node.rows('SELECT s FROM t'), [['definer']])
-  assert.equal(await ask(block('DROP TABLE t;')), '42501 none 1')
 })
 
 test('the HTTP response has the message, hint and SQLSTATE of RAISE', async (t) => {

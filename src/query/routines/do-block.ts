@@ -1,15 +1,13 @@
 /** DO (P26): runs a PL/pgSQL block in the session's transaction. */
 
-import type { StatementError } from '../../api/sql.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RunnerOf } from '../call.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { compileRoutine, Interpreter } from './interpreter.ts'
-import { type Routine, type RoutineError, RoutineRun } from './routine-run.ts'
+import { positioned, type Routine, type RoutineError, RoutineRun } from './routine-run.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
-export const doBlock: RunnerOf<'do', ReadDeps> = (host, call, { body, at }, done, deps) => {
+export const doBlock: RunnerOf<'do', ReadDeps> = (_host, call, { body, at }, done, deps) => {
   const { transaction, executor, control } = call
   if (transaction === null) return done(refusedWith('UPGRADING'))
   const before = transaction.state
@@ -18,9 +16,7 @@ export const doBlock: RunnerOf<'do', ReadDeps> = (host, call, { body, at }, done
     return succeed
   }
   const succeed = (): void => {
-    const { writeSet, draft, notifications } = transaction.state
-    const isSame =
-      writeSet === before.writeSet && draft === before.draft && notifications === before.notifications
+    const isSame = !transaction.hasChanged(before)
     done({
       kind: 'result',
       result: { kind: 'done', message: 'DO', count: isSame || control.depth > 0 ? 0 : 1 },
@@ -29,14 +25,10 @@ export const doBlock: RunnerOf<'do', ReadDeps> = (host, call, { body, at }, done
   // Nothing has been committed, whatever became of the last command.
   const fail = ({ error, report }: RoutineError): void =>
     done({ kind: 'error', error: { ...positioned(error, at), report, effect: 'none' } })
-  const run = new RoutineRun(deps, executor, block, fail)
-  // Each block starts on an empty stack, however deeply it is nested.
-  host.clock.defer(() => run.wake())
-}
-
-/** A position in the text of a nested statement would mean nothing to the client. */
-function positioned(error: StatementError, at: number): StatementError {
-  if (error.kind !== 'sql') return error
-  const { code, values, row } = error.failure
-  return { kind: 'sql', failure: new SqlFailure(code, values, at, row) }
+  // F2: the block must call the newest routines. Each block starts on an empty stack, however deeply it is nested.
+  deps.reads.confirm(deps.reads.optionsOf(call, []), (error) => {
+    if (error !== null) return done({ kind: 'error', error })
+    control.isFresh ||= call.options.consistency === 'linearizable'
+    new RoutineRun(deps, executor, block, fail).schedule()
+  })
 }

@@ -216,7 +216,7 @@ export class Interpreter {
         isReleased = true
         run.wake()
       })
-      while (!isReleased) yield* run.pause('wait')
+      while (!isReleased) yield* run.pause('waiting')
       return error
     } finally {
       session.restoreModes(settings)

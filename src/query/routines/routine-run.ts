@@ -1,44 +1,57 @@
 /**
- * RoutineRun: drives a statement that consists of other statements, such as DO or COPY. The routine is a generator, so
- * it reads as a plain procedure. Its statements run in the session's transaction, and are authorized like any other.
+ * RoutineRun: drives one call of a stored routine, or a statement that consists of other statements, such as DO or COPY.
+ * The routine is a generator, so it reads as a plain procedure. Its statements run in the transaction of their caller,
+ * and are authorized like any other. All its work counts toward the time slices of the scheduler.
  */
 
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, NestedError } from '../../api/command-error.ts'
 import type { RowSink, SqlRequest, StatementError, StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
+import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
+import { awaited, type PauseReason, type Pauses } from '../../sql/expression/suspension.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
-import type { ExecutableStatement, RunStatement, SessionExecutor } from '../call.ts'
+import type { ExecutableStatement, RunStatement, SessionExecutor, StatementCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { isConflict, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
-import type { RoutineMemory } from '../runtime/run-control.ts'
+import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import type { ReadDeps, SqlReads } from '../scans/reads.ts'
+import { FINISHED } from '../scans/query-task.ts'
+import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
+import { bytesOfSettings } from '../session/transaction-block.ts'
 
-/** tick: other work may run here. wait: it continues after wake(). */
-export type Routine<T = void> = Generator<'tick' | 'wait', T, void>
+/** After 'waiting', it continues when wake() is called. */
+export type Routine<T = void> = Pauses<T>
 
 /** It returns the function that answers its statement. */
 export type RoutineBody = (run: RoutineRun) => Routine<() => void>
 
 /** An error that has been put into words. */
-export class RoutineError extends Error {
+export class RoutineError extends NestedError {
   readonly report: ErrorReport
   /** False for a cancellation and for an error of the cluster, which no exception handler may hide. */
   readonly isCatchable: boolean
-  readonly error: StatementError
+  /** The run that has added the last line of the context. */
+  placedBy: object | null = null
 
+  /** A position in the text of a nested statement would mean nothing to the client, so the error loses it. */
   constructor(error: StatementError, isCatchable: boolean, report = reportOf(error)) {
-    super(report.message)
+    super({ ...positioned(error, -1), report, isCatchable })
     this.report = report
     this.isCatchable = isCatchable
-    this.error = error
   }
+}
+
+export function positioned(error: StatementError, at: number): StatementError {
+  if (error.kind !== 'sql' || error.failure.at === at) return error
+  const { code, values, row } = error.failure
+  return { ...error, failure: new SqlFailure(code, values, at, row) }
 }
 
 export interface InnerResult {
@@ -51,7 +64,23 @@ export interface InnerResult {
 }
 
 const QUERY_CANCELED = '57014'
-const SLICE_MS = 5
+/** These depend on how the statement was sent or run. A handler that hid one would commit a part of the work. */
+const UNCATCHABLE: ReadonlySet<string> = new Set([
+  'WRITE_NEEDS_KEY',
+  'SNAPSHOT_TOO_OLD',
+  'STATE_GONE',
+  'PRIVILEGES_CHANGED',
+])
+/** The weight of starting a statement in a time slice, which makes that read the clock. */
+const STATEMENT_WEIGHT = 8 * 1024
+/** Stands for the routine itself where its expressions need a statement. */
+const BODY: ExecutableStatement = {
+  statement: { kind: 'do', body: '', at: -1 },
+  text: '',
+  literals: [],
+  parameters: 0,
+  values: [],
+}
 /** The memory of a value, apart from its contents. */
 export const VALUE_BYTES = 32
 
@@ -69,7 +98,11 @@ export class RoutineRun {
   readonly #fail: (error: RoutineError) => void
   readonly #steps = new StepLoop(() => this.#step())
   #routine: Routine<() => void> | null
-  #sliceEndMs: number
+  /** What the control had before this run took it over. */
+  readonly #outer: Pick<RunControl, 'wake' | 'ready' | 'routines'>
+  /** Null whenever the schema or the transaction may have changed. */
+  #context: GatewayContext | null = null
+  #contextSettings: object | null = null
   #isScheduled = false
 
   constructor(
@@ -84,14 +117,15 @@ export class RoutineRun {
     this.reads = reads
     this.executor = executor
     this.session = session
-    this.#shared = outer ?? { memory: reads.memory.open(session.principal), noticeBytes: 0 }
+    this.#shared = outer ?? { memory: reads.memory.open(session.principal), noticeBytes: 0, onStack: 0 }
     this.#outerBytes = outer && outer.memory.bytes - outer.noticeBytes
     this.memory = this.#shared.memory
     this.#fail = fail
-    this.#sliceEndMs = host.clock.monotonicMs() + SLICE_MS
+    this.#outer = { wake: control.wake, ready: control.ready, routines: outer }
     this.#routine = body(this)
     control.routines = this.#shared
-    control.wake = () => this.wake()
+    control.wake = this.ready
+    control.ready = this.ready
   }
 
   /** Starts or continues the routine. */
@@ -99,11 +133,135 @@ export class RoutineRun {
     this.#steps.next()
   }
 
-  /** Every loop of a routine must pass through here. Throws RoutineError if the statement has been canceled. */
-  *pause(kind: 'tick' | 'wait' = 'tick'): Routine {
-    if (this.executor.control.failure === null) yield kind
+  readonly ready = (): void => this.wake()
+
+  /** Like wake(), but in a new time slice and on an empty stack. */
+  schedule(): void {
+    const { clock, scheduler } = this.host
+    const { options, control } = this.executor
+    const step = (): 'done' => {
+      this.#isScheduled = false
+      this.wake()
+      return 'done'
+    }
+    this.#isScheduled = true
+    scheduler.wake({ step }, 'low')
+    // A loop without queries must end with its request too.
+    if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
+      control.cancel(new SqlFailure('QUERY_TIMEOUT'))
+  }
+
+  get slice(): Slice {
+    return this.host.scheduler.currentSlice
+  }
+
+  /** For the expressions that the routine evaluates itself. It is valid until the next pause. Throws SqlFailure. */
+  get context(): GatewayContext {
+    const { version } = this.session
+    const call = this.#context?.gateway
+    if (
+      this.#context === null ||
+      this.#contextSettings !== version ||
+      call?.definitions !== call?.tables.definitions
+    ) {
+      this.#context = new GatewayContext(this.host, this.callOf(BODY), this.reads.ids)
+      this.#contextSettings = version
+    }
+    this.#context.meter.slice = this.slice
+    return this.#context
+  }
+
+  /** An authorized call of a statement, for binding it. Throws SqlFailure. */
+  callOf(statement: ExecutableStatement): StatementCall {
+    return this.executor.callOf(statement)
+  }
+
+  /** Whether pause() has anything to do. Every loop of a routine must ask, or call that. */
+  isDue(): boolean {
+    const { control } = this.executor
+    return !this.slice.shouldContinue() || control.sleepMs > 0 || control.failure !== null
+  }
+
+  /** Lets other work run if the time slice is over. Throws RoutineError if the statement has been canceled. */
+  *pause(kind: PauseReason = 'again'): Routine {
+    this.#checkCanceled()
+    if (kind === 'waiting') yield kind
+    else if (this.executor.control.sleepMs > 0) yield* this.#sleep()
+    else if (this.isDue()) yield kind
+    this.#checkCanceled()
+  }
+
+  #checkCanceled(): void {
     const { failure } = this.executor.control
     if (failure !== null) throw new RoutineError({ kind: 'sql', failure }, false)
+  }
+
+  /** Serves the pg_sleep() of an expression that the routine has evaluated itself. */
+  *#sleep(): Routine {
+    const { options, control: own } = this.executor
+    const control = own.nested()
+    control.sleepMs = own.sleepMs
+    own.sleepMs = 0
+    const outcome = yield* awaited<SqlReadOutcome>(this, (done) =>
+      this.reads.run({ options, control, worked: () => {} }, () => FINISHED, done),
+    )
+    if (outcome.kind === 'error') throw new RoutineError(outcome.error, false)
+  }
+
+  /** If `work` fails, its changes are undone and its locks released. Returns its error if a handler may catch that. */
+  *inSavepoint<T>(work: Routine<T>): Routine<T | RoutineError> {
+    const { session, memory, executor } = this
+    const { hasSavepoints } = session
+    const transaction = executor.routine?.snapshot ? null : executor.transaction
+    const settings = session.saveSettings()
+    const bytes = bytesOfSettings(settings)
+    memory.take(bytes, 'The list of savepoints')
+    const savepoint = transaction?.savepoint()
+    session.hasSavepoints = true
+    try {
+      return yield* work
+    } catch (thrown) {
+      const error = this.errorOf(thrown)
+      // The whole statement fails, and its caller rolls back.
+      if (!error.isCatchable) throw error
+      session.restoreSettings(settings)
+      if (transaction === null || savepoint === undefined) return error
+      if (!transaction.canRestore(savepoint.state)) throw new SqlFailure('SAVEPOINT_STAGED')
+      yield* awaited<void>(this, (done) => transaction.rollBackTo(savepoint, done))
+      this.#checkCanceled()
+      return error
+    } finally {
+      session.restoreModes(settings)
+      session.hasSavepoints = hasSavepoints
+      if (savepoint !== undefined) transaction?.releaseSavepoint(savepoint)
+      memory.take(-bytes, '')
+    }
+  }
+
+  /** F6: COMMIT or ROLLBACK in a procedure or DO block. Throws SqlFailure or RoutineError. */
+  *endTransaction(kind: 'commit' | 'rollback', isChained: boolean): Routine {
+    const { endTransaction, isRequest } = this.executor
+    if (endTransaction === null) {
+      const hint = isRequest
+        ? "only a CALL or DO that is sent with PostgreSQL's protocol can end its transaction"
+        : ''
+      throw new SqlFailure('TRANSACTION_TERMINATION', ['invalid transaction termination', hint])
+    }
+    if (this.session.hasSavepoints) {
+      const text = `cannot ${kind === 'commit' ? kind : 'roll back'} while a subtransaction is active`
+      throw new SqlFailure('TRANSACTION_TERMINATION', [text, ''])
+    }
+    yield* this.pause()
+    const report = yield* awaited<ErrorReport | null>(this, (done) =>
+      endTransaction(kind === 'commit', isChained, done),
+    )
+    this.#context = null
+    if (report !== null)
+      throw new RoutineError(
+        { kind: 'sql', failure: new SqlFailure('RAISED', [report.message, '']) },
+        false,
+        report,
+      )
   }
 
   /** Runs a nested statement and keeps its first `limit` rows. Throws RoutineError. */
@@ -123,7 +281,13 @@ export class RoutineRun {
       bytes = 0
       return { add }
     }
-    const [result] = yield* this.#nested(open, (nested, done) => nested.execute([statement], done))
+    const { kind } = statement.statement
+    const mayCommit = kind === 'do' && this.executor.endTransaction !== null
+    const [result] = yield* this.#nested(open, (nested, done) => {
+      if (mayCommit) nested.endTransaction = this.executor.endTransaction
+      nested.execute([statement], done)
+    })
+    if (mayCommit) this.#context = null
     if (result?.kind === 'done' && result.notice !== undefined) this.notice(result.notice)
     const returned = result?.kind === 'rows' ? result : result?.kind === 'changed' ? result.returned : null
     return { columns: returned?.columns ?? null, rows, count: result?.count ?? 0, bytes }
@@ -142,22 +306,19 @@ export class RoutineRun {
     start: (nested: SessionExecutor, done: StepCallback) => void,
   ): Routine<readonly StatementResult[]> {
     yield* this.pause()
-    const outcomes: StepOutcome[] = []
-    start(this.executor.nested(rows), (outcome) => {
-      outcomes.push(outcome)
-      this.wake()
-    })
     // Even a canceled statement must end before its transaction is rolled back.
-    while (outcomes[0] === undefined) yield 'wait'
-    yield* this.pause()
-    const [outcome] = outcomes
+    const outcome = yield* awaited<StepOutcome>(this, (done) => start(this.executor.nested(rows), done))
+    this.slice.weigh?.(STATEMENT_WEIGHT)
+    this.#checkCanceled()
     if (outcome.kind === 'results') return outcome.results
+    if (outcome.needsTransaction) throw new SqlFailure('NOT_VOLATILE', ['a notification or transaction lock'])
     throw new RoutineError(outcome.error, this.#isCatchable(outcome.error))
   }
 
   /** A request starts its transaction again after a conflict, so no handler may take that for a failure. */
   #isCatchable(error: StatementError): boolean {
-    if (error.kind !== 'sql' || error.failure.form.state === QUERY_CANCELED) return false
+    if (error.kind !== 'sql' || error.isCatchable === false) return false
+    if (error.failure.form.state === QUERY_CANCELED || UNCATCHABLE.has(error.failure.code)) return false
     return !this.executor.isRequest || !isConflict(error.failure)
   }
 
@@ -170,54 +331,41 @@ export class RoutineRun {
     this.session.connection.notice(report)
   }
 
-  /** Adds a context to an error that has none. */
-  errorOf(thrown: unknown, context?: string): RoutineError {
-    const own =
-      thrown instanceof RoutineError
-        ? thrown
-        : new RoutineError(errorOf(this.host, thrown), thrown instanceof SqlFailure)
-    const { error, isCatchable, report } = own
-    return report.context === undefined ? new RoutineError(error, isCatchable, { ...report, context }) : own
+  /** Adds a line to the context of an error, unless this run has done so. */
+  errorOf(thrown: unknown, line?: string): RoutineError {
+    if (thrown instanceof RoutineError && (line === undefined || thrown.placedBy === this)) return thrown
+    const error = errorOf(this.host, thrown)
+    const report = reportOf(error)
+    const context = report.context && line ? `${report.context}\n${line}` : (report.context ?? line)
+    const own = new RoutineError(error, this.#isCatchable(error), { ...report, context })
+    if (line !== undefined) own.placedBy = this
+    return own
   }
 
   #step(): void {
     if (this.#routine === null || this.#isScheduled) return
     let step: ReturnType<Routine<() => void>['next']>
+    this.#shared.onStack++
     try {
       step = this.#routine.next()
     } catch (thrown) {
       step = { done: true, value: () => this.#fail(this.errorOf(thrown)) }
     }
+    this.#shared.onStack--
     if (step.done === true) {
       this.#end()
       step.value()
-    } else if (step.value === 'tick') this.#continue()
+    } else if (step.value === 'again') this.schedule()
   }
 
   #end(): void {
     const { control } = this.executor
     this.#routine = null
-    control.wake = null
-    control.routines = null
+    control.wake = this.#outer.wake
+    control.ready = this.#outer.ready
+    control.routines = this.#outer.routines
     if (this.#outerBytes === null) this.memory.release()
     else this.memory.resize(this.#outerBytes + this.#shared.noticeBytes, '')
-  }
-
-  #continue(): void {
-    const { clock, scheduler } = this.host
-    if (clock.monotonicMs() < this.#sliceEndMs) return this.wake()
-    const step = (): 'done' => {
-      this.#isScheduled = false
-      this.#sliceEndMs = clock.monotonicMs() + SLICE_MS
-      this.wake()
-      return 'done'
-    }
-    this.#isScheduled = true
-    scheduler.wake({ step }, 'low')
-    // A loop without queries must end with its request too.
-    const { options, control } = this.executor
-    if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
-      control.cancel(new SqlFailure('QUERY_TIMEOUT'))
   }
 }
 

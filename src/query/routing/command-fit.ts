@@ -79,8 +79,9 @@ export function noWritePlan(kind: string): SqlFailure {
 }
 
 /** These effects must happen in the order of the statements, and last until the commit. */
-export function usesSession({ notifications, advisoryLocks, changesSettings }: StatementUses): boolean {
-  return notifications ?? advisoryLocks ?? changesSettings ?? false
+export function usesSession(uses: StatementUses): boolean {
+  const { notifications, advisoryLocks, changesSettings, triggers, routines } = uses
+  return notifications ?? advisoryLocks ?? changesSettings ?? triggers ?? routines !== undefined
 }
 
 /** Replicas find the rows of a query as they find those of a write. */

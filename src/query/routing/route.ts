@@ -50,6 +50,8 @@ export interface RoutingState {
   readonly key: 'none' | 'unsent' | 'sent'
   /** The account may run large transactions (P23). */
   readonly mayBeLarge: boolean
+  /** It runs in or below a stable or immutable routine. */
+  readonly isReadOnlyRoutine?: boolean
 }
 
 export interface FailedAttempt {
@@ -69,6 +71,7 @@ export function routingStateOf(call: StatementCall): RoutingState {
     allowsBatches: session.allowsBatches,
     key: record === null ? 'none' : record.isChecked ? 'sent' : 'unsent',
     mayBeLarge: mayBeLarge(call),
+    isReadOnlyRoutine: call.executor.routine?.snapshot != null,
   }
 }
 
@@ -110,6 +113,8 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   }
   if (statement.kind === 'write plan' || statement.plan.locked.length > 0)
     return insertsInBatches(statement, state) ? 'batched insert' : queryWrite(state)
+  // F3: a volatile routine may write, unless one that is not volatile has called it.
+  if (uses.volatileRoutines && !state.isReadOnlyRoutine && mayOpenTransaction(state)) return 'transaction'
   const keepsLocks = uses.transactionLocks && state.transaction === 'unopened'
   return keepsLocks && mayOpenTransaction(state) ? 'transaction' : 'read'
 }
@@ -169,6 +174,8 @@ function insertsInBatches(
 ): boolean {
   const isAllowed = state.allowsBatches && state.transaction !== 'open' && state.key === 'none'
   if (!isAllowed || !hasFallbacks(state) || !writesOnce(statement.plan.uses)) return false
+  const { triggers, volatileRoutines } = statement.plan.uses
+  if (triggers || volatileRoutines) return false
   if (statement.kind === 'query') {
     const { write, columns } = statement.plan
     return write?.verb === 'insert' && !write.conflict?.update && columns.length === 0

@@ -7,6 +7,7 @@ import type { RunOutput } from '../../api/sql-connection.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { RelationUse } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryMemory } from './query-memory.ts'
 
@@ -15,13 +16,34 @@ export interface RoutineMemory {
   readonly memory: QueryMemory
   /** The part that notices take. They are kept until the outermost routine ends. */
   noticeBytes: number
+  /** The number of these routines that are on the JavaScript stack. */
+  onStack: number
 }
+
+const NO_RELATIONS: readonly RelationUse[] = []
 
 export class RunControl {
   /** The number of statements that enclose the current one. */
   depth = 0
-  /** Null outside a routine. */
+  /** That of the enclosing statement. */
+  outer: RunControl | null = null
+  /** Null until the statement, or one that encloses it, runs a routine. */
   routines: RoutineMemory | null = null
+  /** A routine that the statement has called is running. The statement must not end before it. */
+  isInRoutine = false
+  hasCalledRoutine = false
+  /** Continues the statement after such a call. */
+  ready: (() => void) | null = null
+  /** F5: it has passed a read barrier, or an enclosing statement has, so its nested statements need none. */
+  isFresh = false
+  /** What its running query uses. */
+  relations = NO_RELATIONS
+  /** The plan of that query may have used much of the JavaScript stack when it calls a routine. */
+  hasLargePlan = false
+  /** Set while that query has a snapshot that it can give up. */
+  releaseSnapshot: (() => void) | null = null
+  /** The statement has started again because its snapshot was evicted. */
+  wasEvicted = false
   /** From the time when a write is sent until it is known to have failed, or its result is complete. */
   isWriting = false
   /** The statement was planned again after a read barrier, so its schema is recent enough. */
@@ -86,11 +108,27 @@ export class RunControl {
     const nested = new RunControl()
     nested.depth = this.depth + 1
     nested.triggers = this.triggers
+    nested.outer = this
+    nested.isFresh = this.isFresh
     nested.waits = this.waits
     nested.routines = this.routines
     nested.#failure = this.#failure
     this.#nested = nested
     return nested
+  }
+
+  /** Whether `holds` is true for a statement that encloses this one. */
+  isInside(holds: (outer: RunControl) => boolean): boolean {
+    return this.outer !== null && (holds(this.outer) || this.outer.isInside(holds))
+  }
+
+  /** Forgets what belongs to one statement of a transaction that shares this control. */
+  endQuery(): void {
+    this.relations = NO_RELATIONS
+    this.isFresh = false
+    this.wasEvicted = false
+    this.hasCalledRoutine = false
+    this.hasLargePlan = false
   }
 
   /** Forgets a cancellation that was meant for one statement only. */

@@ -104,7 +104,11 @@ export class QueryTask implements Task, PausedQuery {
     } catch (error) {
       return this.#done(error as Error)
     }
-    this.#ready()
+    const { control } = this.#caller
+    if (control !== undefined) control.ready = this.#ready
+    // A routine may run a statement for each row, and each would otherwise queue behind all other queries.
+    const slice = control?.outer ? this.#host.scheduler.currentSlice : null
+    if (slice?.shouldContinue() !== true || this.step(slice) === 'again') this.#ready()
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' {
@@ -120,6 +124,7 @@ export class QueryTask implements Task, PausedQuery {
 
   #step(execution: QueryExecution, slice: Slice, nowMs: number): ReturnType<QueryExecution['step']> {
     const { options, control } = this.#caller
+    if (control?.isInRoutine === true) return 'waiting'
     if (options.session.closed || nowMs >= options.deadlineMs) return new SqlFailure('QUERY_TIMEOUT')
     if (control !== undefined) {
       if (control.failure !== null) return control.failure
@@ -168,6 +173,7 @@ export class QueryTask implements Task, PausedQuery {
     // An evicted cursor stays open, and must not keep its query's values reachable through this task.
     const { control } = this.#caller
     if (control?.wake === this.#ready) control.wake = null
+    if (control?.ready === this.#ready) control.ready = null
     this.#done(error)
   }
 

@@ -4,11 +4,12 @@
  */
 
 import type { Actor } from '../../api/actor.ts'
+import { NestedError } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { Group } from '../../api/group.ts'
+import type { Group, SnapshotOptions } from '../../api/group.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
-import { assert } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Slice, WeighedSlice } from '../../lib/slice.ts'
@@ -34,6 +35,7 @@ import type { RunControl } from '../runtime/run-control.ts'
 import { expiredSeqs, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
+import type { SharedSnapshot } from './shared-snapshot.ts'
 import { scanByAccess } from './table-scan.ts'
 import { withoutExpiredRows } from './unexpired-rows.ts'
 
@@ -124,11 +126,12 @@ export class SqlReads {
     tables: readonly TableDefinition[],
     begin: PinnedRead['begin'],
     done: (outcome: SqlReadOutcome) => void,
+    shared: SharedSnapshot | null = null,
   ): void {
     const { hosts } = this.#host
     const first = tables.some(isOwned) ? hosts.ofOwner(caller.actor.owner) : hosts.meta
     const meta = first === hosts.meta || tables.every(isOwned) ? null : hosts.meta.group
-    this.of(first).#attempt({ caller, tables, meta, begin, done }, false)
+    this.of(first).#attempt({ caller, tables, meta, begin, done, shared }, false)
   }
 
   /** Runs in time slices on data that is already in memory. */
@@ -189,6 +192,17 @@ export class SqlReads {
     this.#host.group.readBarrier(options, (error) => done(error === null ? null : clusterError(error)))
   }
 
+  /**
+   * F5: the options with which the caller reads `tables`. The barrier of an enclosing statement covers only one group,
+   * and does not settle the expiry of STREAM rows.
+   */
+  optionsOf({ options, control }: QueryCaller, tables: readonly TableDefinition[]): ExecuteOptions {
+    if (control?.outer?.isFresh !== true) return options
+    const { hasShards } = this.#host.hosts
+    const needsBarrier = tables.some((table) => table.kind === 'stream' || (hasShards && isOwned(table)))
+    return needsBarrier ? options : { ...options, consistency: 'stale' }
+  }
+
   /** Visits the matching rows of a table, all from one snapshot. */
   searchRows(
     { call, table, condition, from, frame, begin, visit }: RowSearch,
@@ -247,6 +261,7 @@ export class SqlReads {
 
   #errorOf(error: Error): StatementError {
     if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
+    if (error instanceof NestedError) return error.error
     const code = errorCode(error)
     if (code === 'GONE') return { kind: 'sql', failure: new SqlFailure('STATE_GONE') }
     if (code === 'CLOSED') return clusterError('SHUTTING_DOWN')
@@ -264,8 +279,15 @@ export class SqlReads {
     const { caller, tables, meta, done } = read
     const { transaction, actor } = caller
     const { group } = this.#host
-    const options = { ...caller.options, isProtected: true, makeRoom: this.paused.freeSnapshot }
+    const options = {
+      ...this.optionsOf(caller, tables),
+      isProtected: true,
+      makeRoom: this.paused.freeSnapshot,
+      // F5: the room that it would wait for may be that of its caller.
+      hasRoom: caller.control?.isInside(hasSnapshot) === true,
+    }
     if (transaction?.snapshot == null) {
+      if (read.shared) return this.#pinShared(read, read.shared, options)
       return pinGroups(group, meta, { tables, owner: actor.owner, options }, (snapshots) =>
         typeof snapshots === 'string'
           ? done(refusedWith(snapshots))
@@ -296,36 +318,84 @@ export class SqlReads {
     })
   }
 
+  #pinShared(read: PinnedRead, shared: SharedSnapshot, options: SnapshotOptions): void {
+    const { caller, tables, meta, done } = read
+    const { group } = this.#host
+    const { pins } = shared
+    if (shared.isReleased) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
+    const groupOf = (table: TableDefinition | null): Group =>
+      meta === null || (table !== null && isOwned(table)) ? group : meta
+    const missing = [group, meta ?? group].find((each) => !pins.has(each))
+    if (missing === undefined) {
+      const stateOf: QuerySnapshots['stateOf'] = (table) =>
+        must(pins.get(groupOf(table)), 'pin').stateOf(table)
+      return this.#start(
+        read,
+        { stateOf, expired: expiredSeqs(group, tables, options), release: () => {} },
+        false,
+      )
+    }
+    const request = {
+      tables: tables.filter((table) => groupOf(table) === missing),
+      owner: caller.actor.owner,
+      options: pins.size > 0 ? { ...options, hasRoom: true } : options,
+    }
+    pinGroups(missing, null, request, (pin) => {
+      if (typeof pin === 'string') return done(refusedWith(pin))
+      pins.set(missing, pin)
+      // The rows of a group that is pinned later must still have the layout that the statement knows.
+      const { definitions } = caller.transaction?.tables ?? this.#host.hosts.tables
+      if (shared.isReleased || (shared.tables?.definitions ?? definitions) !== definitions) shared.release()
+      this.#pinShared(read, shared, options)
+    })
+  }
+
   /** A statement has the meta group's definitions, whereas a reader of one shard may have that shard's copies. */
-  #isCurrent(table: TableDefinition, { transaction }: ReadCaller): boolean {
+  #isCurrent(table: TableDefinition, seen: CatalogView | undefined): boolean {
     const { group, hosts } = this.#host
-    if (table.kind === 'system' || isCurrent(table, (transaction?.tables ?? hosts.tables).definitions))
-      return true
+    if (table.kind === 'system' || isCurrent(table, (seen ?? hosts.tables).definitions)) return true
     return group.state.sharding.isShard && isCurrent(table, group.state.tables.definitions)
   }
 
   #start(read: PinnedRead, snapshots: QuerySnapshots, wasEvicted: boolean): void {
-    const { caller, tables, begin, done } = read
-    const { transaction } = caller
+    const { caller, tables, begin, done, shared } = read
+    const { transaction, control } = caller
     const { release, expired } = snapshots
-    if (!tables.every((table) => this.#isCurrent(table, caller))) {
+    shared?.fix(transaction?.tables ?? this.#host.hosts.tables, transaction?.state.writeSet)
+    const seen = shared?.tables ?? transaction?.tables
+    if (!tables.every((table) => this.#isCurrent(table, seen))) {
       release()
       return done({ kind: 'again' })
     }
     const stateOf = (table: TableDefinition | null): ReadableState => {
       const stored = snapshots.stateOf(table)
       if (table === null || table.kind === 'system') return stored
-      const state = transaction?.viewOf(table.id, stored) ?? stored
+      const state = transaction?.viewOf(table.id, stored, shared?.writeSet) ?? stored
       const expiredSeq = expired.get(table)
       return expiredSeq === undefined ? state : withoutExpiredRows(state, expiredSeq)
     }
+    const giveUp = shared?.release ?? release
+    if (control !== undefined && transaction?.snapshot == null) {
+      control.releaseSnapshot = giveUp
+      control.isFresh ||=
+        caller.options.consistency === 'linearizable' && this.#host === this.#host.hosts.meta
+    }
     new QueryTask(this.#host, this.paused, caller, true, (failure) => {
       release()
-      if (failure === null) done({ kind: 'done' })
-      else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
-      else done({ kind: 'error', error: this.#errorOf(failure) })
-    }).start((ready) => begin(stateOf, ready, release))
+      if (control !== undefined) control.releaseSnapshot = null
+      if (failure === null) return done({ kind: 'done' })
+      if (errorCode(failure) !== 'GONE' || wasEvicted || control?.wasEvicted)
+        return done({ kind: 'error', error: this.#errorOf(failure) })
+      if (control === undefined || (!control.hasCalledRoutine && !shared)) return this.#attempt(read, true)
+      // F6: only the statement as a whole can undo what its routines have done.
+      control.wasEvicted = true
+      done({ kind: 'again' })
+    }).start((ready) => begin(stateOf, ready, giveUp))
   }
+}
+
+function hasSnapshot({ releaseSnapshot }: RunControl): boolean {
+  return releaseSnapshot !== null
 }
 
 /** The weight of the work that does not wait for a time slice: about two milliseconds. */
@@ -338,7 +408,7 @@ export interface ReadingTransaction {
   readonly tables: CatalogView
   readonly state: { readonly writeSet: WriteSet }
   readonly snapshot: { readonly isSerializable: boolean; open(): ReadableState | null; close(): void } | null
-  viewOf(table: number, state: ReadableState): ReadableState
+  viewOf(table: number, state: ReadableState, writeSet?: WriteSet): ReadableState
 }
 
 export interface ReadCaller extends QueryCaller {
@@ -352,6 +422,7 @@ interface PinnedRead {
   readonly tables: readonly TableDefinition[]
   /** Set if a read in a shard also has tables of the meta group. */
   readonly meta: Group | null
+  readonly shared?: SharedSnapshot | null
   readonly begin: (
     stateOf: (table: TableDefinition | null) => ReadableState,
     ready: () => void,

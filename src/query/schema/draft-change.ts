@@ -83,6 +83,7 @@ export function draftChange(
   }
   const nextStep = (): (() => void) => {
     const { rewrite } = planned
+    checkUnused(call, planned)
     // M11: only the shards' leaders can validate their rows.
     for (const { after, isEmptied } of planned.tables) {
       if (after !== null && !isEmptied && unvalidatedOf(after).length > 0 && mayHaveShardedRows(host, after))
@@ -118,6 +119,14 @@ export function draftChange(
     next()
   }
   perform(nextStep)
+}
+
+/** F5: a routine cannot change a table that its callers are reading or writing. Throws SqlFailure. */
+function checkUnused({ control, definitions }: TransactionCall, { tables }: PlannedChange): void {
+  for (const table of tables.flatMap(({ id }) => definitions.tableById(id) ?? [])) {
+    if (control.isInside(({ relations }) => relations.some(({ relation }) => relation.oid === table.oid)))
+      throw new SqlFailure('TABLE_IN_USE', [table.name])
+  }
 }
 
 /**

@@ -9,6 +9,7 @@ import { isAtLeast } from '../../engine/accounts/account.ts'
 import { splitHostPort } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
+  DEFAULT_DATABASE,
   type Dialect,
   type IntervalStyle,
   requestEnvironment,
@@ -49,6 +50,8 @@ export interface SessionConnection {
   readonly discard: () => void
   /** Sends a notice or warning, unless client_min_messages hides it. */
   readonly notice: (report: ErrorReport) => void
+  /** Sends one that was held back. */
+  readonly sendNotice: (report: ErrorReport) => void
   /** Counts settings of this total length. Throws SqlFailure. */
   readonly holdSettings: (length: number) => void
   readonly channels: () => readonly string[]
@@ -90,6 +93,7 @@ const NO_CONNECTION: SessionConnection = {
   onLockWait: () => {},
   discard: () => {},
   notice: () => {},
+  sendNotice: () => {},
   holdSettings: () => {},
   channels: () => [],
   cursors: () => new Map(),
@@ -115,6 +119,10 @@ export class SessionState implements GatewaySession {
   hasSavepoints = false
   /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
   isInCommand = false
+  /** F3: it is a request that its client may send again without an idempotency key, so its routines must not write. */
+  isRepeatable = false
+  /** F6: set while a statement that may start again runs routines. */
+  heldNotices: ErrorReport[] | null = null
   readonly principal: Principal
   readonly #node: NodeDefaults
   /** The maps are never changed, so that they can share their contents and be compared by identity. */
@@ -123,7 +131,12 @@ export class SessionState implements GatewaySession {
   #afterRollback = NO_VALUES
   #afterReset = NO_VALUES
   /** The last result of environment(), and what it was made from. */
-  #cached: { namespace: string; values: SettingValues; environment: SqlEnvironment } | null = null
+  #cached: {
+    namespace: string
+    user: string | undefined
+    values: SettingValues
+    environment: SqlEnvironment
+  } | null = null
   #lastCommon = DEFAULT_COMMON
 
   constructor(principal: Principal, node: NodeDefaults, connection = NO_CONNECTION) {
@@ -215,12 +228,16 @@ export class SessionState implements GatewaySession {
     database: string | undefined,
     namespace: string,
     clusterVersion: number,
+    currentUser?: string,
   ): SqlEnvironment {
     const values = this.#values
     const cached = this.#cached
     if (
       cached?.values === values &&
       cached.namespace === namespace &&
+      cached.user === currentUser &&
+      cached.environment.dialect === dialect &&
+      (dialect === 'classic' || cached.environment.database === (database ?? DEFAULT_DATABASE)) &&
       cached.environment.clusterVersion === clusterVersion
     )
       return cached.environment
@@ -228,11 +245,11 @@ export class SessionState implements GatewaySession {
     if (dialect === 'postgres') {
       const path =
         values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
-      const user = actorOf(this.principal)?.user ?? ''
+      const user = currentUser ?? actorOf(this.principal)?.user ?? ''
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
       environment = { ...environment, searchPath, timeZone: this.timeZone, intervalStyle: this.intervalStyle }
     }
-    this.#cached = { namespace, values, environment }
+    this.#cached = { namespace, user: currentUser, values, environment }
     return environment
   }
 
@@ -321,6 +338,21 @@ export class SessionState implements GatewaySession {
   restoreSettings({ values, afterCommit }: SavedSettings): void {
     this.#values = values
     this.#afterCommit = afterCommit
+  }
+
+  /** Ends the SET clause of a routine. As in PostgreSQL, a SET without LOCAL in its body outlasts it. */
+  restoreSetting(name: string, saved: SavedSettings): void {
+    const key = name.toLowerCase()
+    const blank = SETTINGS.has(key) ? undefined : ''
+    const lasting = this.#afterCommit.get(key) ?? blank
+    const isSet = lasting !== (saved.afterCommit.get(key) ?? blank)
+    this.#values = withValue(this.#values, key, isSet ? lasting : (saved.values.get(key) ?? blank))
+  }
+
+  /** F26: stored code cannot change what the names of its caller mean. */
+  restoreSearchPath({ values, afterCommit }: SavedSettings): void {
+    this.#values = withValue(this.#values, 'search_path', values.get('search_path'))
+    this.#afterCommit = withValue(this.#afterCommit, 'search_path', afterCommit.get('search_path'))
   }
 
   /** As in PostgreSQL, READ ONLY ends with the savepoint under which it was set, even if that is released. */

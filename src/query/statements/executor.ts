@@ -21,8 +21,9 @@ import { hasDatabase } from '../../sql/schema/namespace-names.ts'
 import type { NameResolution } from '../../sql/schema/resolver.ts'
 import { authorizeStatement, checkOwned, redactFailure } from '../authorization.ts'
 import {
+  type EndTransaction,
   type ExecutableStatement,
-  type RunAs,
+  type RoutineFrame,
   type RunStatement,
   type SessionExecutor,
   type StatementCall,
@@ -40,6 +41,8 @@ import {
 } from '../execute-as.ts'
 import { checkFileTargets } from '../file-placeholders.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
+import { RoutineInvoker } from '../routines/invoker.ts'
+import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
 import {
   atStatement,
@@ -52,6 +55,7 @@ import {
   type TransactionOutcome,
 } from '../runtime/outcome.ts'
 import type { RunControl } from '../runtime/run-control.ts'
+import type { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
@@ -60,9 +64,10 @@ import { auditNoteOf } from './audit-notes.ts'
 import { isChange, isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
 import { measure } from './measure.ts'
+import { checkNestable } from './nesting.ts'
 import type { StatementServices } from './services.ts'
 import { propertyOf } from './spec.ts'
-import { checkRole, checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from './table.ts'
+import { checkRole, commandOf, endsTransaction, specOf } from './table.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
@@ -99,6 +104,12 @@ export class StatementExecutor implements SessionExecutor {
   step = NO_STEP
   /** This node's execution time, without waits. */
   workMs = 0
+  /** The current step has called a stored routine. */
+  hasRunRoutines = false
+  routine: RoutineFrame | null = null
+  ownTransaction: Transaction | null = null
+  snapshot: SharedSnapshot | null = null
+  endTransaction: EndTransaction | null = null
   readonly #host: QueryHost
   readonly #scope: ExecutionScope
   readonly #rows: SqlRequest['rows']
@@ -107,7 +118,8 @@ export class StatementExecutor implements SessionExecutor {
   #impersonated = NOBODY
   /** That of the enclosing statement. */
   #outer: StatementExecutor | null = null
-  #runAs: RunAs | undefined
+  /** Null until the current statement calls a routine. */
+  #mark: SessionMark | null = null
   /** The current step has run a catalog statement, at any depth. */
   #hasCatalogStatement = false
 
@@ -131,13 +143,43 @@ export class StatementExecutor implements SessionExecutor {
     return this.step.length === 1 && this.#outer === null
   }
 
-  nested(rows: SqlRequest['rows'], runAs = this.#runAs): StatementExecutor {
-    const nested = new StatementExecutor(this.#scope, this.control.nested(), rows)
-    nested.options = this.options
-    nested.namespace = this.namespace
-    nested.#outer = this
-    nested.#runAs = runAs
-    return nested
+  get transaction(): Transaction | null {
+    const inherited = this.routine?.transaction
+    return inherited === undefined ? this.session.transaction : inherited
+  }
+
+  nested(rows: SqlRequest['rows']): StatementExecutor {
+    return this.#inner(this.control.nested(), rows, this.routine)
+  }
+
+  routinesOf(call: StatementCall, nowMs: number): RoutineInvoker {
+    return new RoutineInvoker(this.services, call, nowMs)
+  }
+
+  enter(routine: RoutineFrame): StatementExecutor {
+    this.hasRunRoutines = true
+    const own = this.step[0]?.statement
+    // Neither a body nor a statement that consists of others ever starts again.
+    if (own !== undefined && specOf(own).changes !== 'nested')
+      this.#mark ??= new SessionMark(this.services.reads, this.session, this.control)
+    const inner = this.#inner(this.control, this.#rows, routine)
+    // F1: the namespace of a classic request is no search path.
+    if (this.#scope.client.dialect !== 'postgres') inner.namespace = 'default'
+    if (routine.transaction === undefined) inner.endTransaction = this.endTransaction
+    return inner
+  }
+
+  #inner(control: RunControl, rows: SqlRequest['rows'], routine: RoutineFrame | null): StatementExecutor {
+    const inner = new StatementExecutor(this.#scope, control, rows)
+    inner.options = this.options
+    inner.namespace = this.namespace
+    inner.routine = routine
+    inner.#outer = this
+    return inner
+  }
+
+  restartRoutines(): SqlFailure | null {
+    return this.#mark?.restart() ?? null
   }
 
   execute(step: readonly ExecutableStatement[], done: StepCallback): void {
@@ -239,8 +281,9 @@ export class StatementExecutor implements SessionExecutor {
     const { options } = this.#scope
     this.step = step
     this.#hasCatalogStatement = false
+    this.hasRunRoutines = false
     this.#record = record
-    this.control.beginStatement(this.#host.clock, statementTimeoutMs)
+    this.control.beginStatement(this.#host.clock, this.#outer === null ? statementTimeoutMs : 0)
     // The transaction of a request has chosen the consistency of its nested statements.
     if (this.isRequest && transaction !== null) return
     this.options = consistency === undefined ? options : { ...options, consistency }
@@ -275,8 +318,7 @@ export class StatementExecutor implements SessionExecutor {
   /** Runs one statement of the current step, in `session.transaction` if that is open. */
   run(parsed: ExecutableStatement, end: StepCallback): void {
     const { statement } = parsed
-    const { session } = this
-    const { transaction } = session
+    const { session, transaction } = this
     const { hasShards } = this.#host.hosts
     if (hasShards && transaction !== null && isSchemaChange(parsed)) {
       const { anchor } = transaction
@@ -296,7 +338,7 @@ export class StatementExecutor implements SessionExecutor {
     }
     const measured = parsed.isInternal ? end : this.#measured([parsed], end)
     this.#attempt((actor, done) => {
-      if (this.#outer !== null) checkNestable(parsed)
+      if (this.#outer !== null) checkNestable(parsed, this)
       const effective = this.#authorize(parsed, actor)
       const isAlone = this.isRequest && this.isWholeStep
       if (transaction !== null && !isAlone) checkSameOwner(effective, statement)
@@ -325,7 +367,8 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   /** The call of a statement, with the user that it runs as. Throws SqlFailure. */
-  callOf(parsed: ExecutableStatement, actor: Actor): StatementCall {
+  callOf(parsed: ExecutableStatement, actor = this.#currentActor()): StatementCall {
+    if (actor === null) throw new SqlFailure('PRIVILEGES_CHANGED')
     const effective = this.#authorize(parsed, actor)
     this.#checkWritable(parsed)
     return this.#call(effective, parsed)
@@ -344,11 +387,17 @@ export class StatementExecutor implements SessionExecutor {
   /** Plans and runs, and retries while the schema changes. A planning error is final only after a read barrier. */
   #attempt(
     run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void,
-    end: StepCallback,
+    done: StepCallback,
   ): void {
     const host = this.#host
+    const end: StepCallback = (outcome) => {
+      this.#mark?.end()
+      this.#mark = null
+      this.control.endQuery()
+      done(outcome)
+    }
     let plans = 0
-    let isConfirmed = this.options.consistency === 'stale'
+    let isConfirmed = this.options.consistency === 'stale' || this.control.outer?.isFresh === true
     const onOutcome = (outcome: TransactionOutcome): void => {
       if (outcome.kind === 'again') return plan()
       // A routine cannot start again, because its transaction has the changes of its earlier statements.
@@ -364,16 +413,21 @@ export class StatementExecutor implements SessionExecutor {
       this.#readBarrier(end, () => this.findImpersonated(this.step.slice(0, 1), end, plan))
     }
     const plan = (): void => {
+      const obstacle = this.restartRoutines()
+      if (obstacle !== null) return end(failed(obstacle))
       if (this.#record !== null) {
         this.#record.isChecked = false
         this.#record.home = null
       }
-      if (this.session.transaction === null) this.session.forgetAbortedHolder()
+      if (this.transaction === null) this.session.forgetAbortedHolder()
       else if (this.session.holder?.isAborted()) return end(failed(new SqlFailure('LOCKS_ENDED')))
       if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
         return end(failed(new SqlFailure('SCHEMA_CHANGES')))
       const actor = this.#currentActor()
       if (actor === null) return end(refusedWith(missingActorCode(this.options.principal)))
+      // F26: the privileges of a routine were derived from those that the account had when it was called.
+      if (this.routine !== null && !isUnchanged(actor, this.options.principal))
+        return end(failed(new SqlFailure('PRIVILEGES_CHANGED')))
       const beganMs = host.clock.monotonicMs()
       try {
         run(actor, onOutcome)
@@ -403,8 +457,7 @@ export class StatementExecutor implements SessionExecutor {
 
   #currentActor(): Actor | null {
     const actor = actorOf(this.options.principal)
-    const runAs = this.#runAs
-    this.actor = actor && runAs ? { ...actor, user: runAs.user, role: runAs.role } : actor
+    this.actor = actor && (this.routine?.actor ?? actor)
     return this.actor
   }
 
@@ -452,7 +505,7 @@ export class StatementExecutor implements SessionExecutor {
       parameters: values,
       definitions: tables.definitions,
       tables,
-      transaction: session.transaction,
+      transaction: this.transaction,
       isRequest: this.isRequest,
       environment: this.#environment(namespace),
       namespace,
@@ -476,11 +529,19 @@ export class StatementExecutor implements SessionExecutor {
     if (note !== null) return encodeNote(note)
     const { audit } = specOf(statement)
     const { address = '' } = this.#scope.client
-    return audit && auditNoteOf(audit, statement, { ...this.resolution, actor: actor.user, address })
+    // F24: the audited account is that of the session, also in a SECURITY DEFINER routine.
+    return (
+      audit &&
+      auditNoteOf(audit, statement, {
+        ...this.resolution,
+        actor: (actorOf(this.options.principal) ?? actor).user,
+        address,
+      })
+    )
   }
 
   get #tables(): CatalogView {
-    return this.session.transaction?.tables ?? this.#host.hosts.tables
+    return this.routine?.snapshot?.tables ?? this.transaction?.tables ?? this.#host.hosts.tables
   }
 
   #resolutionIn(namespace: string): NameResolution {
@@ -489,7 +550,14 @@ export class StatementExecutor implements SessionExecutor {
 
   #environment(namespace: string): SqlEnvironment {
     const { dialect = 'classic', database } = this.#scope.client
-    return this.session.environment(dialect, database, namespace, this.#host.group.state.engineLevel)
+    const { routine, session } = this
+    const { engineLevel } = this.#host.group.state
+    if (routine === null) return session.environment(dialect, database, namespace, engineLevel)
+    const { user } = routine.actor
+    const definer = user === session.principal.name ? undefined : user
+    const environment = session.environment('postgres', routine.database, namespace, engineLevel, definer)
+    const { bodyForm, searchPath, dependsOn } = routine.definition
+    return bodyForm === 'string' ? environment : { ...environment, searchPath, dependsOn }
   }
 }
 
@@ -500,13 +568,6 @@ function isImpersonation({ statement }: ParsedStatement): boolean {
 /** A transaction covers the rows of only one owner. Throws SqlFailure. */
 function checkSameOwner({ note }: EffectiveStatement, { at }: StatementSyntax): void {
   if (note !== null) throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], at)
-}
-
-/** Throws SqlFailure. */
-function checkNestable(parsed: ParsedStatement): void {
-  if (isRefusedIn('routine', parsed))
-    throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} in PL/pgSQL`, ''])
-  checkUndoable(parsed)
 }
 
 /** Planning such a statement again would stall the node a second time. */

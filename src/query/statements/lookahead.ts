@@ -22,7 +22,7 @@ export class Lookahead {
    * It errs toward true if a statement cannot be bound, because this node may lag. It looks no further than a schema
    * change, and all statements share the planning limits of one command.
    */
-  mayUse(statements: readonly ExecutableStatement[], what: 'rowVersions' | 'notifications'): boolean {
+  mayUse(statements: readonly ExecutableStatement[], ...what: (keyof StatementUses)[]): boolean {
     const meter = new QueryMeter()
     for (const parsed of statements) {
       const { changes, isBound } = specOf(effectiveSyntax(parsed))
@@ -30,7 +30,7 @@ export class Lookahead {
       if (!isBound) continue
       if (!this.#known.has(parsed)) this.#known.set(parsed, this.#bind(parsed, meter))
       const uses = this.#known.get(parsed)
-      if (!uses || uses[what]) return true
+      if (!uses || what.some((each) => uses[each])) return true
     }
     return false
   }

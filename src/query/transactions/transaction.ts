@@ -214,8 +214,7 @@ export class Transaction implements ReadingTransaction {
   }
 
   /** What a query that starts now sees of a table. Later changes of the transaction do not affect it. */
-  viewOf(table: number, state: ReadableState): ReadableState {
-    const { writeSet } = this.#state
+  viewOf(table: number, state: ReadableState, writeSet = this.#state.writeSet): ReadableState {
     if (!this.canRestore(this.#state)) throw new SqlFailure('SAVEPOINT_STAGED')
     const logged = (writeSet.isPrivate(table) ? null : this.#snapshot?.reads?.watch(state)) ?? state
     return writeSet.has(table) ? withWriteSet(logged, writeSet) : logged
@@ -263,6 +262,12 @@ export class Transaction implements ReadingTransaction {
     this.#savepoints.length = this.#savepoints.lastIndexOf(savepoint) + 1
     this.restore(savepoint.state)
     this.#releaseLocks(savepoint.command, done)
+  }
+
+  /** Whether it has more to commit than it had in the state `before`. */
+  hasChanged(before = INITIAL): boolean {
+    const { writeSet, draft, notifications } = this.#state
+    return writeSet !== before.writeSet || draft !== before.draft || notifications !== before.notifications
   }
 
   /** Null if it may commit. */

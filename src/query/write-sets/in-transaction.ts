@@ -41,8 +41,10 @@ export function inTransaction(
   const transaction = new Transaction(host, reads, call.session)
   const own = { ...call, options, transaction, tables: transaction.tables }
   let isOver = false
+  call.executor.ownTransaction = transaction
   const end: Done = (outcome) => {
     isOver = true
+    call.executor.ownTransaction = null
     if (outcome.kind !== 'result') return transaction.rollBack(() => done(outcome))
     commitTransaction(transaction, own, (error) => done(error === null ? outcome : { kind: 'error', error }))
   }

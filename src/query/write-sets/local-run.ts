@@ -92,7 +92,7 @@ export class LocalRun<T> {
     this.#done = options.done
     this.#holder = holderOf(host, call.session)
     this.#nowMicros = new GatewayContext(host, call).nowMicros
-    this.#isFresh = options.isFresh
+    this.#isFresh = options.isFresh || (call.control.outer?.isFresh === true && host === host.hosts.meta)
   }
 
   begin(): void {

@@ -13,6 +13,7 @@ import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { NO_WRITES } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { RelationUse } from '../../sql/binder/uses.ts'
 import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -48,6 +49,10 @@ export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environm
 /** Whether the caller may make the table private, whatever its size. */
 export function mayBePrivate({ call }: TransactionWork, table: TableDefinition): boolean {
   const linked = linkedTables(call.transaction.schema.newest, table)
+  // F5: a running statement cannot follow the table that it writes to a new id.
+  const isTarget = ({ relation, use }: RelationUse): boolean => use !== 'read' && relation.oid === table.oid
+  if (call.executor.routine !== null && call.control.isInside(({ relations }) => relations.some(isTarget)))
+    return false
   return (
     mayBeLarge(call) && table.kind === 'shared' && linked.every((each) => mayWrite(call.actor.role, each))
   )

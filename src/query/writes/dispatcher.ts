@@ -270,7 +270,11 @@ export class SqlDispatcher {
     const { prepared, frame } = query
     call.resultType?.check(prepared.plan.columns)
     checkRowSecurity(call.session, prepared.plan.tables.keys())
-    runSelect(deps.host, deps.reads, call, prepared, frame, done)
+    if (!prepared.plan.uses.volatileRoutines || call.transaction === null || call.executor.routine?.snapshot)
+      return runSelect(deps.host, deps.reads, call, prepared, frame, done)
+    // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.
+    call.control.output = null
+    inTransaction(deps, call, (own, end) => runSelect(deps.host, deps.reads, own, prepared, frame, end), done)
   }
 }
 

@@ -83,6 +83,8 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
     } as const
     const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call), attempt)
     if (route !== 'private table' || cascades === null) return done(outcome)
+    // F6: its routines may have done what cannot be undone.
+    if (!transaction.canRestore(state) || call.executor.restartRoutines() !== null) return done(outcome)
     transaction.restore(state)
     // Two such statements would deadlock if both kept their shared locks on the table.
     holderOf(deps.host, session).release(lastCommand, () =>

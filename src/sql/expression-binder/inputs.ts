@@ -8,6 +8,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions } from '../schema/definition.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
 import { isIdenticalType } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
@@ -66,6 +67,8 @@ export interface ExpressionUses {
   /** It also reads or resets pg_stat_statements. */
   statementStatistics?: true
   changesSettings?: true
+  routines?: Set<RoutineDefinition>
+  volatileRoutines?: true
 }
 
 interface Assumption {

@@ -17,6 +17,8 @@ export interface ResolvedRoutine {
    * procedure, and the row type of the table for a trigger.
    */
   readonly resultType: SqlType
+  /** F26: the least privileged author of the views and parameter defaults that contain the call, if there are any. */
+  readonly callerAuthor?: number | undefined
 }
 
 /** Why a trigger function is called. The rows have the fields of `rowType`. */
@@ -36,14 +38,15 @@ export interface TriggerData {
 
 export interface RoutineAccess {
   /**
-   * Pauses like an operator, and wakes the task of its statement after 'waiting'. The caller has supplied the defaults
-   * and handled STRICT. A set is returned as an array of its rows, whose memory the caller must count. An error is not
-   * a SqlFailure, and must be passed on unchanged.
+   * Pauses like an operator, and calls `ready` after 'waiting', which by default wakes the statement's task. The caller
+   * has supplied the defaults and handled STRICT. A set is returned as an array of its rows, whose memory the caller
+   * must count. An error need not be a SqlFailure, and must be passed on unchanged.
    */
   invoke(
     routine: ResolvedRoutine,
     args: readonly Value[],
     trigger?: TriggerData,
+    ready?: () => void,
   ): Generator<'again' | 'waiting', Value, void>
 }
 

@@ -1,0 +1,152 @@
+/**
+ * RoutineInvoker (F5): calls stored routines for the expressions and triggers of one statement. Each call is a
+ * RoutineRun that drives itself, so it always runs to its end, and the JavaScript stack does not grow with recursion.
+ */
+
+import { actorOf } from '../../api/actor.ts'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
+import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { RoutineFrame, StatementCall } from '../call.ts'
+import type { PausedQuery } from '../runtime/paused-queries.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { SharedSnapshot } from '../scans/shared-snapshot.ts'
+import { DEFAULT_PATH } from '../session/setting-table.ts'
+import { LANGUAGES } from './languages.ts'
+import { actorInRoutine, isTemporary } from './routine-actor.ts'
+import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
+
+/** A call starts on an empty stack if this many others are on the current one. */
+const MAX_ON_STACK = 3
+
+export class RoutineInvoker implements RoutineAccess {
+  readonly #deps: ReadDeps
+  readonly #call: StatementCall
+  readonly #nowMs: number
+
+  constructor(deps: ReadDeps, call: StatementCall, nowMs: number) {
+    this.#deps = deps
+    this.#call = call
+    this.#nowMs = nowMs
+  }
+
+  *invoke(
+    given: ResolvedRoutine,
+    args: readonly Value[],
+    trigger?: TriggerData,
+    ready?: () => void,
+  ): Routine<Value> {
+    const { executor, control } = this.#call
+    const { isInRoutine, relations } = control
+    const routine = this.#newest(given)
+    const { volatility, isProcedure } = routine.definition
+    const isVolatile = volatility === 'volatile' || isProcedure
+    const shared = executor.routine?.snapshot ?? (isVolatile ? null : executor.snapshot)
+    const own = isVolatile || shared !== null ? null : new SharedSnapshot()
+    const frame = this.#frameOf(routine, trigger, own ?? shared)
+    let outcome = undefined as Value | RoutineError | undefined
+    let paused: PausedQuery | null = null
+    const end = (result: Value | RoutineError): void => {
+      outcome = result
+      own?.release()
+      control.isInRoutine = isInRoutine
+      control.relations = relations
+      if (paused === null) return
+      this.#deps.reads.paused.delete(paused)
+      const resume = ready ?? control.ready
+      resume?.()
+    }
+    const body = (run: RoutineRun) => this.#body(run, routine, args, trigger, end)
+    const run = new RoutineRun(this.#deps, executor.enter(frame), body, end)
+    control.isInRoutine = true
+    // A cascade or TRUNCATE reaches tables that no query names.
+    if (trigger !== undefined)
+      control.relations = [...relations, { relation: trigger.table, use: 'write to', at: -1 }]
+    if (control.hasLargePlan || (control.routines?.onStack ?? 0) >= MAX_ON_STACK) run.schedule()
+    else run.wake()
+    if (outcome === undefined) paused = this.#offerSnapshot(own?.release ?? control.releaseSnapshot)
+    while (outcome === undefined) yield 'waiting'
+    if (!(outcome instanceof RoutineError)) return outcome
+    // Nothing has been committed, whatever became of the last command.
+    throw new RoutineError({ ...outcome.error, effect: 'none' }, outcome.isCatchable, outcome.report)
+  }
+
+  /** F2: a transaction plans with the schema of its snapshot, but runs the newest code. Throws SqlFailure. */
+  #newest(routine: ResolvedRoutine): ResolvedRoutine {
+    const { transaction } = this.#call
+    if (transaction?.snapshot?.definitions.objectByOid(routine.definition.oid) !== routine.definition)
+      return routine
+    const definition = transaction.schema.newest.objectByOid(routine.definition.oid)
+    if (definition?.kind !== 'routine') throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+    return definition === routine.definition ? routine : { ...routine, definition }
+  }
+
+  /** Throws SqlFailure. */
+  #frameOf(
+    routine: ResolvedRoutine,
+    trigger: TriggerData | undefined,
+    snapshot: SharedSnapshot | null,
+  ): RoutineFrame {
+    const { executor, actor, session, environment, transaction } = this.#call
+    const { definition } = routine
+    const depth = (executor.routine?.depth ?? 0) + 1
+    if (depth > limits.sqlStatementDepth)
+      throw new SqlFailure('STATEMENTS_TOO_DEEP', [`${limits.sqlStatementDepth}`])
+    const { isProcedure, isSecurityDefiner, settings, namespace } = definition
+    const mayCommit =
+      executor.endTransaction !== null && isProcedure && !isSecurityDefiner && settings.length === 0
+    const isLocal =
+      isTemporary(definition) || databaseOf(namespace) === canonicalDatabase(environment.database)
+    return {
+      definition,
+      actor: actorInRoutine(actor, actorOf(session.principal)?.role ?? 'user', routine, trigger),
+      database: isLocal ? environment.database : databaseOf(namespace),
+      transaction: mayCommit ? undefined : (transaction ?? executor.ownTransaction),
+      snapshot,
+      nowMs: this.#nowMs,
+      depth,
+    }
+  }
+
+  *#body(
+    run: RoutineRun,
+    routine: ResolvedRoutine,
+    args: readonly Value[],
+    trigger: TriggerData | undefined,
+    end: (result: Value) => void,
+  ): Routine<() => void> {
+    const { session, environment } = this.#call
+    const { definition } = routine
+    const saved = session.saveSettings()
+    try {
+      if (environment.dialect === 'postgres' && environment.database !== run.executor.routine?.database)
+        session.set('search_path', DEFAULT_PATH, true)
+      for (const { name, value } of definition.settings) session.set(name, value, true)
+      const result = yield* must(LANGUAGES[definition.language], 'language')(run, routine, args, trigger)
+      return () => end(result)
+    } finally {
+      for (const { name } of definition.settings) session.restoreSetting(name, saved)
+      if (!isTemporary(definition)) session.restoreSearchPath(saved)
+    }
+  }
+
+  /** P17: the routine may sleep, or wait for the lock of a query that needs the room of this snapshot. */
+  #offerSnapshot(release: (() => void) | null): PausedQuery {
+    const { host, reads } = this.#deps
+    const sinceMs = host.clock.monotonicMs()
+    const paused: PausedQuery = {
+      hasSnapshot: true,
+      heldBytes: 0,
+      pausedMs: (nowMs) => nowMs - sinceMs,
+      evict: () => {
+        reads.paused.delete(paused)
+        release?.()
+      },
+    }
+    if (release !== null) reads.paused.add(paused, this.#call.options.principal)
+    return paused
+  }
+}

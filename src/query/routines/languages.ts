@@ -1,0 +1,16 @@
+/** The languages in which routines can be written. */
+
+import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { Routine, RoutineRun } from './routine-run.ts'
+
+/** Runs the body for one call. RoutineAccess describes the arguments and the result. */
+export type RoutineLanguage = (
+  run: RoutineRun,
+  routine: ResolvedRoutine,
+  args: readonly Value[],
+  trigger?: TriggerData,
+) => Routine<Value>
+
+export const LANGUAGES: { readonly [Name in RoutineDefinition['language']]?: RoutineLanguage } = {}

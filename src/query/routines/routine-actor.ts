@@ -1,0 +1,34 @@
+/** The privileges of stored code (F25, F26): it never has more than its author, nor than its caller unless it says so. */
+
+import type { Actor } from '../../api/actor.ts'
+import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
+import { ROOT_AUTHOR, type RoutineDefinition } from '../../sql/schema/objects.ts'
+import { limitedByAuthor } from '../authorization.ts'
+
+export function isTemporary({ namespace }: RoutineDefinition): boolean {
+  return namespace === 'pg_temp'
+}
+
+/** The actor of a routine's statements. `account` is the role of the session. Throws SqlFailure if it may not be called. */
+export function actorInRoutine(
+  given: Actor,
+  account: AccountRole,
+  { definition, callerAuthor }: ResolvedRoutine,
+  trigger: TriggerData | undefined,
+): Actor {
+  const { author, isSecurityDefiner, isProcedure, name } = definition
+  const caller = limitedByAuthor(trigger?.author ?? callerAuthor ?? ROOT_AUTHOR, given, account)
+  // Its author is the session's account.
+  if (isTemporary(definition)) return isAtLeast(account, caller.role) ? caller : { ...caller, role: account }
+  if (!isSecurityDefiner) return limitedByAuthor(author, caller, account)
+  const [user, role] =
+    author === ROOT_AUTHOR ? (['root', 'dba'] as const) : (['kvorum_service', 'service'] as const)
+  // The function of a trigger was authorized when the trigger was created.
+  if (trigger === undefined && !isAtLeast(caller.role, role))
+    throw new SqlFailure('NOT_PERMITTED', [
+      `execute the SECURITY DEFINER ${isProcedure ? 'procedure' : 'function'} '${name}'`,
+    ])
+  return limitedByAuthor(author, { user, owner: caller.owner, role, revision: caller.revision }, account)
+}
