@@ -35,6 +35,7 @@ import {
 } from '../sql/schema/definition.ts'
 import {
   ROOT_AUTHOR,
+  type RoutineDefinition,
   SERVICE_AUTHOR,
   type SequenceDefinition,
   type ViewDefinition,
@@ -351,6 +352,11 @@ export function mayRead(role: AccountRole, table: TableDefinition): boolean {
 /** Q12: a view grants no privileges. Its reader must be able to read all of its tables. */
 export function mayReadView(role: AccountRole, definitions: Definitions, view: ViewDefinition): boolean {
   return isAtLeast(role, viewReaderOf(definitions, view))
+}
+
+/** F25: a SECURITY DEFINER routine may be called only by accounts that have its author's privileges anyway. */
+export function mayExecute(role: AccountRole, { isSecurityDefiner, author }: RoutineDefinition): boolean {
+  return !isSecurityDefiner || isAtLeast(role, author === SERVICE_AUTHOR ? 'service' : 'dba')
 }
 
 /** A sequence that a column owns is protected like its table. */

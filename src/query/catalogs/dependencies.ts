@@ -14,9 +14,14 @@ import {
 } from '../../sql/schema/definition.ts'
 import { triggerDependencies } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
-import type { Dependency, SequenceDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
-import { TABLE_OIDS } from '../../sql/schema/oids.ts'
-import { oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
+import type {
+  Dependency,
+  RoutineDefinition,
+  SequenceDefinition,
+  ViewDefinition,
+} from '../../sql/schema/objects.ts'
+import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { isVectorOid, oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
 import { hasKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, columnsOf, constrainedColumns, hasDefault, indexesOf } from './objects.ts'
@@ -39,6 +44,7 @@ function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' =
 }
 
 export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
+  for (const routine of objects.routines()) yield* ofRoutine(objects, routine)
   for (const member of objects.members()) {
     if (member.kind === 'system') continue
     const { oid = 0, namespace } = member
@@ -60,6 +66,14 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
       else if (member.kind === 'view') yield* ofView(objects, member)
     }
   }
+}
+
+function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Generator<SystemRow> {
+  const from: Address = ['pg_proc', routine.oid]
+  yield dependency(from, ['pg_namespace', objects.namespaceOid(routine.namespace)])
+  for (const oid of new Set([routine, ...routine.parameters].map(({ typeOid }) => typeOid)))
+    if (oid >= FIRST_OID || isVectorOid(oid)) yield dependency(from, ['pg_type', oid])
+  yield* onObjects(objects, from, routine.namedInText)
 }
 
 function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition): Generator<SystemRow> {
@@ -133,6 +147,7 @@ function* onObjects(
   used: readonly Dependency[] = [],
 ): Generator<SystemRow> {
   for (const { oid, column } of used) {
+    if (objects.routine(oid) !== null) yield dependency(from, ['pg_proc', oid])
     const kind = objects.owner(oid)?.kind
     if (kind !== undefined) yield dependency(from, [kind === 'enum' ? 'pg_type' : 'pg_class', oid, column])
   }

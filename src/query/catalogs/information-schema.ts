@@ -1,6 +1,8 @@
 /** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
 
 import { must } from '../../lib/assert.ts'
+import { signatureTypeText } from '../../sql/ddl/routine-names.ts'
+import { NAME_BYTES } from '../../sql/names/name-match.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -8,9 +10,13 @@ import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
-import { builtinOf, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import { FIRST_OID } from '../../sql/schema/oids.ts'
+import { isInput, isOutput } from '../../sql/schema/routines.ts'
+import { typeByOid } from '../../sql/schema/user-types.ts'
+import { builtinOf, isVectorOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
-import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
+import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { SchemaLookup } from './lookup.ts'
 import {
@@ -40,6 +46,8 @@ export const informationSchemaRows: Readonly<
   constraint_table_usage: constraintTables,
   key_column_usage: keyColumns,
   referential_constraints: foreignKeys,
+  parameters,
+  routines,
   schemata,
   sequences,
   table_constraints: constraints,
@@ -67,10 +75,18 @@ const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
 const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK', f: 'FOREIGN KEY' } as const
 
 const NAME_COLUMNS = new Map(
-  ['table', 'view', 'collation', 'udt', 'sequence', 'constraint', 'unique_constraint'].map((prefix) => [
-    prefix,
-    [`${prefix}_catalog`, `${prefix}_schema`, `${prefix}_name`] as const,
-  ]),
+  [
+    'table',
+    'view',
+    'collation',
+    'udt',
+    'type_udt',
+    'specific',
+    'routine',
+    'sequence',
+    'constraint',
+    'unique_constraint',
+  ].map((prefix) => [prefix, [`${prefix}_catalog`, `${prefix}_schema`, `${prefix}_name`] as const]),
 )
 
 /** The three columns that name an object, such as table_catalog, table_schema and table_name. */
@@ -156,6 +172,72 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow[] {
     datetime_precision: digits === undefined ? null : (first ?? digits),
   }
   return [facts, named(objects, 'udt', namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`)]
+}
+
+function specificName(objects: CatalogObjects, { oid, namespace, name }: RoutineDefinition): SystemRow {
+  const characters = [...name]
+  while (Buffer.byteLength(`${characters.join('')}_${oid}`) > NAME_BYTES) characters.pop()
+  return named(objects, 'specific', namespace, `${characters.join('')}_${oid}`)
+}
+
+/** A signature has no lengths or precisions, and shows a domain as itself. */
+function signatureTypeFacts(objects: CatalogObjects, oid: number, prefix: string): SystemRow[] {
+  const { definitions, environment } = objects.reader
+  const type = typeByOid(definitions, oid)
+  const text = signatureTypeText(definitions, oid)
+  const isArray = text.endsWith('[]')
+  const owner = isVectorOid(oid)
+    ? vectorExtension(definitions, environment.database)
+    : oid < FIRST_OID
+      ? null
+      : objects.owner(oid)
+  const name = owner?.name ?? (type && builtinOf(elementOf(type))?.name) ?? text
+  return [
+    { data_type: isArray ? 'ARRAY' : owner === null ? text : 'USER-DEFINED' },
+    named(objects, prefix, owner?.namespace ?? PG_CATALOG, `${isArray ? '_' : ''}${name}`),
+  ]
+}
+
+function* routines(objects: CatalogObjects): Generator<RowParts> {
+  for (const routine of objects.routines()) {
+    const { namespace, name, isProcedure, language } = routine
+    const facts = {
+      routine_type: isProcedure ? 'PROCEDURE' : 'FUNCTION',
+      dtd_identifier: isProcedure ? null : '0',
+      routine_body: language === 'sql' ? 'SQL' : 'EXTERNAL',
+      routine_definition: routine.bodyForm === 'string' ? routine.body : '',
+      external_language: language.toUpperCase(),
+      parameter_style: 'GENERAL',
+      is_deterministic: yesOrNo(routine.volatility === 'immutable'),
+      sql_data_access: 'MODIFIES',
+      is_null_call: isProcedure ? null : yesOrNo(routine.isStrict),
+      schema_level_routine: 'YES',
+      max_dynamic_result_sets: 0,
+      security_type: routine.isSecurityDefiner ? 'DEFINER' : 'INVOKER',
+      as_locator: 'NO',
+      is_udt_dependent: 'NO',
+    }
+    const result = isProcedure ? [] : signatureTypeFacts(objects, routine.typeOid, 'type_udt')
+    yield [specificName(objects, routine), named(objects, 'routine', namespace, name), facts, ...result]
+  }
+}
+
+function* parameters(objects: CatalogObjects): Generator<RowParts> {
+  const lookup = new SchemaLookup(objects)
+  for (const routine of objects.routines()) {
+    for (const [at, parameter] of routine.parameters.entries()) {
+      const facts = {
+        ordinal_position: at + 1,
+        parameter_mode: `${isInput(parameter) ? 'IN' : ''}${isOutput(parameter) ? 'OUT' : ''}`,
+        is_result: 'NO',
+        as_locator: 'NO',
+        parameter_name: parameter.name || null,
+        dtd_identifier: `${at + 1}`,
+        parameter_default: parameter.default === undefined ? null : lookup.routineText(routine.oid, at + 1),
+      }
+      yield [specificName(objects, routine), facts, ...signatureTypeFacts(objects, parameter.typeOid, 'udt')]
+    }
+  }
 }
 
 function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRow {

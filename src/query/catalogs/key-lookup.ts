@@ -11,7 +11,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
-import { CATALOGS, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
+import { CATALOGS, type CatalogOwner, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
 
 type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>
 
@@ -26,22 +26,25 @@ export function candidatesFor(
   catalog: string,
   { name, type }: ColumnDefinition,
   keys: readonly string[],
-): ReadonlySet<NamespaceMember> | undefined {
+): ReadonlySet<CatalogOwner> | undefined {
   // 0 stands for no object, and is in many rows. The OID of a default does not lead to its table, nor that of
   // an object to those that depend on it.
   const isOpen = (key: string): boolean =>
     key === '0' || name === 'refobjid' || (name === 'objid' && Number(key) >= FIRST_DEFAULT_OID)
   if (type.kind === 'oid' && keys.some(isOpen)) return undefined
-  const found = new Set<NamespaceMember>()
+  const found = new Set<CatalogOwner>()
   const addOwner = (oid: number): void => {
     const owner = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
-    if (owner !== null && isMember(owner)) found.add(owner)
+    if (owner !== null && (isMember(owner) || owner.kind === 'routine')) found.add(owner)
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
     if (type.kind === 'oid' && isVectorOid(Number(key)))
       for (const extension of nameIndexOf(definitions).get(VECTOR_EXTENSION) ?? []) found.add(extension)
     if (type.kind === 'oid') continue
+    if (name === 'proname')
+      for (const namespace of definitions.namespaces)
+        for (const routine of definitions.routines(namespace.name, key)) found.add(routine)
     // The name of an array type is that of its elements with an underscore.
     for (const each of name === 'typname' ? [key, key.slice(1)] : [key])
       for (const member of nameIndexOf(definitions).get(each) ?? []) found.add(member)

@@ -4,7 +4,12 @@ import { must } from '../../lib/assert.ts'
 import { refuseMissingCatalog } from '../../sql/binder/missing-catalogs.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expression/catalog-lookup.ts'
+import type {
+  CatalogLookup,
+  PrivilegeQuestion,
+  RoutinePart,
+  SizePart,
+} from '../../sql/expression/catalog-lookup.ts'
 import { namedType } from '../../sql/expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { isVectorName } from '../../sql/functions/postgres/vectors.ts'
@@ -25,6 +30,7 @@ import {
   triggersOf,
 } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
+import { SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
 import {
   isVisible,
   lookUpIndex,
@@ -55,15 +61,15 @@ import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
 import { roleOid } from './roles.ts'
+import { RoutineLookup } from './routine-lookup.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
 import { printStored, printTriggerCondition } from './stored-text.ts'
-import { PROCEDURES } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
 
 /** A value of the type pg_node_tree, which is opaque to clients. It refers to an expression of the schema. */
 export function nodeTree(
-  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when',
+  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when' | 'defaults' | 'body',
   oid: number,
   column = 0,
 ): string {
@@ -72,11 +78,13 @@ export function nodeTree(
 
 export class SchemaLookup implements CatalogLookup {
   readonly #objects: CatalogObjects
+  readonly #routines: RoutineLookup
   /** Where unqualified names are looked up. */
   #searched: readonly NamespaceDefinition[] | undefined
 
   constructor(objects: CatalogObjects) {
     this.#objects = objects
+    this.#routines = new RoutineLookup(objects, this)
   }
 
   oidNamed(variant: TypeVariant, text: string): number {
@@ -84,7 +92,7 @@ export class SchemaLookup implements CatalogLookup {
     const objects = this.#objects
     const { reader } = objects
     if (variant === 'regtype') return this.#typeNamed(text)
-    if (variant === 'regproc' || variant === 'regprocedure') return this.#procedureNamed(variant, text)
+    if (variant === 'regproc' || variant === 'regprocedure') return this.#routines.oidNamed(variant, text)
     const name = parseObjectName(text)
     if (variant === 'regclass') {
       const oid =
@@ -111,20 +119,12 @@ export class SchemaLookup implements CatalogLookup {
   /** The other accounts are in the store, which an expression cannot wait for. */
   #roles(): readonly { readonly oid: number; readonly name: string }[] {
     const { user } = this.#objects.reader.actor
-    return [{ oid: ROOT_OID, name: 'root' }, DATABASE_OWNER, { oid: roleOid(user), name: user }]
-  }
-
-  #procedureNamed(variant: 'regproc' | 'regprocedure', text: string): number {
-    const [, written = text, list = ''] =
-      (variant === 'regprocedure' && /^([^(]*)\(([^)]*)\)\s*$/.exec(text)) || []
-    const { name } = parseObjectName(written)
-    const found = PROCEDURES.find((procedure) => procedure.name === name)
-    if (found === undefined)
-      throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name)}`, ''])
-    if (variant === 'regproc') return found.oid
-    const types = list.trim() === '' ? [] : list.split(',', found.parameters.length + 1)
-    if (types.map((type) => this.#typeNamed(type)).join() === found.parameters.join()) return found.oid
-    throw new SqlFailure('UNKNOWN_FUNCTION', [`"${name}(${types.join()})"`, ''])
+    return [
+      { oid: ROOT_OID, name: 'root' },
+      DATABASE_OWNER,
+      { oid: SERVICE_AUTHOR, name: SERVICE_ROLE },
+      { oid: roleOid(user), name: user },
+    ]
   }
 
   #typeNamed(text: string): number {
@@ -167,11 +167,8 @@ export class SchemaLookup implements CatalogLookup {
         return found === undefined ? null : quoteIdentifier(objects.schemaName(found))
       }
       case 'regproc':
-      case 'regprocedure': {
-        const found = PROCEDURES.find((procedure) => procedure.oid === oid)
-        if (found === undefined || variant === 'regproc') return found?.name ?? null
-        return `${found.name}(${found.parameters.map((type) => this.typeText(type, null)).join()})`
-      }
+      case 'regprocedure':
+        return this.#routines.nameOf(variant, oid)
       default:
         return this.#roles().find((role) => role.oid === oid)?.name ?? null
     }
@@ -212,7 +209,8 @@ export class SchemaLookup implements CatalogLookup {
     return owner !== null && this.#objects.maySee(owner) ? owner : null
   }
 
-  isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null {
+  isVisible(variant: 'regclass' | 'regtype' | 'regproc', oid: number): boolean | null {
+    if (variant === 'regproc') return this.#routines.isVisible(oid)
     const isBuiltin = missingTypeText(oid) !== null || (typeOfOid(oid) !== null && !isVectorOid(oid))
     if (variant === 'regtype' && isBuiltin) return true
     const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
@@ -221,6 +219,8 @@ export class SchemaLookup implements CatalogLookup {
 
   description(oid: number, catalog: string | null, column: number): string | null {
     const objects = this.#objects
+    const routine = (catalog ?? 'pg_proc') === 'pg_proc' ? objects.routine(oid) : null
+    if (routine !== null) return routine.comment ?? null
     const owner = objects.owner(oid)
     const schema =
       owner === null
@@ -240,6 +240,7 @@ export class SchemaLookup implements CatalogLookup {
 
   expressionText(tree: string, isPretty: boolean): string | null {
     const [, kind, oid, column] = /^\{(\w+) (\d{1,10}) (\d{1,5})\}$/.exec(tree) ?? []
+    if (kind === 'defaults') return this.routineText(Number(oid), 'defaults')
     const table = this.#objects.owner(Number(oid ?? 0))
     if (table === null || !isTable(table)) return null
     const index = table.indexes.find((each) => each.oid === Number(oid))
@@ -384,6 +385,10 @@ export class SchemaLookup implements CatalogLookup {
     const view = this.#objects.owner(oid)
     const { reader, meter } = this.#objects
     return view?.kind === 'view' ? `${printView(view, reader, meter, this.#style(isPretty))};` : null
+  }
+
+  routineText(oid: number, part: RoutinePart): string | null {
+    return this.#routines.text(oid, part, this.#style(false))
   }
 
   databaseSize(database: string | number): number | null {

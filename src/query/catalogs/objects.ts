@@ -32,7 +32,12 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-import { isTypeObject } from '../../sql/schema/objects.ts'
+import {
+  type Dependency,
+  isTypeObject,
+  ROOT_AUTHOR,
+  type RoutineDefinition,
+} from '../../sql/schema/objects.ts'
 import {
   DEFAULT_DATABASE_OID,
   INDEX_OIDS,
@@ -41,10 +46,11 @@ import {
   TEMPLATE_DATABASE_OID,
 } from '../../sql/schema/oids.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
+import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import { mayRead, mayReadView } from '../authorization.ts'
+import { mayExecute, mayRead, mayReadView } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 
 export type CatalogReader = Pick<
@@ -52,8 +58,8 @@ export type CatalogReader = Pick<
   'definitions' | 'environment' | 'actor' | 'session' | 'tables'
 > & { readonly estimates?: EstimateSource }
 
-/** Root owns every object. */
-export const ROOT_OID = 10
+/** Root owns every object, except the routines of services. */
+export const ROOT_OID = ROOT_AUTHOR
 /** As in PostgreSQL, this role owns the schema `public`. It stands for the owner of the database. */
 export const DATABASE_OWNER = { oid: 6_171, name: 'pg_database_owner' } as const
 /** Column defaults have no OIDs, so they are numbered from here on. */
@@ -103,14 +109,17 @@ export type CatalogConstraint = {
   | { readonly kind: 'f'; readonly key: ForeignKeyDefinition }
 )
 
+/** What a row of a catalog can belong to. */
+export type CatalogOwner = NamespaceMember | RoutineDefinition
+
 export class CatalogObjects {
   readonly reader: CatalogReader
   /** Is charged for printing definitions. */
   readonly meter: Meter | undefined
-  readonly #candidates: Iterable<NamespaceMember> | undefined
+  readonly #candidates: Iterable<CatalogOwner> | undefined
 
   /** With `candidates`, the lists leave out all other members and their parts. Lookups still find them. */
-  constructor(reader: CatalogReader, meter?: Meter, candidates?: Iterable<NamespaceMember>) {
+  constructor(reader: CatalogReader, meter?: Meter, candidates?: Iterable<CatalogOwner>) {
     this.reader = reader
     this.meter = meter
     this.#candidates = candidates
@@ -120,9 +129,14 @@ export class CatalogObjects {
   *namespaces(): Generator<string> {
     const { definitions, actor } = this.reader
     yield* SYSTEM_SCHEMAS
-    for (const { name } of schemasOf(this.reader)) {
+    for (const { name, oid = 0 } of schemasOf(this.reader)) {
       const isShown = actor.role !== 'user' || this.schemaName(name) === 'public'
-      if (isShown || definitions.membersOf(name).some((member) => this.maySee(member))) yield name
+      if (
+        isShown ||
+        definitions.membersOf(name).some((member) => this.maySee(member)) ||
+        routinesIn(definitions, oid).some((routine) => this.#maySeeRoutine(routine))
+      )
+        yield name
     }
   }
 
@@ -151,7 +165,29 @@ export class CatalogObjects {
       this.#candidates === undefined
         ? Array.from(this.namespaces(), (name) => definitions.membersOf(name))
         : [this.#candidates]
-    for (const members of lists) for (const member of members) if (this.maySee(member)) yield member
+    for (const members of lists)
+      for (const member of members) if (isMember(member) && this.maySee(member)) yield member
+  }
+
+  *routines(): Generator<RoutineDefinition> {
+    for (const object of this.#candidates ?? this.reader.definitions.objects)
+      if (object.kind === 'routine' && this.#maySeeRoutine(object)) yield object
+  }
+
+  routine(oid: number): RoutineDefinition | null {
+    const routine = routineOf(this.reader.definitions, oid)
+    return routine !== null && this.#maySeeRoutine(routine) ? routine : null
+  }
+
+  /** An account sees the routines that it may call, unless they depend on a table or view that it may not see. */
+  #maySeeRoutine(routine: RoutineDefinition): boolean {
+    const { definitions, environment, actor } = this.reader
+    const isHidden = ({ oid }: Dependency): boolean => {
+      const used = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
+      return used !== null && isMember(used) && !this.maySee(used)
+    }
+    if (databaseOf(routine.namespace) !== canonicalDatabase(environment.database)) return false
+    return mayExecute(actor.role, routine) && !routine.dependsOn.some(isHidden)
   }
 
   /** The table, view, sequence or enum that has this OID, or of which a part has it. */

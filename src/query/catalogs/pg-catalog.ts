@@ -35,9 +35,10 @@ import {
   operatorClassRows,
 } from './operator-classes.ts'
 import { checkSchemaName } from './portability.ts'
+import { languageRows, routineRows } from './routine-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
 import { triggerRows } from './trigger-rows.ts'
-import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
+import { COLLATIONS, collationOf, enumRows, storageOf, typeRows } from './type-rows.ts'
 
 /** A row, or several objects that each have some of its columns. Spreading them into one is several times slower. */
 export type RowParts = SystemRow | SystemRow[]
@@ -91,13 +92,10 @@ export const pgCatalogRows: Readonly<
   pg_extension: extensionRows,
   pg_index: indexes,
   pg_indexes: indexView,
-  pg_language: () => [
-    { oid: 12, lanname: 'internal', lanowner: ROOT_OID },
-    { oid: 13_563, lanname: 'plpgsql', lanowner: ROOT_OID, lanispl: true, lanpltrusted: true },
-  ],
+  pg_language: languageRows,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
-  pg_proc: procedureRows,
+  pg_proc: routineRows,
   pg_rewrite: rules,
   pg_sequence: sequences,
   pg_sequences: sequenceView,
@@ -378,6 +376,8 @@ function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
   }
   for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
   for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
+  for (const { oid, comment } of objects.routines())
+    if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }
 }
 
 function* collations(objects: CatalogObjects): Generator<SystemRow> {

@@ -20,6 +20,7 @@ const HOLDERS: Readonly<Record<PrivilegeKind, Holders>> = {
   sequence: { USAGE: 'service', SELECT: 'service', UPDATE: 'service' },
   schema: { USAGE: 'user', CREATE: 'service' },
   database: { CONNECT: 'user', CREATE: 'dba', TEMPORARY: 'user', TEMP: 'user' },
+  function: { EXECUTE: 'user' },
   role: { MEMBER: 'dba', USAGE: 'dba' },
 }
 /** In USER and STREAM tables, every account has these for its own rows. It is also a member of its own role. */
@@ -70,6 +71,10 @@ function findObject(
         : null
     if (object === DEFAULT_DATABASE || definitions.database(object) !== null) return 'shared'
     throw new SqlFailure('UNKNOWN_DATABASE', [object])
+  }
+  if (kind === 'function') {
+    const oid = typeof object === 'number' ? object : lookup.oidNamed('regprocedure', object)
+    return lookup.nameOf('regproc', oid) === null ? null : 'shared'
   }
   if (kind === 'schema') {
     if (typeof object === 'number') return lookup.nameOf('regnamespace', object) === null ? null : 'shared'

@@ -1,6 +1,6 @@
 /**
  * The rows of pg_roles, pg_authid, pg_user and pg_shadow. An account that is not an administrator sees only itself
- * and root, who owns every object.
+ * and the roles that own objects.
  */
 
 import type { Actor } from '../../api/actor.ts'
@@ -11,6 +11,7 @@ import {
   isAtLeast,
   nameAt,
 } from '../../engine/accounts/account.ts'
+import { type SchemaObject, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
 import { DATABASE_OWNER, ROOT_OID } from './objects.ts'
 
@@ -52,6 +53,10 @@ function shadowRow(...user: Parameters<typeof userRow>): SystemRow {
   return { ...userRow(...user), passwd: null }
 }
 
+function isOfServices(object: SchemaObject): boolean {
+  return object.kind === 'routine' && object.author === SERVICE_AUTHOR
+}
+
 /** Returns undefined for the other tables of pg_catalog. */
 export function rolesTable(reader: Actor, table: string): StoredSystemTable | undefined {
   const rowOf = { pg_roles: roleRow, pg_authid: authidRow, pg_user: userRow, pg_shadow: shadowRow }[
@@ -61,9 +66,12 @@ export function rolesTable(reader: Actor, table: string): StoredSystemTable | un
   const isOfLogins = table === 'pg_user' || table === 'pg_shadow'
   return {
     ranges: () => [ACCOUNTS_RANGE],
-    first: () => [
+    first: ({ group }) => [
       rowOf(ROOT_OID, 'root', 'system', true),
       ...(isOfLogins ? [] : [rowOf(DATABASE_OWNER.oid, DATABASE_OWNER.name, 'user', false)]),
+      ...(!isOfLogins && group.state.tables.definitions.objects.some(isOfServices)
+        ? [rowOf(SERVICE_AUTHOR, SERVICE_ROLE, 'service', false)]
+        : []),
     ],
     rowOf: (_host, { key, value }) => {
       const { name, role, isOn, droppedMs } = decodeAccount(nameAt(key), value)

@@ -7,7 +7,7 @@ import { InMemoryRows, type ReadRequest, type RowReader } from '../../sql/execut
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
-import { type NamespaceMember, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
+import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { withNamesForOids } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -16,7 +16,7 @@ import type { SystemRow } from '../system/system-row.ts'
 import { informationSchemaRows } from './information-schema.ts'
 import { candidatesFor } from './key-lookup.ts'
 import { SchemaLookup } from './lookup.ts'
-import { CatalogObjects, type CatalogReader, cached } from './objects.ts'
+import { CatalogObjects, type CatalogOwner, type CatalogReader, cached } from './objects.ts'
 import { type CatalogRows, pgCatalogRows, type RowParts } from './pg-catalog.ts'
 import { CatalogCache } from './row-cache.ts'
 
@@ -44,7 +44,7 @@ function rowsOf(
   reader: CatalogReader,
   { access, ranges, frame }: ReadRequest,
 ): Iterable<readonly Value[] | null> {
-  const build = (candidates?: Iterable<NamespaceMember>): Iterable<readonly Value[]> =>
+  const build = (candidates?: Iterable<CatalogOwner>): Iterable<readonly Value[]> =>
     buildRows(table, new CatalogObjects(reader, frame.context.meter, candidates), frame.context)
   // The other catalogs without keys are small, and some show the session.
   const isCached = table.indexes.length > 0 ? !UNCACHED.includes(table.name) : table.name === 'pg_opclass'

@@ -18,6 +18,7 @@ import {
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { GatewaySession, ListedSetting, SessionSocket } from '../../sql/expression/gateway-state.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
+import { readNameList } from '../../sql/names/object-name.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { Holder } from '../locks/holder.ts'
@@ -33,7 +34,7 @@ import {
   readSetting,
   SETTINGS,
 } from './setting-table.ts'
-import { quantityText, readNameList } from './setting-values.ts'
+import { quantityText } from './setting-values.ts'
 
 /** The settings that differ from their defaults, by name in lower case. */
 type SettingValues = ReadonlyMap<string, string>

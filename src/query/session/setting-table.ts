@@ -5,6 +5,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
+import { readNameList } from '../../sql/names/object-name.ts'
 import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
 import { IGNORED_SETTINGS } from './ignored-settings.ts'
 import {
@@ -19,7 +20,6 @@ import {
   type SettingSpec,
   text,
 } from './setting-kinds.ts'
-import { readNameList } from './setting-values.ts'
 
 export const DEFAULT_PATH = '"$user", public'
 export const WIDE_STATEMENTS = 'wide_statements'

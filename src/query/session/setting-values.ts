@@ -1,4 +1,4 @@
-/** The text forms of setting values: quantities with units, and lists of names. */
+/** The text forms of setting values: numbers, and quantities with units. */
 
 import { LONGEST_SHORT_TEXT } from '../../sql/types/value.ts'
 
@@ -33,17 +33,4 @@ export function realText(value: number): string {
   const rounded = Number(value.toPrecision(6))
   const isPlain = rounded === 0 || (Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e6)
   return isPlain ? `${rounded}` : rounded.toExponential().replace(/(?<=e.)\d$/, '0$&')
-}
-
-/** Reads names that are separated by commas and may be in double quotes. Returns null if the list is invalid. */
-export function readNameList(text: string): string[] | null {
-  if (text.trim() === '') return []
-  const item = /\s*(?:"((?:[^"]|"")*)"|([^\s,"][^\s,]*))\s*(,|$)/y
-  const names: string[] = []
-  for (let found = item.exec(text); found !== null; found = item.exec(text)) {
-    const [, quoted, plain = '', separator] = found
-    names.push(quoted?.replaceAll('""', '"') ?? plain.replace(/[A-Z]+/g, (part) => part.toLowerCase()))
-    if (separator === '') return names
-  }
-  return null
 }

@@ -11,7 +11,7 @@ import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { RoutineDefinition, ViewColumn } from '../schema/objects.ts'
 import { type NameResolution, searchedFor } from '../schema/resolver.ts'
 import { PSEUDO_TYPES, pseudoTypeOf } from '../schema/routine-signature.ts'
-import { inputKey, isInput, lookUpRoutines } from '../schema/routines.ts'
+import { inputKey, isInput, visibleRoutines } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
 import { oidOfType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 
@@ -61,14 +61,6 @@ export function routineWord({ isProcedure }: RoutineDefinition): 'function' | 'p
   return isProcedure ? 'procedure' : 'function'
 }
 
-/** The routines of this name that no routine with the same inputs hides. */
-function visibleRoutines(resolution: NameResolution, { name }: RoutineName): readonly RoutineDefinition[] {
-  if (searchedFor(resolution, name).length === 0)
-    throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
-  const all = lookUpRoutines(resolution, name).toReversed()
-  return [...new Map(all.map((routine) => [inputKey(routine), routine])).values()]
-}
-
 /** Throws SqlFailure unless the name means exactly one routine of the right kind. */
 export function findRoutine(resolution: NameResolution, target: RoutineName): RoutineDefinition {
   const { word, name, parameters } = target
@@ -81,7 +73,9 @@ export function findRoutine(resolution: NameResolution, target: RoutineName): Ro
     if (second !== undefined) throw new SqlFailure('ROUTINE_NOT_UNIQUE', [word, written])
     return first
   }
-  const candidates = visibleRoutines(resolution, target)
+  if (searchedFor(resolution, name).length === 0)
+    throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
+  const candidates = visibleRoutines(resolution, name)
   if (parameters === null)
     return only(candidates.filter(isRightKind), `could not find a ${noun} named "${written}"`)
   const oids = parameters

@@ -101,7 +101,7 @@ const NAMES =
   gb18030_to_utf8 gbk_to_utf8 generate_series_int4_support generate_series_int8_support get_current_ts_config
   getpgusername ginarrayconsistent ginarrayextract ginarraytriconsistent ginhandler ginqueryarrayextract gisthandler
   gtsquery_compress gtsquery_consistent gtsquery_penalty gtsquery_picksplit gtsquery_same gtsquery_union
-  has_foreign_data_wrapper_privilege has_function_privilege has_language_privilege has_parameter_privilege
+  has_foreign_data_wrapper_privilege has_language_privilege has_parameter_privilege
   has_server_privilege has_tablespace_privilege has_type_privilege hash_aclitem hash_aclitem_extended hash_array
   hash_array_extended hash_multirange hash_multirange_extended hash_numeric hash_numeric_extended hash_range
   hash_range_extended hash_record hash_record_extended hashbpchar hashbpcharextended hashchar hashcharextended
@@ -168,7 +168,7 @@ const NAMES =
   numeric_stddev_samp numeric_sub numeric_sum numeric_support numeric_uminus numeric_uplus numeric_var_pop
   numeric_var_samp numerictypmodin numerictypmodout nummultirange numnode numrange numrange_subdiff oideq oidge oidgt
   oidin oidlarger oidle oidlt oidne oidout oidrecv oidsend oidsmaller oidvectoreq oidvectorge oidvectorgt oidvectorin
-  oidvectorle oidvectorlt oidvectorne oidvectorout oidvectorrecv oidvectorsend oidvectortypes on_pb on_pl on_ppath
+  oidvectorle oidvectorlt oidvectorne oidvectorout oidvectorrecv oidvectorsend on_pb on_pl on_ppath
   on_ps on_sb on_sl ordered_set_transition ordered_set_transition_multi parse_ident path path_add path_add_pt
   path_contain_pt path_distance path_div_pt path_in path_inter path_length path_mul_pt path_n_eq path_n_ge path_n_gt
   path_n_le path_n_lt path_npoints path_out path_recv path_send path_sub_pt pclose percent_rank_final
@@ -224,7 +224,7 @@ const NAMES =
   timestamptztypmodout timetypmodin timetypmodout timetz timetz_cmp timetz_eq timetz_ge timetz_gt timetz_hash
   timetz_hash_extended timetz_in timetz_larger timetz_le timetz_lt timetz_mi_interval timetz_ne timetz_out
   timetz_pl_interval timetz_recv timetz_send timetz_smaller timetzdate_pl timetztypmodin timetztypmodout to_ascii
-  to_regcollation to_regoper to_regoperator to_regproc to_regprocedure to_regrole to_tsquery to_tsvector trigger_in
+  to_regcollation to_regoper to_regoperator to_regrole to_tsquery to_tsvector trigger_in
   trigger_out ts_debug ts_delete ts_filter ts_headline ts_lexize ts_match_qv ts_match_tq ts_match_tt ts_match_vq
   ts_parse ts_rank ts_rank_cd ts_rewrite ts_stat ts_token_type ts_typanalyze tsm_handler_in tsm_handler_out
   tsmatchjoinsel tsmatchsel tsmultirange tsq_mcontained tsq_mcontains tsquery_and tsquery_cmp tsquery_eq tsquery_ge

@@ -12,7 +12,7 @@ export interface CatalogLookup {
   nameOf(variant: TypeVariant, oid: number): string | null
   /** `modifier` is null if it is unknown, and -1 if there is none. */
   typeText(oid: number, modifier: number | null): string | null
-  isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null
+  isVisible(variant: 'regclass' | 'regtype' | 'regproc', oid: number): boolean | null
   /** `catalog` is the name of the table that lists the object, or null for any. */
   description(oid: number, catalog: string | null, column: number): string | null
   /** `tree` is a value of the type pg_node_tree. */
@@ -22,6 +22,7 @@ export interface CatalogLookup {
   triggerText(oid: number, isPretty: boolean): string | null
   constraintText(oid: number, isPretty: boolean): string | null
   viewText(oid: number, isPretty: boolean): string | null
+  routineText(oid: number, part: RoutinePart): string | null
   /** An estimate in bytes. */
   size(oid: number, part: SizePart): number | null
   /** The same for a database, which is given by its name or its OID. */
@@ -30,10 +31,28 @@ export interface CatalogLookup {
   hasPrivilege(question: PrivilegeQuestion): boolean | null
 }
 
+/** `identity` is the arguments without their defaults. A number is the position of the parameter whose default is meant. */
+export type RoutinePart =
+  | 'definition'
+  | 'arguments'
+  | 'identity'
+  | 'result'
+  | 'standardBody'
+  | 'defaults'
+  | number
+
 /** A relation itself, its indexes, or both. */
 export type SizePart = 'own' | 'indexes' | 'total'
 
-export type PrivilegeKind = 'table' | 'sequence' | 'any_column' | 'column' | 'schema' | 'database' | 'role'
+export type PrivilegeKind =
+  | 'table'
+  | 'sequence'
+  | 'any_column'
+  | 'column'
+  | 'schema'
+  | 'database'
+  | 'role'
+  | 'function'
 
 /** The arguments of has_table_privilege() and its kin. A number is an OID, or the id of a column. */
 export interface PrivilegeQuestion {

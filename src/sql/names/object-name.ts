@@ -29,3 +29,16 @@ export interface QualifiedName {
   readonly name: string
   readonly at: number
 }
+
+/** Reads names that are separated by commas and may be in double quotes. Returns null if the list is invalid. */
+export function readNameList(text: string): string[] | null {
+  if (text.trim() === '') return []
+  const item = /\s*(?:"((?:[^"]|"")*)"|([^\s,"][^\s,]*))\s*(,|$)/y
+  const names: string[] = []
+  for (let found = item.exec(text); found !== null; found = item.exec(text)) {
+    const [, quoted, plain = '', separator] = found
+    names.push(quoted?.replaceAll('""', '"') ?? plain.replace(/[A-Z]+/g, (part) => part.toLowerCase()))
+    if (separator === '') return names
+  }
+  return null
+}

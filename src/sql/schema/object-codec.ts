@@ -118,6 +118,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     parallel: [31, oneOf(PARALLEL_MODES)],
     cost: [32, DOUBLE],
     rows: [33, DOUBLE],
+    namedInText: [34, listOf(DEPENDENCY)],
   }),
   view: recordOf<Fields<'view'>>({
     ...COMMON,

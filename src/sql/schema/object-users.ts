@@ -38,13 +38,14 @@ export function sourceDependencies({ table: oid, filter }: TopicSource): readonl
 /** Returns a lookup of the items that need an OID. Its index is built once for each schema. */
 export function reverseIndex<T>(
   items: (definitions: Definitions) => readonly T[],
-  oidsOf: (item: T) => Iterable<number>,
+  oidsOf: (item: T, definitions: Definitions) => Iterable<number>,
 ): (definitions: Definitions, oid: number) => readonly T[] {
   const indexes = new WeakMap<Definitions, Map<number, T[]>>()
   const build = (definitions: Definitions): Map<number, T[]> => {
     const index = new Map<number, T[]>()
     for (const item of items(definitions))
-      for (const oid of oidsOf(item)) if (index.get(oid)?.push(item) === undefined) index.set(oid, [item])
+      for (const oid of oidsOf(item, definitions))
+        if (index.get(oid)?.push(item) === undefined) index.set(oid, [item])
     indexes.set(definitions, index)
     return index
   }

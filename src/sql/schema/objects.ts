@@ -217,6 +217,8 @@ export interface RoutineDefinition extends ObjectBase {
   readonly searchPath: readonly string[]
   /** What its types, its defaults and a body that is not a string use. */
   readonly dependsOn: readonly Dependency[]
+  /** The part of `dependsOn` that those texts refer to by name. */
+  readonly namedInText?: readonly Dependency[]
   /** These four only appear in the catalogs. */
   readonly isLeakproof: boolean
   readonly parallel: (typeof PARALLEL_MODES)[number]

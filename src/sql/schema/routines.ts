@@ -2,6 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Definitions } from './definition.ts'
+import { reverseIndex } from './object-users.ts'
 import type { RoutineDefinition, RoutineParameter } from './objects.ts'
 import { type NameResolution, searchedFor } from './resolver.ts'
 
@@ -42,3 +43,18 @@ export function lookUpRoutines(
   if (!definitions.hasRoutines) return []
   return searchedFor(resolution, name).flatMap((namespace) => definitions.routines(namespace.name, name.name))
 }
+
+/** The routines of this name that no earlier one with the same inputs hides. */
+export function visibleRoutines(
+  resolution: NameResolution,
+  name: QualifiedName,
+): readonly RoutineDefinition[] {
+  const all = lookUpRoutines(resolution, name).toReversed()
+  return [...new Map(all.map((routine) => [inputKey(routine), routine])).values()]
+}
+
+/** The routines of the namespace with this OID. */
+export const routinesIn = reverseIndex(
+  ({ objects }) => objects.filter((object) => object.kind === 'routine'),
+  ({ namespace }, definitions) => [definitions.namespace(namespace, 'postgres')?.oid ?? 0],
+)

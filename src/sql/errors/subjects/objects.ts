@@ -33,6 +33,12 @@ export const objectErrors = {
   },
   NOT_OWNER: { number: 2617, state: '42501', text: 'must be owner of {0}' },
   PSEUDO_TYPE_IN_PLPGSQL: { number: 2618, state: '0A000', text: 'PL/pgSQL functions cannot {0}' },
+  SEVERAL_FUNCTIONS: { number: 2619, state: '42725', text: 'more than one function named "{0}"' },
+  MALFORMED_SIGNATURE: {
+    number: 2620,
+    state: '22P02',
+    text: 'expected a function name and its argument types in parentheses',
+  },
   NO_SUCH_RELATION: { number: 1009, state: '42P01', text: 'relation "{0}" does not exist' },
   OBJECT_EXISTS: { number: 1012, state: '42710', text: '{0} "{1}" already exists' },
   OBJECT_REQUIRED: {

@@ -6,6 +6,7 @@ import {
   objectNames,
   type PrivilegeKind,
   type PrivilegeQuestion,
+  type RoutinePart,
   type SizePart,
 } from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
@@ -60,8 +61,8 @@ function oidsNamed(lookup: CatalogLookup, variant: TypeVariant, value: Value): V
   return value === null ? null : lookup.oidNamed(variant, value as string)
 }
 
-/** Errors about a missing relation, schema, type or role. */
-const MISSING = ['42P01', '3F000', '42704']
+/** Errors about a missing relation, schema, type, role or function, and about an overloaded name. */
+const MISSING = ['42P01', '3F000', '42704', '42883', '42725']
 
 function toReg(number: number, variant: TypeVariant): SqlFunction {
   return catalogFunction<[string]>(number, `to_${variant}`, `text -> ${variant}`, (lookup, [text]) => {
@@ -78,6 +79,12 @@ function toReg(number: number, variant: TypeVariant): SqlFunction {
       throw error
     }
   })
+}
+
+function routineText(number: number, name: string, part: RoutinePart): SqlFunction {
+  return catalogFunction<[number]>(number, name, 'oid -> text', (lookup, [oid]) =>
+    lookup.routineText(oid, part),
+  )
 }
 
 /** A function that describes a kind of object that cannot exist. */
@@ -279,12 +286,24 @@ export const catalogSet: FunctionSet = {
       lookup.nameOf('regclass', oid) === null ? null : false,
     ),
     absent(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text'),
-    absent(
-      2201,
-      'pg_get_functiondef,pg_get_function_result,pg_get_function_arguments,pg_get_function_identity_arguments',
-      'oid -> text',
+    routineText(2201, 'pg_get_functiondef', 'definition'),
+    routineText(3710, 'pg_get_function_result', 'result'),
+    routineText(3711, 'pg_get_function_arguments', 'arguments'),
+    routineText(3712, 'pg_get_function_identity_arguments', 'identity'),
+    routineText(3713, 'pg_get_function_sqlbody', 'standardBody'),
+    catalogFunction<[number, number]>(
+      3714,
+      'pg_get_function_arg_default',
+      'oid int -> text',
+      (lookup, [oid, position]) => lookup.routineText(oid, position),
     ),
-    absent(2202, 'pg_get_partkeydef,pg_get_function_sqlbody', 'oid -> text'),
+    catalogFunction<[number[]]>(3715, 'oidvectortypes', 'oid[] -> text', (lookup, [oids]) =>
+      oids.map((oid) => lookup.typeText(oid, null) ?? '???').join(', '),
+    ),
+    toReg(3716, 'regproc'),
+    toReg(3717, 'regprocedure'),
+    hasPrivilege(3718, 'function'),
+    absent(2202, 'pg_get_partkeydef', 'oid -> text'),
     absent(3021, 'pg_operator_is_visible', 'oid -> boolean'),
     define(FUNCTION.nameByte, 'subscript', 'name int -> char', strict(nameByte), {
       isFrozen: false,
@@ -301,7 +320,7 @@ export const catalogSet: FunctionSet = {
       (lookup, [database]) => lookup.databaseSize(database),
     ),
     catalogFunction<[number]>(2203, 'pg_function_is_visible', 'oid -> boolean', (lookup, [oid]) =>
-      lookup.nameOf('regproc', oid) === null ? null : true,
+      lookup.isVisible('regproc', oid),
     ),
     // Nothing can create a collation or an operator class outside pg_catalog.
     catalogFunction(2204, 'pg_collation_is_visible,pg_opclass_is_visible', 'oid -> boolean', () => true),
