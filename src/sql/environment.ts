@@ -26,6 +26,8 @@ export interface SqlEnvironment {
   readonly literalZone?: string
   /** Within a view: what it uses. Newer objects on the search path do not hide these. */
   readonly dependsOn?: readonly { readonly oid: number }[]
+  /** The session's routines in pg_temp. Read them with temporaryRoutinesOf(): their type belongs to a higher layer. */
+  readonly temporaryRoutines?: readonly object[] | undefined
 }
 
 export const CLASSIC: SqlEnvironment = {
@@ -45,6 +47,7 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
     (a.dialect === b.dialect &&
       a.clusterVersion === b.clusterVersion &&
       a.database === b.database &&
+      a.temporaryRoutines === b.temporaryRoutines &&
       a.timeZone === b.timeZone &&
       a.intervalStyle === b.intervalStyle &&
       a.searchPath.length === b.searchPath.length &&

@@ -159,6 +159,12 @@ function bindText(
     const { query, literals } = parseViewQuery(text, environment.dialect)
     const inputs: StatementInputs = {
       ...inputsOf(literals, [], undefined, environment, definitions),
+      onRoutine: ({ at }, { definition }) => {
+        if (definition.namespace === 'pg_temp')
+          throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a view', ''], at)
+        references.set(at, { at, oid: definition.oid })
+        depend(definition.oid, 0)
+      },
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = literals[index]
         if (literal?.kind !== 'text') return

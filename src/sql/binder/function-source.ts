@@ -1,17 +1,27 @@
 /** Binding of a function in FROM, which becomes a lateral subquery that expands one row. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind, binderOf } from '../expression-binder/bind.ts'
+import { binderOf } from '../expression-binder/bind.ts'
+import { bindBuiltInCall } from '../expression-binder/bind-call.ts'
+import { fieldAt } from '../expression-binder/bind-containers.ts'
+import {
+  type BoundRoutineCall,
+  bindRoutineCall,
+  routineRows,
+  routineValue,
+  withResultType,
+} from '../expression-binder/bind-routine-call.ts'
 import { bindSetCall, declaredColumn, valuesCall } from '../expression-binder/bind-set-call.ts'
 import { resolveUnknown } from '../expression-binder/coerce.ts'
-import type { NameScope } from '../expression-binder/scope.ts'
-import type { SetCall } from '../functions/set-function.ts'
+import { chargeNodes } from '../expression-binder/plan-size.ts'
+import { isUntypedRecord } from '../expression-binder/routine-choice.ts'
+import type { Binder, NameScope, SubquerySyntax, WholeRow } from '../expression-binder/scope.ts'
+import type { SetCall, SetColumn } from '../functions/set-function.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
-import { plainCall } from '../parser/calls.ts'
-import type { SourceSyntax } from '../parser/query-syntax.ts'
-import { misplacedFunction, TEMPORARY_PREFIX } from '../parser/routines.ts'
-import type { TypeSyntax } from '../types/type-syntax.ts'
-import { type BoundQuery, blockOver } from './bound-query.ts'
+import type { SourceCallSyntax, SourceSyntax } from '../parser/query-syntax.ts'
+import { isOutput } from '../schema/routines.ts'
+import { isSameType } from '../types/compatibility.ts'
+import { type BoundQuery, blockOver, type NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
 
@@ -23,61 +33,122 @@ export interface FunctionQuery {
   readonly isScalar: boolean
 }
 
+interface SourceCall {
+  readonly call: SetCall
+  /** The name of its only column, if the function has one for it. */
+  readonly outputName: string
+}
+
 /** `scope` has the names that the arguments can refer to. */
 export function bindFunction(
   syntax: FunctionSyntax,
   scope: NameScope,
   statement: StatementBinding,
 ): FunctionQuery {
-  const { alias, hasOrdinality, types, at } = syntax
-  if (syntax.name.startsWith(TEMPORARY_PREFIX)) throw misplacedFunction(at)
+  const { alias, hasOrdinality, at } = syntax
   const first = statement.relations
-  const calls = callsOf(syntax, scope).map((call) => ({
-    ...withDefinitions(call, syntax, scope),
-    relation: statement.newRelation(),
-  }))
-  // The alias of a function names its column too, unless the function has a name for it.
-  const takesAlias = alias !== '' && calls.length === 1 && calls[0]?.callee.columns[0] === ''
-  const items = calls.flatMap(({ columns, relation }) =>
-    columns.map(({ name, type }, i) => ({
-      name: takesAlias ? alias : name,
-      expression: columnAt(type, columnNumber(relation, i)),
-    })),
-  )
+  const found = syntax.calls.flatMap((one) => callsOf(one, scope))
+  const calls = found.map(({ call }) => ({ ...call, relation: statement.newRelation() }))
+  const isProcedure = syntax.calls.some(({ call }) => call.isProcedure)
+  const items = calls.flatMap((call, i) => {
+    // The alias of a function names its column too, unless the function has a name for it.
+    const name = found[i]?.outputName || (calls.length === 1 && alias) || call.name
+    const columns = isProcedure && returnsScalar(call) ? [] : columnsOf(call, name)
+    chargeNodes(scope.inputs, columns.length)
+    return columns
+  })
   const ordinality = hasOrdinality ? columnNumber(statement.newRelation(), 0) : null
   if (ordinality !== null)
     items.push({ name: 'ordinality', expression: columnAt({ kind: 'bigint' }, ordinality) })
   const oneRow = { kind: 'values', relation: statement.newRelation(), rows: [[]] } as const
   const block = { ...blockOver(oneRow, items), expansions: [{ calls, ordinality }] }
-  return { query: statement.complete(block, first, at), isScalar: items.length === 1 && types.length === 0 }
+  return {
+    query: statement.complete(block, first, at),
+    isScalar: items.length === 1 && calls.every(returnsScalar),
+  }
+}
+
+function returnsScalar({ callee, columns }: SetCall): boolean {
+  return callee.columns.length === 1 && columns[0]?.type.kind !== 'record'
+}
+
+/** A record is expanded into its fields. */
+function columnsOf(call: NumberedCall, scalarName: string): WholeRow['fields'] {
+  const columns = call.columns.map(({ name, type }, i) => ({
+    name,
+    expression: columnAt(type, columnNumber(call.relation, i)),
+  }))
+  const value = columns[0]?.expression
+  if (value === undefined || call.callee.columns.length !== 1) return columns
+  if (value.type.kind !== 'record') return [{ name: scalarName, expression: value }]
+  return value.type.fields.map(({ name }, i) => ({ name, expression: fieldAt(value, i) }))
 }
 
 /** UNNEST(a, b) is two calls that run side by side. A scalar function returns one row. */
-function callsOf({ name, args, at }: FunctionSyntax, scope: NameScope): readonly SetCall[] {
-  if (setFunctionsNamed(name, scope.inputs.environment.dialect).length === 0)
-    return [valuesCall(name, [resolveUnknown(bind(plainCall(name, args, at), scope))], at)]
-  const binder = binderOf(scope)
-  const lists = name === 'unnest' && args.length > 1 ? args.map((arg) => [arg]) : [args]
-  return lists.map((list) => bindSetCall(binder, { name, args: list, at }))
+function callsOf(syntax: SourceCallSyntax, scope: NameScope): readonly SourceCall[] {
+  const { call: written } = syntax
+  const { name, args, at } = written
+  const binder = binderOf(written.isProcedure === true ? { ...scope, subquery: refuseSubquery } : scope)
+  const found = bindRoutineCall(binder, written)
+  if (found.routine !== null) return [routineSource(found, syntax, scope)]
+  let calls: readonly SetCall[]
+  if (setFunctionsNamed(name, scope.inputs.environment.dialect).length === 0) {
+    const value = bindBuiltInCall(binder, written, found.args)
+    scope.inputs.onBound?.(written, value)
+    calls = [valuesCall(name, [resolveUnknown(value)], at)]
+  } else if (name === 'unnest' && args.length > 1)
+    calls = args.map((arg, i) => bindSetCall(binder, { name, args: [arg], at }, found.args?.slice(i, i + 1)))
+  else calls = [bindSetCall(binder, written, found.args)]
+  return calls.map((call) => ({
+    call: withDefinitions(call, syntax, scope),
+    outputName: call.callee.columns[0] ?? '',
+  }))
 }
 
-/** Applies the column definition list, AS x (a INT, b TEXT). */
-function withDefinitions(
-  call: SetCall,
-  { name, columns: names, types, at }: FunctionSyntax,
+function refuseSubquery(_binder: Binder, { at }: SubquerySyntax): never {
+  throw new SqlFailure('NOT_SUPPORTED', ['a subquery in an argument of CALL', ''], at)
+}
+
+function routineSource(found: BoundRoutineCall, syntax: SourceCallSyntax, scope: NameScope): SourceCall {
+  const { name, at } = syntax.call
+  const { definition, resultType } = found.routine
+  const fields = definedColumns(syntax, isUntypedRecord(resultType), scope)
+  const typed = fields.length === 0 ? found : withResultType(found, { kind: 'record', fields })
+  return {
+    call: definition.returnsSet
+      ? { ...routineRows(typed), name }
+      : valuesCall(name, [routineValue(typed)], at),
+    outputName: definition.parameters.find(isOutput)?.name ?? '',
+  }
+}
+
+function withDefinitions(call: SetCall, syntax: SourceCallSyntax, scope: NameScope): SetCall {
+  const [first, second] = call.columns
+  const isAnonymous = second === undefined && first?.type.kind === 'record' && first.type.named === undefined
+  const columns = definedColumns(syntax, first === undefined || isAnonymous, scope)
+  if (first === undefined) return { ...call, columns }
+  if (!isAnonymous) return call
+  const type = { kind: 'record', fields: columns } as const
+  if (isSameType(type, first.type)) return { ...call, columns: [{ ...first, type }] }
+  throw new SqlFailure(
+    'CALL_TYPES',
+    ['function return row and query-specified return row do not match'],
+    call.at,
+  )
+}
+
+/** Binds the column definition list, AS x (a INT, b TEXT). */
+function definedColumns(
+  { call, definitions }: SourceCallSyntax,
+  isNeeded: boolean,
   { inputs }: NameScope,
-): SetCall {
-  if (call.columns[0]?.type.kind === 'record')
-    throw new SqlFailure('NOT_SUPPORTED', [`${name}() of records in FROM`, 'call it in the select list'], at)
-  const needsList = call.columns.length === 0
-  if (needsList !== types.length > 0)
-    throw new SqlFailure('COLUMN_DEFINITIONS', [needsList ? 'required' : 'not allowed', name], at)
-  if (!needsList) return call
+): readonly SetColumn[] {
+  if (isNeeded !== definitions.length > 0)
+    throw new SqlFailure('COLUMN_DEFINITIONS', [isNeeded ? 'required' : 'not allowed', call.name], call.at)
   const seen = new Set<string>()
-  const columns = names.map(({ text, at: position }, i) => {
-    if (seen.has(text)) throw new SqlFailure('DEFINITION_REPEATED', [text], position)
+  return definitions.map(({ name: { text, at }, type }) => {
+    if (seen.has(text)) throw new SqlFailure('DEFINITION_REPEATED', [text], at)
     seen.add(text)
-    return declaredColumn(text, types[i] as TypeSyntax, inputs)
+    return declaredColumn(text, type, inputs)
   })
-  return { ...call, columns }
 }

@@ -71,8 +71,13 @@ function bindClauses(select: SelectSyntax, { source, names }: BoundSource, block
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
   const windows = new WindowList(select.windows, scope, statement, first)
   const setCalls = new SetCallList(statement)
-  const outputScope = { ...scope, window: windows.collect, setCall: setCalls.collect }
+  const resultItems =
+    statement.isOutermost && statement.context.isInView !== true && syntax.order.length === 0
+      ? select.items
+      : undefined
+  const outputScope = { ...scope, resultItems, window: windows.collect, setCall: setCalls.collect }
   const items = selectList(select, { source, names }, outputScope, environment)
+  setCalls.isListComplete = true
   const arranged = arrange(select.distinct, syntax, items, outputScope, newIndex(), isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
   const keyScope = { ...rowScope, hasGroupingSets, setCall: setCalls.collect }

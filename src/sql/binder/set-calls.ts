@@ -17,6 +17,8 @@ export class SetCallList {
   /** By relation. A call comes after the calls in its arguments. */
   readonly #calls = new Map<number, NumberedCall>()
   readonly #index: ExpressionIndex<NumberedCall>
+  /** Each call of a volatile routine in the select list runs by itself. Later clauses refer to those calls. */
+  isListComplete = false
 
   constructor(statement: StatementBinding) {
     this.#statement = statement
@@ -42,10 +44,13 @@ export class SetCallList {
   }
 
   #numbered(call: SetCall): NumberedCall {
-    const { callee, args, columns } = call
+    const { callee, args, columns, routine } = call
     const { inputs } = this.#statement.context
     const bucket = this.#index.bucketOf(args, JSON.stringify(columns))
-    const known = bucket.find((other) => other.callee === callee && matchByValue(other.args, args, inputs))
+    const isShared = routine !== undefined && (this.isListComplete || !routine.isVolatile)
+    const isSame = (other: SetCall): boolean =>
+      isShared ? other.routine?.oid === routine.oid : other.callee === callee
+    const known = bucket.find((other) => isSame(other) && matchByValue(other.args, args, inputs))
     if (known !== undefined) return known
     const numbered = { ...call, relation: this.#statement.newRelation() }
     bucket.push(numbered)

@@ -201,6 +201,8 @@ export class StatementBinding {
       return expression
     }
     mapExpressions(block, (expression) => add(expression))
+    for (const { calls } of [...block.expansions, ...(block.grouping?.expansions ?? [])])
+      isVolatile ||= calls.some(({ routine }) => routine?.isVolatile)
     const leaves = leavesOf(block.from)
     for (const leaf of leaves) {
       if (leaf.kind === 'work table') addColumn(leaf.iteration)

@@ -9,8 +9,8 @@ import { walkSyntax } from '../parser/walk.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type { SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
-import { withCurrentLiterals } from './relation-literals.ts'
-import { recordStars } from './view-stars.ts'
+import { qualifiedRelation, withCurrentLiterals } from './relation-literals.ts'
+import { recordStars, routinesOfView } from './view-stars.ts'
 
 export type ViewInput = TableDefinition | ViewDefinition
 
@@ -96,6 +96,10 @@ export function viewText(definitions: Definitions, view: ViewDefinition): string
       last,
       replacement: needsAlias ? `${table} AS ${tokens.slice(last)}` : table,
     })
+  }
+  for (const [last, routine] of routinesOfView(view, definitions)) {
+    const first = tokens.slice(last - 1) === '.' ? last - 2 : last
+    edits.push({ first, last, replacement: qualifiedRelation(definitions, routine) })
   }
   let result = ''
   let from = 0

@@ -7,7 +7,8 @@ import { parseViewQuery } from '../parser/parse.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import { isExpanded, walkSyntax } from '../parser/walk.ts'
 import type { Definitions } from '../schema/definition.ts'
-import type { ViewDefinition } from '../schema/objects.ts'
+import type { RoutineDefinition, ViewDefinition } from '../schema/objects.ts'
+import { routineOf } from '../schema/routines.ts'
 import { withCurrentLiterals } from './relation-literals.ts'
 
 /** The stars whose meaning depends on ViewDefinition.expandsStars. */
@@ -44,14 +45,33 @@ export function recordStars(view: ViewDefinition, query: QuerySyntax): Expressio
   return mayHave ? ambiguousStars(query) : []
 }
 
+/** The routines that the text of a view calls, by the token of their unqualified names. */
+export function routinesOfView(
+  { references = [] }: ViewDefinition,
+  definitions: Definitions,
+): ReadonlyMap<number, RoutineDefinition> {
+  const routines = new Map<number, RoutineDefinition>()
+  for (const { at, oid } of references) {
+    const routine = routineOf(definitions, oid)
+    if (routine !== null) routines.set(at, routine)
+  }
+  return routines
+}
+
 export function parseStoredView(
   view: ViewDefinition,
   definitions: Definitions,
 ): ReturnType<typeof parseViewQuery> {
   const parsed = parseViewQuery(withCurrentLiterals(view, definitions), view.queryDialect)
-  if (recordStars(view, parsed.query).length === 0) return parsed
+  const routines = routinesOfView(view, definitions)
+  if (routines.size + recordStars(view, parsed.query).length === 0) return parsed
   // The parser's cache shares its trees.
   const query = structuredClone(parsed.query)
+  walkSyntax(query, null, (node) => {
+    const routine = node.kind === 'call' ? routines.get(node.at ?? -1) : undefined
+    if (routine !== undefined) Object.assign(node, { routine: routine.oid })
+    return null
+  })
   for (const star of recordStars(view, query)) {
     const { at } = star
     const type = { name: 'record', parameters: [], isArray: false, at }

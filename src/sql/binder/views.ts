@@ -55,7 +55,11 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const own = copy(query) as QuerySyntax
   chargeNodes(around.inputs, Math.ceil(nodes / 2))
   const { observer: _, onSource: _onSource, ...shared } = around
-  const context = { ...shared, inputs: { ...around.inputs, environment }, isInView: true }
+  const context = {
+    ...shared,
+    inputs: { ...around.inputs, environment, onRoutine: undefined },
+    isInView: true,
+  }
   return statement.within(context, () =>
     statement.bindQuery(own, {
       statement,

@@ -51,7 +51,7 @@ export function storedDefault(
   ddl: DdlContext,
 ): StoredExpression | null {
   const { expression: syntax } = written
-  const scope = { ...emptyScope(ddl.inputs), subquery: refuseSubquery('DEFAULT') }
+  const scope = { ...emptyScope(withoutRoutines(ddl.inputs, 'DEFAULT')), subquery: refuseSubquery('DEFAULT') }
   const isPostgres = ddl.inputs.environment.dialect === 'postgres'
   const bound = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
   const stored = keep(coerce(bound, type, 'assignment', syntax.at, ddl.inputs), written, null, ddl, 'DEFAULT')
@@ -138,13 +138,27 @@ function usesLabels(expression: Expression): boolean {
 
 /** The table's own columns, without the system columns. */
 export function rowScope(table: TableDefinition, inputs: StatementInputs, clause: string): NameScope {
-  const scope = tableScope(table, '', inputs)
+  const scope = tableScope(table, '', withoutRoutines(inputs, clause))
   return {
     ...scope,
     subquery: refuseSubquery(clause),
     column: (...name) => {
       const found = scope.column(...name)
       return found?.kind === 'column' && found.column >= SEQ_COLUMN ? null : found
+    },
+  }
+}
+
+/** Replicas evaluate stored expressions, and only the gateway node runs routines. */
+function withoutRoutines(inputs: StatementInputs, clause: string): StatementInputs {
+  return {
+    ...inputs,
+    onRoutine: ({ at }) => {
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        [`a stored function in ${clause}`, 'call it in a trigger instead'],
+        at,
+      )
     },
   }
 }

@@ -23,6 +23,7 @@ import { objectErrors } from './subjects/objects.ts'
 import { parameterErrors } from './subjects/parameters.ts'
 import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
+import { routineCallErrors } from './subjects/routine-calls.ts'
 import { routineErrors } from './subjects/routines.ts'
 import { sequenceErrors } from './subjects/sequences.ts'
 import { sessionErrors } from './subjects/sessions.ts'
@@ -66,6 +67,7 @@ const forms = {
   ...sessionErrors,
   ...protocolErrors,
   ...accountErrors,
+  ...routineCallErrors,
   ...routineErrors,
   ...copyErrors,
   ...topicErrors,

@@ -15,6 +15,14 @@ import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
+import { TEXT } from '../types/sql-type.ts'
+import {
+  bindRoutineCall,
+  refuseAggregateClauses,
+  routineRows,
+  routineValue,
+  withResultType,
+} from './bind-routine-call.ts'
 import { bindSequenceCall } from './bind-sequence-call.ts'
 import { bindSetCall } from './bind-set-call.ts'
 import {
@@ -30,10 +38,11 @@ import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce, condition } from './coerce.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { unstyled } from './interval-style.ts'
-import { comparable, withText } from './json-operands.ts'
+import { comparable, withSessionTimes, withText } from './json-operands.ts'
 import { checkTypeVersion } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
+import { isUntypedRecord } from './routine-choice.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
@@ -41,6 +50,23 @@ import { bindArgument } from './whole-row.ts'
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
 export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
+  const found = bindRoutineCall(binder, syntax)
+  if (found.routine === null) return bindBuiltInCall(binder, syntax, found.args)
+  const { setCall, resultItems = [] } = binder.scope
+  const isShown =
+    isUntypedRecord(found.routine.resultType) && resultItems.some(({ expression }) => expression === syntax)
+  const call = isShown ? withResultType(found, TEXT) : found
+  if (!call.routine.definition.returnsSet) return routineValue(call)
+  if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [syntax.name, 'here'], syntax.at)
+  return setCall(routineRows(call))
+}
+
+/** `known` are the arguments, if they have been bound already. */
+export function bindBuiltInCall(
+  binder: Binder,
+  syntax: CallSyntax,
+  known?: readonly Expression[],
+): Expression {
   const { name, args, at } = syntax
   if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
   const { dialect } = binder.scope.inputs.environment
@@ -49,28 +75,24 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
     throw new SqlFailure('NEEDS_OVER', [name], at)
   if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.hasClock !== true)
-    return bindCall(binder, { ...syntax, name: 'now' })
+    return bindBuiltInCall(binder, { ...syntax, name: 'now' })
   const callees = functionsNamed(name, dialect)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
   if (callees.length === 0 && !isSetReturning(name, dialect)) refuseUnsupportedFunction(name, at, dialect)
-  for (const [isPresent, what] of [
-    [syntax.isDistinct, 'DISTINCT'],
-    [syntax.filter !== null, 'FILTER'],
-    [syntax.order.length > 0, 'ORDER BY'],
-  ] as const) {
-    if (isPresent) throw new SqlFailure('NOT_AN_AGGREGATE', [what, name], at)
-  }
+  refuseAggregateClauses(syntax)
   if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
   const ofSequence = bindSequenceCall(binder, syntax)
   if (ofSequence !== null) return ofSequence
   const { inputs, setCall } = binder.scope
   if (isSetReturning(name, dialect)) {
     if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
-    return setCall(bindSetCall(binder, syntax))
+    return setCall(bindSetCall(binder, syntax, known))
   }
-  const given = args.map((arg, i) =>
-    i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
-  )
+  const given =
+    known?.map((arg) => withSessionTimes(name, arg, inputs)) ??
+    args.map((arg, i) =>
+      i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
+    )
   const bound = withOneJsonType(binder, name, given)
   if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) {
     const operands = coerceForComparison(bound, '=', at, inputs)

@@ -182,7 +182,7 @@ function isConstructor(record: Expression): record is Extract<Expression, { read
   return record.kind === 'call' && record.function === CONTAINER.row
 }
 
-function fieldAt(record: Expression, index: number): Expression {
+export function fieldAt(record: Expression, index: number): Expression {
   if (isConstructor(record)) return record.args[index] as Expression
   const { type } = (record.type as RowType).fields[index] as RowType['fields'][number]
   return { kind: 'call', type, function: CONTAINER.field, args: [record, integer(index)] }

@@ -25,8 +25,12 @@ export interface SetCallSyntax {
 
 const USUAL_ROWS = 100
 
-/** The call has no columns if it needs a column definition list. */
-export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): SetCall {
+/** The call has no columns if it needs a column definition list. `known` are its arguments, if they are bound. */
+export function bindSetCall(
+  binder: Binder,
+  { name, args, at }: SetCallSyntax,
+  known?: readonly Expression[],
+): SetCall {
   const [first] = args
   const { inputs } = binder.scope
   const { dialect, timeZone, intervalStyle } = inputs.environment
@@ -37,7 +41,8 @@ export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): 
     first !== undefined &&
     unnestArray(binder, first, at)
   if (array) return array
-  const given = args.map((arg) => (name.includes('json') ? bindAsJson(binder, arg) : binder.bind(arg)))
+  const given =
+    known ?? args.map((arg) => (name.includes('json') ? bindAsJson(binder, arg) : binder.bind(arg)))
   const bound = withOneJsonType(binder, name === 'unnest' ? 'json_array_elements' : name, given)
   const found = resolve(
     setFunctionsNamed(name, dialectOf(bound, inputs)),

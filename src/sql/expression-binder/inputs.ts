@@ -10,6 +10,7 @@ import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
 import { isIdenticalType } from '../types/compatibility.ts'
+import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
@@ -47,10 +48,25 @@ export interface StatementInputs extends CoercionInputs {
   readonly meter: Meter
   /** Is told what each part of an expression has become. The catalogs print definitions with it. */
   readonly onBound?: (syntax: ExpressionSyntax, expression: Expression) => void
+  /** Is told of each call of a routine in the text itself. It throws where those are not allowed. */
+  readonly onRoutine?: ((syntax: ExpressionSyntax, call: WrittenRoutineCall) => void) | undefined
+  /** F26: within a view, who wrote it. */
+  readonly author?: number | undefined
+  /** How many defaults of parameters are being bound. */
+  readonly defaultDepth?: number
+}
+
+export interface WrittenRoutineCall {
+  readonly definition: RoutineDefinition
+  /** What the written arguments are cast to, and the parameter that each is passed to. */
+  readonly types: readonly SqlType[]
+  readonly parameters: readonly RoutineParameter[]
 }
 
 /** What the expressions of a statement use besides their operands. The binder fills it in. */
 export interface ExpressionUses {
+  routines?: Set<RoutineDefinition>
+  volatileRoutines?: true
   sequences?: true
   /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
   drawsFrom?: Set<number | null>

@@ -5,7 +5,7 @@ import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { SetCall } from '../functions/set-function.ts'
 import { foldName, matchName, type Named, namesClash } from '../names/name-match.ts'
-import type { ExpressionSyntax, QuerySyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, QuerySyntax, SelectItem, WindowSyntax } from '../parser/query-syntax.ts'
 import {
   type ColumnDefinition,
   DELETED_COLUMN,
@@ -46,6 +46,8 @@ export interface NameScope {
   readonly window?: ((syntax: CallSyntax, over: WindowSyntax) => Expression) | undefined
   /** Returns the column for the values of a set-returning function. Absent where those are not allowed. */
   readonly setCall?: ((call: SetCall) => Expression) | undefined
+  /** The items that go straight to the client, for which the text of a record is as good as the record. */
+  readonly resultItems?: readonly SelectItem[] | undefined
   /** Resolves the name of a table or alias. Absent where whole rows are not allowed. */
   row?(name: string): WholeRow | null
   /** In the scope of one table: the type of its rows. */

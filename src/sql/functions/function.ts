@@ -22,7 +22,7 @@ export type ParameterType =
   | 'same'
   | TypeVariant
   | `${TypeKind | TypeVariant}[]`
-  | `any${'element' | 'nonarray' | 'enum' | 'array' | 'compatible' | 'compatiblearray'}`
+  | `any${'element' | 'nonarray' | 'enum' | 'array' | 'compatible' | 'compatiblearray' | 'compatiblenonarray'}`
 
 export interface FunctionSignature {
   readonly parameters: readonly ParameterType[]
@@ -140,8 +140,11 @@ export function declaredType(word: string): SqlType {
 }
 
 /** The parameter that argument `at` is passed to. */
-export function parameterAt({ parameters, isVariadic }: FunctionSignature, at: number): ParameterType {
-  return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as ParameterType
+export function parameterAt<Parameter>(
+  { parameters, isVariadic }: { readonly parameters: readonly Parameter[]; readonly isVariadic: boolean },
+  at: number,
+): Parameter {
+  return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as Parameter
 }
 
 /** From narrow to wide. */

@@ -1,6 +1,7 @@
 /** Grammar of function calls, including those with keywords between their arguments. */
 
-import { typeWords } from '../names/keywords.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { STANDARD_FUNCTIONS, typeWords } from '../names/keywords.ts'
 import { QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type {
   ExpressionSyntax,
@@ -12,8 +13,11 @@ import type {
 } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
+type Call = Extract<ExpressionSyntax, { readonly kind: 'call' }>
+type Arguments = Pick<Call, 'args' | 'argumentNames' | 'isVariadic'>
+
 /** Builds a call without aggregate or window clauses. */
-export function plainCall(name: string, args: readonly ExpressionSyntax[], at: number): ExpressionSyntax {
+export function plainCall(name: string, args: readonly ExpressionSyntax[], at: number): Call {
   return {
     kind: 'call',
     name,
@@ -85,21 +89,53 @@ export function isFunctionCall(reader: TokenReader): boolean {
   return reader.isFunctionName() || CALLED_TYPE_WORDS.has(reader.word) || /^(?:json|xml)/.test(reader.word)
 }
 
-/** Parses name(…), and any aggregate and window clauses after it. */
-export function parseCall(reader: TokenReader): ExpressionSyntax {
+/** Reads the schema in schema.name(…). Returns '' if none is next. */
+export function parseCallSchema(reader: TokenReader): string {
+  if (reader.peek() !== '.' || reader.peek(3) !== '(') return ''
+  const isStandard = reader.text(reader.at).toLowerCase() === STANDARD_FUNCTIONS
+  if (!isStandard && reader.dialect === 'classic') return ''
+  const { text, at } = reader.anyName()
+  reader.advance()
+  if (text === 'information_schema')
+    reader.unsupported(`the function ${text}.${reader.anyName().text}`, '', at)
+  return isStandard ? STANDARD_FUNCTIONS : text
+}
+
+/** Parses name(…) after its schema, without aggregate or window clauses. */
+export function parsePlainCall(reader: TokenReader, schema: string): Call {
+  const callee = parseCallee(reader, schema)
+  const given = reader.word === ')' ? { args: [] } : parseArgumentList(reader)
+  reader.expect(')')
+  return { ...callee, ...given }
+}
+
+function parseCallee(reader: TokenReader, schema: string): Call {
   const { at, word } = reader
-  if (!isFunctionCall(reader)) {
+  const isBuiltIn =
+    reader.dialect === 'classic' ||
+    schema === STANDARD_FUNCTIONS ||
+    (schema === '' && CALLED_TYPE_WORDS.has(word))
+  if (isBuiltIn || schema === '') refuseKeywordArguments(reader)
+  const call = plainCall(reader.anyName('a function name').text, [], at)
+  reader.expect('(')
+  return isBuiltIn ? call : { ...call, schema }
+}
+
+/** Parses name(…) after its schema, and any aggregate and window clauses after it. */
+export function parseCall(reader: TokenReader, schema = ''): ExpressionSyntax {
+  const { word } = reader
+  const mayBeBuiltIn = schema === '' || schema === STANDARD_FUNCTIONS
+  if (mayBeBuiltIn && !isFunctionCall(reader)) {
     if (typeWords.has(word))
       reader.fail(`use CAST(… AS ${word.toUpperCase()}) to convert a value to ${word.toUpperCase()}`)
     reader.name('a function name')
   }
-  refuseKeywordArguments(reader)
-  const name = reader.anyName().text
-  reader.expect('(')
+  const callee = parseCallee(reader, schema)
+  const name = mayBeBuiltIn ? callee.name : ''
   const given =
     name === 'make_interval'
       ? parseNamedArguments(reader, INTERVAL_PARAMETERS)
-      : reader.dialect === 'postgres' && name.startsWith('jsonb_path_')
+      : reader.dialect === 'postgres' && /^jsonb_path_(?:exists|match|query)/.test(name)
         ? parseNamedArguments(reader, PATH_PARAMETERS)
         : parseArguments(reader)
   const { isDistinct } = given
@@ -117,21 +153,19 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
     reader.expect(')')
   }
   return {
-    kind: 'call',
-    name,
+    ...callee,
+    ...given,
     args,
-    isDistinct,
     order,
     isWithinGroup: isWithin,
     filter,
     window: parseOver(reader),
-    at,
   }
 }
 
 /** TREAT and the functions of SQL/XML have keywords between their arguments, so they would not reach the binder. */
-export function refuseKeywordArguments(reader: TokenReader): void {
-  if (reader.dialect === 'postgres' && /^(xml|treat$)/.test(reader.word))
+function refuseKeywordArguments(reader: TokenReader): void {
+  if (reader.dialect === 'postgres' && /^(xml[a-z]*|treat)$/.test(reader.word))
     reader.unsupported(`${reader.word.toUpperCase()}(…)`)
 }
 
@@ -143,28 +177,38 @@ function parseWithin(reader: TokenReader): readonly OrderSyntax[] {
   return order
 }
 
-function parseArguments(reader: TokenReader): {
-  args: readonly ExpressionSyntax[]
-  isDistinct: boolean
-  order: readonly OrderSyntax[]
-} {
+function parseArguments(reader: TokenReader): Arguments & Pick<Call, 'isDistinct' | 'order'> {
   const { at } = reader
   if (reader.word === ')') return { args: [], isDistinct: false, order: [] }
   if (reader.take('*')) return { args: [{ kind: 'star', table: '', at }], isDistinct: false, order: [] }
   const isDistinct = reader.take('distinct')
   if (!isDistinct) reader.take('all')
-  const args = parseArgumentList(reader)
-  return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
+  return {
+    ...parseArgumentList(reader),
+    isDistinct,
+    order: reader.word === 'order' ? reader.grammar.order(reader) : [],
+  }
 }
 
-export function parseArgumentList(reader: TokenReader): readonly ExpressionSyntax[] {
+function parseArgumentList(reader: TokenReader): Arguments {
   const args: ExpressionSyntax[] = []
+  const names = new Set<string>()
+  let isVariadic = false
   do {
-    if (reader.word === 'variadic') reader.unsupported('VARIADIC')
+    if (reader.word === 'variadic' && reader.dialect === 'classic') reader.unsupported('VARIADIC')
+    isVariadic = reader.take('variadic')
+    if (reader.peek() === '=>' || reader.peek() === ':=') {
+      const { text, at } = reader.anyName('a parameter name')
+      if (reader.dialect === 'classic') reader.unsupported('a named argument')
+      if (names.has(text))
+        throw new SqlFailure('CALL_SYNTAX', [`argument name "${text}" used more than once`], at)
+      names.add(text)
+      reader.advance()
+    } else if (names.size > 0)
+      throw new SqlFailure('CALL_SYNTAX', ['positional argument cannot follow named argument'], reader.at)
     args.push(reader.expression())
-    if (reader.word === '=>' || reader.word === ':=') reader.unsupported('a named argument')
-  } while (reader.take(','))
-  return args
+  } while (!isVariadic && reader.take(','))
+  return { args, ...(names.size > 0 && { argumentNames: [...names] }), ...(isVariadic && { isVariadic }) }
 }
 
 /** The parameters of a function in their order, with their defaults. */

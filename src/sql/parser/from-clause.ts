@@ -2,11 +2,9 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isFunctionWord, STANDARD_FUNCTIONS } from '../names/keywords.ts'
-import type { TypeSyntax } from '../types/type-syntax.ts'
-import { isFunctionCall, isSpecialCall, parseArgumentList, refuseKeywordArguments } from './calls.ts'
+import { isFunctionCall, isSpecialCall, parseCallSchema, parsePlainCall } from './calls.ts'
 import { skipInformationSchema } from './operands.ts'
-import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'
-import { TEMPORARY_PREFIX } from './routines.ts'
+import type { ExpressionSyntax, Name, SourceCallSyntax, SourceSyntax } from './query-syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
@@ -85,18 +83,13 @@ function parseSource(reader: TokenReader): SourceSyntax {
   const { at } = reader
   const isLateral = reader.take('lateral')
   if (reader.word === '(') return parseParentheses(reader, isLateral)
-  if (reader.word === 'rows' && reader.peek() === 'from') reader.unsupported('ROWS FROM')
-  if (reader.peek(3) === '(') reader.takeAll(`${STANDARD_FUNCTIONS} .`)
+  if (reader.word === 'rows' && reader.peek() === 'from') return parseRowsFrom(reader)
   skipInformationSchema(reader)
-  if (reader.dialect === 'postgres' && reader.peek(3) === '(' && reader.takeAll('pg_temp .'))
-    return parseFunction(reader, TEMPORARY_PREFIX)
+  const start = reader.at
+  const schema = parseCallSchema(reader)
   if (reader.dialect === 'classic' && reader.takeAll('vector_search (')) return parseVectorSearch(reader, at)
-  if (reader.dialect === 'postgres' && reader.peek() === '.' && reader.peek(3) === '(') {
-    if (reader.anyName().text !== STANDARD_FUNCTIONS)
-      reader.unsupported('a function outside pg_catalog in FROM', '', at)
-    reader.expect('.')
-  }
-  if (isCallNext(reader)) return parseFunction(reader)
+  if (isCallNext(reader) || (schema !== '' && schema !== STANDARD_FUNCTIONS))
+    return parseFunctionAlias(reader, [{ call: parsePlainCall(reader, schema), definitions: [] }], start)
   const isKeywordCall =
     isSpecialCall(reader) || (reader.peek() === '(' && (reader.is('cast') || isFunctionCall(reader)))
   // A table named "user" without its quotes is far more likely than a call, and gets the better hint below.
@@ -113,28 +106,46 @@ function isCallNext(reader: TokenReader): boolean {
   return reader.peek() === '(' && (reader.word === '' || isFunctionWord(reader.word))
 }
 
-/** name(…) [WITH ORDINALITY] [AS alias [(a, b)]], or with a column definition list: AS [alias] (a INT, b TEXT). */
-function parseFunction(reader: TokenReader, prefix = ''): SourceSyntax {
+/** ROWS FROM (f(…) [AS (a INT)], g(…)) */
+function parseRowsFrom(reader: TokenReader): SourceSyntax {
   const { at } = reader
-  if (prefix === '') refuseKeywordArguments(reader)
-  const name = prefix + reader.anyName().text
+  if (reader.dialect === 'classic') reader.unsupported('ROWS FROM')
+  reader.takeAll('rows from')
   reader.expect('(')
-  const args = reader.word === ')' ? [] : parseArgumentList(reader)
+  const calls: SourceCallSyntax[] = []
+  do {
+    const call = parsePlainCall(reader, parseCallSchema(reader))
+    calls.push({ call, definitions: reader.take('as') ? parseDefinitions(reader) : [] })
+  } while (reader.take(','))
   reader.expect(')')
+  return parseFunctionAlias(reader, calls, at)
+}
+
+/** [WITH ORDINALITY] [AS alias [(a, b)]], or with a column definition list: AS [alias] (a INT, b TEXT). */
+function parseFunctionAlias(
+  reader: TokenReader,
+  calls: readonly SourceCallSyntax[],
+  at: number,
+): SourceSyntax {
+  const { call, definitions } = calls[0] as SourceCallSyntax
   const hasOrdinality = reader.takeAll('with ordinality')
   const hasAlias = reader.take('as') || reader.isName()
   const alias = hasAlias && !reader.is('(') ? reader.name('an alias').text : ''
-  const columns: Name[] = []
-  const types: TypeSyntax[] = []
-  if (hasAlias && reader.take('(')) {
-    const hasTypes = alias === '' || (reader.peek() !== ',' && reader.peek() !== ')')
-    do {
-      columns.push(reader.name('a column name'))
-      if (hasTypes) types.push(parseType(reader))
-    } while (reader.take(','))
-    reader.expect(')')
-  }
-  return { kind: 'function', name, args, hasOrdinality, alias, columns, types, at }
+  const source = { kind: 'function', name: call.name, calls, hasOrdinality, alias, columns: [], at } as const
+  if (!hasAlias || !reader.is('(')) return source
+  if (alias !== '' && [',', ')'].includes(reader.peek(2))) return { ...source, columns: reader.names() }
+  if (calls.length > 1 || definitions.length > 0)
+    reader.fail('put a separate column definition list for each function inside ROWS FROM()')
+  return { ...source, calls: [{ call, definitions: parseDefinitions(reader) }] }
+}
+
+function parseDefinitions(reader: TokenReader): SourceCallSyntax['definitions'] {
+  const definitions = []
+  reader.expect('(')
+  do definitions.push({ name: reader.name('a column name'), type: parseType(reader) })
+  while (reader.take(','))
+  reader.expect(')')
+  return definitions
 }
 
 /** The table becomes a node of the syntax tree, because privileges are checked for those (walk.ts). */

@@ -1,12 +1,10 @@
 /** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
-import { SqlFailure } from '../errors/failure.ts'
 import { isVectorName } from '../functions/postgres/vectors.ts'
 import { STANDARD_FUNCTIONS, typeWords } from '../names/keywords.ts'
-import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
+import { isFunctionCall, isSpecialCall, parseCall, parseCallSchema, parseSpecialCall } from './calls.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ColumnQualifier, ExpressionSyntax, QuerySyntax, SubscriptSyntax } from './query-syntax.ts'
-import { misplacedFunction } from './routines.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType, parseUnit } from './types.ts'
 
@@ -139,11 +137,9 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
   const isQualifiedType = reader.dialect === 'postgres' && nextWord === '.' && reader.kindAt(3) === TEXT
   if (next === TEXT || isQualifiedType || (kind === WORD && isTypeNext(reader, nextWord)))
     return parseTyped(reader)
-  if (nextWord === '.' && reader.peek(3) === '(' && reader.text(at).toLowerCase() === STANDARD_FUNCTIONS) {
-    reader.moveTo(at + 2)
-    return isSpecialCall(reader) ? parseSpecialCall(reader) : parseCall(reader)
-  }
-  if (nextWord === '(') return parseCall(reader)
+  const schema = parseCallSchema(reader)
+  if (schema === STANDARD_FUNCTIONS && isSpecialCall(reader)) return parseSpecialCall(reader)
+  if (schema !== '' || nextWord === '(') return parseCall(reader, schema)
   let name = (nextWord === '.' ? reader.namespace() : reader.name('a value')).text
   let qualifier: ColumnQualifier = { table: '' }
   while (reader.word === '.') {
@@ -153,18 +149,19 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     if (reader.take('*')) return { kind: 'star', ...qualifier, at }
     name = reader.anyName('a column name').text
     if (reader.is('(') && reader.dialect === 'postgres') {
-      if (table === 'pg_temp') throw misplacedFunction(at)
-      if (table === 'information_schema') reader.unsupported(`the function ${table}.${name}`, '', at)
-      // The functions of uuid-ossp, pgcrypto and vector are built in, but are written with their extension's schema.
-      if (!name.startsWith('uuid_') && name !== 'gen_random_uuid' && !isVectorName(name))
-        throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${table}.${name}`], at)
+      if (!isExtensionFunction(name)) reader.unsupported('a database in the name of a function', '', at)
       reader.moveTo(reader.at - 1)
-      return parseCall(reader)
+      return parseCall(reader, table)
     }
     if (reader.is('('))
       reader.unsupported(`the function ${table}.${name}`, 'call the function without a namespace', at)
   }
   return { kind: 'column', ...qualifier, name, isQuoted: qualifier.table === '' && kind === QUOTED_NAME, at }
+}
+
+/** The functions of uuid-ossp, pgcrypto and vector are built in, but are written with their extension's schema. */
+export function isExtensionFunction(name: string): boolean {
+  return name.startsWith('uuid_') || name === 'gen_random_uuid' || isVectorName(name)
 }
 
 /** Whether a typed literal follows whose type has several words or a length. */

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isBareAlias } from '../names/keywords.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import { parseWindow } from './calls.ts'
+import { parseCallSchema, parsePlainCall, parseWindow } from './calls.ts'
 import { parseOperator } from './expressions.ts'
 import { parseSources } from './from-clause.ts'
 import { ordinalOf, parseGroupBy } from './group-by.ts'
@@ -398,4 +398,32 @@ function parseWithTies(reader: TokenReader, order: readonly OrderSyntax[]): bool
   if (order.length === 0) reader.fail('WITH TIES requires ORDER BY')
   reader.expect('ties')
   return true
+}
+
+/** Parses what follows CALL. It is bound as SELECT * FROM name(…), whose columns are the procedure's outputs. */
+export function parseProcedureCall(reader: TokenReader): QuerySyntax {
+  const { at } = reader
+  const call = { ...parsePlainCall(reader, parseCallSchema(reader)), isProcedure: true }
+  const calls = [{ call, definitions: [] }]
+  const from = {
+    kind: 'function',
+    name: call.name,
+    calls,
+    hasOrdinality: false,
+    alias: '',
+    columns: [],
+    at,
+  } as const
+  const body = plainSelect([{ kind: 'star', table: '', at }], from, at)
+  return {
+    kind: 'query',
+    with: [],
+    isRecursive: false,
+    body,
+    order: [],
+    limit: null,
+    withTies: false,
+    offset: null,
+    at,
+  }
 }

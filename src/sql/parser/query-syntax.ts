@@ -113,6 +113,15 @@ export type ExpressionSyntax = Positioned &
         readonly kind: 'call'
         readonly name: string
         readonly args: readonly ExpressionSyntax[]
+        /** '' stands for the search path. It is absent if only a built-in function can be meant. */
+        readonly schema?: string
+        /** Those of the last arguments, which are written as name => value. */
+        readonly argumentNames?: readonly string[]
+        /** The last argument follows VARIADIC. */
+        readonly isVariadic?: boolean
+        readonly isProcedure?: boolean
+        /** In a stored view: the OID of the routine that it calls, whatever its name is now. */
+        readonly routine?: number
         readonly isDistinct: boolean
         readonly order: readonly OrderSyntax[]
         /** Whether `order` came from WITHIN GROUP (…). */
@@ -196,6 +205,12 @@ export interface SelectItem {
   readonly alias: string
 }
 
+export interface SourceCallSyntax {
+  readonly call: Extract<ExpressionSyntax, { readonly kind: 'call' }>
+  /** The column definition list, AS (a INT, b TEXT). */
+  readonly definitions: readonly { readonly name: Name; readonly type: TypeSyntax }[]
+}
+
 /** `columns` are the column aliases of AS alias (a, b). */
 export type SourceSyntax = Positioned &
   (
@@ -215,13 +230,12 @@ export type SourceSyntax = Positioned &
     /** A function is always lateral, with or without the keyword. */
     | {
         readonly kind: 'function'
+        /** That of the first call. Only ROWS FROM (…) has several. */
         readonly name: string
-        readonly args: readonly ExpressionSyntax[]
+        readonly calls: readonly SourceCallSyntax[]
         readonly hasOrdinality: boolean
         readonly alias: string
         readonly columns: readonly Name[]
-        /** The type of each of `columns` in a column definition list, AS alias (a INT, b TEXT); otherwise empty. */
-        readonly types: readonly TypeSyntax[]
       }
     /** vector_search('namespace.table', 'column', vector, count). `source` reads that table. */
     | {

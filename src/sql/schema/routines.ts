@@ -1,5 +1,6 @@
 /** Routine lookups (F1): by name and by OID. */
 
+import type { SqlEnvironment } from '../environment.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Definitions } from './definition.ts'
 import { reverseIndex } from './object-users.ts'
@@ -34,12 +35,20 @@ export function routineOf(definitions: Definitions, oid: number): RoutineDefinit
   return object?.kind === 'routine' ? object : null
 }
 
+export function temporaryRoutinesOf({
+  temporaryRoutines = [],
+}: SqlEnvironment): readonly RoutineDefinition[] {
+  return temporaryRoutines as readonly RoutineDefinition[]
+}
+
 /** All routines of this name, in the order of the search path. It includes those that an earlier one hides. */
 export function lookUpRoutines(
   resolution: NameResolution,
   name: QualifiedName,
 ): readonly RoutineDefinition[] {
   const { definitions } = resolution
+  if (name.namespace === 'pg_temp')
+    return temporaryRoutinesOf(resolution.environment).filter((routine) => routine.name === name.name)
   if (!definitions.hasRoutines) return []
   return searchedFor(resolution, name).flatMap((namespace) => definitions.routines(namespace.name, name.name))
 }

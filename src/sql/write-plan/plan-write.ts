@@ -62,6 +62,7 @@ function joinsOthers(syntax: WriteSyntax): boolean {
 function writePlanOf(write: BoundWrite, statement: StatementBinding): PreparedWrite | MissingFeature {
   if (write.hasQueryExpressions) return 'query expressions'
   const { inputs } = statement.context
+  if (inputs.uses.routines !== undefined) return 'gateway functions'
   const taken: Expression[] = []
   const parts = write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, taken)
   if (parts === null) return 'other tables'

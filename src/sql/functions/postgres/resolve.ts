@@ -28,6 +28,13 @@ import {
 const INT: SqlType = { kind: 'int' }
 const TEXT: SqlType = { kind: 'text' }
 
+/** The parameters of a routine can have types that no word stands for. */
+export type OverloadParameter = ParameterType | SqlType
+
+export interface Overload extends Pick<FunctionSignature, 'required' | 'isVariadic'> {
+  readonly parameters: readonly OverloadParameter[]
+}
+
 /** The polymorphic parameters of one family share an element type. */
 const FAMILIES: Readonly<Partial<Record<ParameterType, 'identical' | 'compatible'>>> = {
   anyelement: 'identical',
@@ -36,13 +43,15 @@ const FAMILIES: Readonly<Partial<Record<ParameterType, 'identical' | 'compatible
   anyarray: 'identical',
   anycompatible: 'compatible',
   anycompatiblearray: 'compatible',
+  anycompatiblenonarray: 'compatible',
+}
+
+function familyOf(parameter: OverloadParameter): string | undefined {
+  return typeof parameter === 'string' ? FAMILIES[parameter] : undefined
 }
 
 /** The types to which a call casts its arguments, or null if they do not fit. One that stays unknown is undecided. */
-export function targetTypes(
-  signature: FunctionSignature,
-  types: readonly SqlType[],
-): readonly SqlType[] | null {
+export function targetTypes(signature: Overload, types: readonly SqlType[]): readonly SqlType[] | null {
   const { parameters, required, isVariadic } = signature
   if (types.length < required || (types.length > parameters.length && !isVariadic)) return null
   const identical = elementOf('identical', signature, types)
@@ -51,7 +60,7 @@ export function targetTypes(
   const targets: SqlType[] = []
   for (const [at, type] of types.entries()) {
     const parameter = parameterAt(signature, at)
-    const target = targetOf(parameter, type, FAMILIES[parameter] === 'identical' ? identical : compatible)
+    const target = targetOf(parameter, type, familyOf(parameter) === 'identical' ? identical : compatible)
     if (target === null || !canCast(type, target, parameter === 'shown' ? 'explicit' : 'implicit'))
       return null
     targets.push(target)
@@ -59,11 +68,11 @@ export function targetTypes(
   return targets
 }
 
-function elementOf(family: string, signature: FunctionSignature, types: readonly SqlType[]): SqlType | null {
+function elementOf(family: string, signature: Overload, types: readonly SqlType[]): SqlType | null {
   const elements: SqlType[] = []
   for (const [at, given] of types.entries()) {
     const parameter = parameterAt(signature, at)
-    if (FAMILIES[parameter] !== family || given.kind === 'unknown') continue
+    if (familyOf(parameter) !== family || given.kind === 'unknown') continue
     const type = asPostgresType(given)
     if (parameter !== 'anyarray' && parameter !== 'anycompatiblearray') elements.push(type)
     else if (type.kind === 'array') elements.push(type.element)
@@ -80,7 +89,8 @@ function elementOf(family: string, signature: FunctionSignature, types: readonly
     : null
 }
 
-function targetOf(parameter: ParameterType, type: SqlType, element: SqlType): SqlType | null {
+function targetOf(parameter: OverloadParameter, type: SqlType, element: SqlType): SqlType | null {
+  if (typeof parameter !== 'string') return parameter
   const isUnknown = type.kind === 'unknown'
   switch (parameter) {
     case 'any':
@@ -103,6 +113,7 @@ function targetOf(parameter: ParameterType, type: SqlType, element: SqlType): Sq
     case 'anyenum':
       return element.kind === 'enum' ? element : null
     case 'anynonarray':
+    case 'anycompatiblenonarray':
       return element.kind === 'array' ? null : element
     case 'anyelement':
     case 'anycompatible':
@@ -119,14 +130,14 @@ function targetOf(parameter: ParameterType, type: SqlType, element: SqlType): Sq
 }
 
 interface Candidate {
-  readonly signature: FunctionSignature
+  readonly signature: Overload
 }
 
-/** Null if no candidate fits. */
-export function bestCandidate<Kind extends Candidate>(
+/** The candidates that fit equally well, in their order. */
+export function bestCandidates<Kind extends Candidate>(
   all: readonly Kind[],
   given: readonly SqlType[],
-): Kind | 'ambiguous' | null {
+): readonly Kind[] | 'ambiguous' {
   const types = given.map((type) => withoutModifiers(asPostgresType(type)))
   let found = all.filter(({ signature }) => targetTypes(signature, given) !== null)
   for (const rule of [isExact, isExactOrPreferred])
@@ -134,13 +145,13 @@ export function bestCandidate<Kind extends Candidate>(
       found,
       (signature) => types.filter((type, at) => rule(type, parameterAt(signature, at))).length,
     )
-  if (found.length <= 1 || !types.some(({ kind }) => kind === 'unknown')) return found[0] ?? null
+  if (found.length <= 1 || !types.some(({ kind }) => kind === 'unknown')) return found
   return byUnknownCategories(found, types) ?? byKnownType(found, types) ?? 'ambiguous'
 }
 
 function withMost<Kind extends Candidate>(
   all: readonly Kind[],
-  score: (signature: FunctionSignature) => number,
+  score: (signature: Overload) => number,
 ): Kind[] {
   const scores = all.map(({ signature }) => score(signature))
   const most = Math.max(...scores)
@@ -148,19 +159,20 @@ function withMost<Kind extends Candidate>(
 }
 
 /** The type that stands for a parameter when candidates are ranked. Null if it is polymorphic. */
-function rankedType(parameter: ParameterType): SqlType | null {
+function rankedType(parameter: OverloadParameter): SqlType | null {
+  if (typeof parameter !== 'string') return parameter
   if (parameter === 'whole') return INT
   return /^(?:any|same|shown|record|embedding)/.test(parameter) ? null : declaredType(parameter)
 }
 
-function isExact(type: SqlType, parameter: ParameterType): boolean {
+function isExact(type: SqlType, parameter: OverloadParameter): boolean {
   const declared = rankedType(parameter)
   return parameter === 'whole'
     ? isIntegerType(type)
     : (type.kind === parameter && declared === null) || (declared !== null && isSameType(type, declared))
 }
 
-function isExactOrPreferred(type: SqlType, parameter: ParameterType): boolean {
+function isExactOrPreferred(type: SqlType, parameter: OverloadParameter): boolean {
   const declared = rankedType(parameter)
   return (
     isExact(type, parameter) ||
@@ -172,31 +184,34 @@ function isExactOrPreferred(type: SqlType, parameter: ParameterType): boolean {
 function byUnknownCategories<Kind extends Candidate>(
   all: readonly Kind[],
   types: readonly SqlType[],
-): Kind | null {
+): readonly Kind[] | null {
   let found = all
   for (const [at, { kind }] of types.entries()) {
     if (kind !== 'unknown') continue
-    const declared = (signature: FunctionSignature): SqlType | null => {
+    const declared = (signature: Overload): SqlType | null => {
       const parameter = parameterAt(signature, at)
       return parameter === 'shown' ? TEXT : rankedType(parameter)
     }
-    const category = (signature: FunctionSignature): string =>
-      categoryOf(declared(signature) ?? { kind: 'void' })
+    const category = (signature: Overload): string => categoryOf(declared(signature) ?? { kind: 'void' })
     // The overloads that take a path as text are not PostgreSQL's.
     found = withMost(found, (signature) => Number(parameterAt(signature, at) === 'jsonpath'))
     found = withMost(found, (signature) => Number(category(signature) === 'S'))
     if (new Set(found.map(({ signature }) => category(signature))).size > 1) return null
     found = withMost(found, (signature) => Number(isPreferred(declared(signature) ?? INT)))
   }
-  return (found.length > 1 ? byKnownType(found, types) : null) ?? found[0] ?? null
+  return (found.length > 1 ? byKnownType(found, types) : null) ?? found
 }
 
 /** If all other arguments have one type, the unknown ones are assumed to have it too. */
-function byKnownType<Kind extends Candidate>(all: readonly Kind[], types: readonly SqlType[]): Kind | null {
+function byKnownType<Kind extends Candidate>(
+  all: readonly Kind[],
+  types: readonly SqlType[],
+): readonly Kind[] | null {
   const [known, ...others] = types.filter(({ kind }) => kind !== 'unknown')
   if (known === undefined || !others.every((type) => isSameType(type, known))) return null
   const assumed = types.map(() => known)
-  return all.find(({ signature }) => targetTypes(signature, assumed) !== null) ?? null
+  const found = all.filter(({ signature }) => targetTypes(signature, assumed) !== null)
+  return found.length > 0 ? found : null
 }
 
 /** Where a call is bound, which determines the extensions that it sees. */
@@ -226,8 +241,8 @@ export function resolveInPostgres<Kind extends Callable>(
   const takesVectors =
     types.some(({ kind }) => kind === 'vector') || (others.length === 0 && hasVectors(inputs))
   const candidates = takesVectors ? all : others
-  const found = bestCandidate(candidates, types)
-  if (found !== 'ambiguous') return found
+  const found = bestCandidates(candidates, types)
+  if (found !== 'ambiguous') return found[0] ?? null
   const name = callees[0]?.names?.[0] ?? ''
   const shown = types.map(postgresTypeText)
   const call = /^\w/.test(name)

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Expression } from '../../expression/expression.ts'
-import type { StatementInputs } from '../../expression-binder/inputs.ts'
+import type { StatementInputs, WrittenRoutineCall } from '../../expression-binder/inputs.ts'
 import { SqlTokens } from '../../parser/lexer.ts'
 import type { ExpressionSyntax } from '../../parser/query-syntax.ts'
 
@@ -12,13 +12,18 @@ const CHARACTER_COST = 600
 export class BoundText {
   /** The binder must be given these. */
   readonly inputs: StatementInputs
+  readonly routines = new Map<ExpressionSyntax, WrittenRoutineCall>()
   readonly #tokens = new SqlTokens()
   /** For each token, the number of parentheses and brackets that are open after it. */
   readonly #depths: number[] = []
   readonly #bound = new Map<ExpressionSyntax, Expression>()
 
   constructor(text: string, inputs: StatementInputs) {
-    this.inputs = { ...inputs, onBound: (syntax, expression) => this.#bound.set(syntax, expression) }
+    this.inputs = {
+      ...inputs,
+      onBound: (syntax, expression) => this.#bound.set(syntax, expression),
+      onRoutine: (syntax, call) => this.routines.set(syntax, call),
+    }
     inputs.meter.charge(CHARACTER_COST * text.length)
     this.#tokens.read(text, 'postgres')
     for (let at = 0, depth = 0; at < this.#tokens.count; at++) {

@@ -32,6 +32,8 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
   const { source, build } = printer
   const type = printer.typeOf(syntax)
   const call = (...text: TextLayout[]): PrintedTerm => ({ kind: 'call', type, text })
+  const routine = routineCallText(printer, syntax)
+  if (routine !== null) return call(routine)
   const capitals = (terms: readonly PrintedTerm[]): PrintedTerm => ({
     kind: 'keyword',
     type,
@@ -56,6 +58,27 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
     syntax.filter === null ? '' : [' FILTER (WHERE ', printer.typed(syntax.filter, BOOLEAN).text, ')'],
     syntax.window === null ? '' : [' OVER ', windowText(printer, syntax.window)],
   )
+}
+
+/** Returns null for a call of a built-in function. */
+export function routineCallText(printer: TermPrinter, syntax: CallSyntax): TextLayout | null {
+  const { source, build } = printer
+  const { args, argumentNames = [], isVariadic = false } = syntax
+  const found = source.routines.get(syntax)
+  if (found === undefined) return null
+  const terms = printer.terms(args).map((term, i) => build.coerced(term, found.types[i] as SqlType))
+  const variadic = found.parameters.findIndex(({ mode }) => mode === 'variadic')
+  if (variadic !== -1 && !isVariadic)
+    terms.push(build.array(terms.splice(variadic), found.types[variadic] as SqlType))
+  const texts = terms.map(({ text }, i) => {
+    const name = argumentNames[i - args.length + argumentNames.length]
+    return [
+      variadic !== -1 && i === terms.length - 1 ? 'VARIADIC ' : '',
+      name === undefined ? '' : `${quoteIdentifier(name)} => `,
+      text,
+    ]
+  })
+  return [build.style.routine(found.definition), '(', separated(texts), ')']
 }
 
 /** For WITHIN GROUP, the sorted expressions come first. */

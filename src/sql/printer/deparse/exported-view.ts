@@ -43,6 +43,7 @@ function printedQuery(definitions: Definitions, view: ViewDefinition): string {
     object: (name) => name,
     input: (input) => printer.qualified(input),
     function: (name) => quoteIdentifier(name),
+    routine: (routine) => printer.qualified(routine),
     operator: (symbol) => symbol,
   })
 }

@@ -3,11 +3,17 @@
 import type { ViewInput } from '../../binder/view-inputs.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { isRowIndependent } from '../../expression-binder/call.ts'
+import { namedType } from '../../expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
-import type { ExpressionSyntax, QuerySyntax, SourceSyntax } from '../../parser/query-syntax.ts'
+import type {
+  ExpressionSyntax,
+  QuerySyntax,
+  SourceCallSyntax,
+  SourceSyntax,
+} from '../../parser/query-syntax.ts'
 import { BOOLEAN, type SqlType } from '../../types/sql-type.ts'
 import { unprintable } from './bound-text.ts'
-import { argumentsOf, type TermPrinter } from './calls.ts'
+import { argumentsOf, routineCallText, type TermPrinter } from './calls.ts'
 import type { FromNames } from './from-names.ts'
 import { clause, HALF_STEP, separated, type TextLayout } from './layout.ts'
 import type { NamedTerm, PrintedTerm } from './term.ts'
@@ -119,23 +125,52 @@ export class FromPrinter {
   }
 
   #function(source: Of<'function'>): TextLayout {
-    const { name, args, hasOrdinality, types, at } = source
+    const { calls, hasOrdinality, at } = source
     const { source: text, build } = this.#printer
-    const terms = argumentsOf(this.#printer, source)
+    const args = calls.flatMap(({ call }) => call.args)
     const isLateral =
       text.word(at - 1) === 'lateral' || args.some((arg) => !isRowIndependent(text.bound(arg)))
-    const called =
-      name === 'unnest' && args.length > 1 ? 'UNNEST' : build.style.function(name, terms[0]?.type)
+    const hasTypes = calls.some(({ definitions }) => definitions.length > 0)
+    const isRowsFrom = calls.length > 1 || (hasTypes && hasOrdinality)
     const columns = this.#names
       .columnsOf(source)
       .map(({ name, expression }) => [
         quoteIdentifier(name),
-        types.length === 0 || expression === null ? '' : ` ${build.style.type(expression.type)}`,
+        !hasTypes || isRowsFrom || expression === null ? '' : ` ${build.style.type(expression.type)}`,
       ])
     return [
-      [isLateral ? 'LATERAL ' : '', called, '(', list(terms), ')', hasOrdinality ? ' WITH ORDINALITY' : ''],
+      [isLateral ? 'LATERAL ' : '', this.#calls(calls, isRowsFrom), hasOrdinality ? ' WITH ORDINALITY' : ''],
       [' ', quoteIdentifier(this.#names.labelOf(source)), '(', separated(columns), ')'],
     ]
+  }
+
+  /** UNNEST(a, b) and ROWS FROM(unnest(a), unnest(b)) are the same, and are printed alike. */
+  #calls(written: readonly SourceCallSyntax[], isRowsFrom: boolean): TextLayout {
+    const printer = this.#printer
+    const { source, build } = printer
+    const isUnnest = ({ call, definitions }: SourceCallSyntax): boolean =>
+      call.name === 'unnest' && definitions.length === 0 && !source.routines.has(call)
+    const calls = written.flatMap((one) =>
+      isUnnest(one) ? one.call.args.map((arg) => ({ ...one, call: { ...one.call, args: [arg] } })) : one,
+    )
+    if (calls.length > 1 && calls.every(isUnnest))
+      return ['UNNEST(', list(calls.flatMap(({ call }) => argumentsOf(printer, call))), ')']
+    const texts = calls.map(({ call, definitions }) => {
+      const columns = definitions.map(
+        ({ name, type }) =>
+          `${quoteIdentifier(name.text)} ${build.style.type(namedType(type, source.inputs))}`,
+      )
+      return [
+        routineCallText(printer, call) ?? this.#builtInCall(call),
+        isRowsFrom && columns.length > 0 ? [' AS (', separated(columns), ')'] : '',
+      ]
+    })
+    return isRowsFrom ? ['ROWS FROM(', separated(texts), ')'] : texts
+  }
+
+  #builtInCall(call: SourceCallSyntax['call']): TextLayout {
+    const terms = argumentsOf(this.#printer, call)
+    return [this.#printer.build.style.function(call.name, terms[0]?.type), '(', list(terms), ')']
   }
 
   #join(source: Of<'join'>, preceding: readonly SourceSyntax[]): TextLayout {

@@ -2,6 +2,7 @@
 
 import type { SqlEnvironment } from '../../environment.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
+import type { RoutineDefinition } from '../../schema/objects.ts'
 import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
@@ -21,6 +22,7 @@ export interface PrintStyle {
   /** `type` is that of the first operand, which tells whether the function or operator belongs to an extension. */
   function(name: string, type?: SqlType): string
   operator(symbol: string, type?: SqlType): string
+  routine(routine: RoutineDefinition): string
 }
 
 function baseOf(type: SqlType): SqlType {

@@ -1,0 +1,29 @@
+/** SQL errors about calls of routines, and about the results of SQL functions. */
+
+import type { SqlErrorSpecs } from '../error-spec.ts'
+
+export const routineCallErrors = {
+  CALL_SYNTAX: { number: 2200, state: '42601', text: '{0}' },
+  CALL_OF_PROCEDURE: {
+    number: 2201,
+    state: '42809',
+    text: '{0} is a procedure',
+    hint: 'to call a procedure, use CALL',
+  },
+  CALL_OF_FUNCTION: {
+    number: 2202,
+    state: '42809',
+    text: '{0} is not a procedure',
+    hint: 'to call a function, use SELECT',
+  },
+  CALL_OF_TRIGGER: { number: 2203, state: '0A000', text: 'trigger functions can only be called as triggers' },
+  NO_MATCHING_PROCEDURE: { number: 2204, state: '42883', text: 'procedure {0} does not exist' },
+  CALL_TYPES: { number: 2205, state: '42804', text: '{0}' },
+  RETURN_TYPE_MISMATCH: {
+    number: 2206,
+    state: '42P13',
+    text: 'return type mismatch in function declared to return {0}',
+    hint: '{1}',
+  },
+  NOT_IN_SQL_FUNCTION: { number: 2207, state: '0A000', text: '{0} is not allowed in an SQL function' },
+} as const satisfies SqlErrorSpecs

@@ -1,0 +1,250 @@
+/** Binding of calls of routines (F1): their arguments in the order of the parameters, and their result types. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import { type ResolvedRoutine, routinesOf } from '../expression/routine-access.ts'
+import type { WaitingCall } from '../expression/suspension.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { aggregatesNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { arrayOf } from '../functions/postgres/arrays.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import { type OverloadParameter, targetTypes } from '../functions/postgres/resolve.ts'
+import { defineSet, type SetCall, type SetFunction, type SetRows } from '../functions/set-function.ts'
+import { plainCall } from '../parser/calls.ts'
+import { isExtensionFunction } from '../parser/operands.ts'
+import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
+import { lookUpNamespace } from '../schema/resolver.ts'
+import {
+  PSEUDO_TYPES,
+  type RoutineSignature,
+  type SignatureType,
+  type TypedParameter,
+} from '../schema/routine-signature.ts'
+import { returnedType } from '../types/postgres/cast-rules.ts'
+import { elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
+import { contentBytesOf, type Value } from '../types/value.ts'
+import { coerce } from './coerce.ts'
+import { usesStatementContext } from './hoist.ts'
+import type { StatementInputs } from './inputs.ts'
+import {
+  builtInOverloads,
+  chooseRoutine,
+  isUntypedRecord,
+  overloadOf,
+  overloadParameter,
+  type RoutineChoice,
+  routinesNamed,
+  shownCall,
+} from './routine-choice.ts'
+import { bindDefault, defaultAsRoutine } from './routine-defaults.ts'
+import type { Binder, CallSyntax } from './scope.ts'
+import { refuseUnsupportedFunction } from './unsupported.ts'
+
+export interface BoundRoutineCall {
+  readonly routine: ResolvedRoutine
+  /** One for each input parameter. */
+  readonly args: readonly Expression[]
+  readonly at: number
+}
+
+/** The call is left to the built-in functions. Its arguments are present if they had to be bound to find that out. */
+interface BuiltInCall {
+  readonly routine: null
+  readonly args?: readonly Expression[]
+}
+
+const BUILT_IN: BuiltInCall = { routine: null }
+/** The memory of a row of a set, apart from its contents. */
+const ROW_BYTES = 32
+
+/** Throws SqlFailure if no routine fits and no built-in function can be meant. */
+export function bindRoutineCall(binder: Binder, syntax: CallSyntax): BoundRoutineCall | BuiltInCall {
+  const { schema, name, isProcedure = false, at } = syntax
+  const { inputs } = binder.scope
+  const routines = routinesNamed(syntax, inputs)
+  const isPlain = syntax.argumentNames === undefined && syntax.isVariadic !== true && !isProcedure
+  const mayBeBuiltIn = isPlain && (!schema || isExtensionFunction(name))
+  if (mayBeBuiltIn && (routines.length === 0 || isAggregateForm(syntax))) return BUILT_IN
+  const args = syntax.args.map((arg) => binder.bind(arg))
+  const types = args.map(({ type }) => type)
+  const choice = chooseRoutine(routines, syntax, types, inputs)
+  if (choice === null) return mayBeBuiltIn ? { routine: null, args } : refuseUnmatched(syntax, types, inputs)
+  const { definition } = choice
+  if (definition.isProcedure !== isProcedure)
+    throw new SqlFailure(
+      isProcedure ? 'CALL_OF_FUNCTION' : 'CALL_OF_PROCEDURE',
+      [shownCall(syntax, types)],
+      at,
+    )
+  if (definition.typeOid === PSEUDO_TYPES.trigger) throw new SqlFailure('CALL_OF_TRIGGER', [], at)
+  if (syntax.window !== null) throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
+  refuseAggregateClauses(syntax)
+  inputs.uses.routines = (inputs.uses.routines ?? new Set()).add(definition)
+  if (definition.volatility === 'volatile') inputs.uses.volatileRoutines = true
+  return passArguments(binder, syntax, choice, args)
+}
+
+function isAggregateForm({ name, args: [first], window, isWithinGroup }: CallSyntax): boolean {
+  const hasClause = window !== null || isWithinGroup || (first?.kind === 'star' && first.table === '')
+  return hasClause && aggregatesNamed(name, 'postgres').length + windowFunctionsNamed(name).length > 0
+}
+
+export function refuseAggregateClauses({ name, isDistinct, filter, order, at }: CallSyntax): void {
+  const clause = isDistinct ? 'DISTINCT' : filter !== null ? 'FILTER' : order.length > 0 ? 'ORDER BY' : null
+  if (clause !== null) throw new SqlFailure('NOT_AN_AGGREGATE', [clause, name], at)
+}
+
+function refuseUnmatched(
+  syntax: CallSyntax,
+  types: readonly SqlType[],
+  { definitions, environment }: StatementInputs,
+): never {
+  const { schema = '', name, at } = syntax
+  const shown = shownCall(syntax, types)
+  const isBuiltIn = schema === '' && builtInOverloads(plainCall(name, [], at)).length > 0
+  if (
+    schema !== '' &&
+    schema !== 'pg_temp' &&
+    definitions !== null &&
+    lookUpNamespace({ definitions, environment }, schema) === null
+  )
+    throw new SqlFailure('SCHEMA_NOT_FOUND', [schema], at)
+  if (syntax.isProcedure === true)
+    throw new SqlFailure(isBuiltIn ? 'CALL_OF_FUNCTION' : 'NO_MATCHING_PROCEDURE', [shown], at)
+  if (isBuiltIn) {
+    const what = syntax.isVariadic === true ? 'VARIADIC' : 'a named argument'
+    throw new SqlFailure('NOT_SUPPORTED', [`${what} in a call of ${name}()`, ''], at)
+  }
+  if (schema === '') refuseUnsupportedFunction(name, at, 'postgres')
+  throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [shown], at)
+}
+
+function passArguments(
+  binder: Binder,
+  syntax: CallSyntax,
+  choice: RoutineChoice,
+  written: readonly Expression[],
+): BoundRoutineCall {
+  const { definition, declared, targets, collector, signature } = choice
+  const { inputs } = binder.scope
+  const { at } = syntax
+  const omitted = declared.inputs.filter((parameter) => !targets.includes(parameter))
+  const defaults = omitted.map((parameter) => defaultOf(binder, definition, parameter, at))
+  // Defaults take part in resolving polymorphic types.
+  const parameters = [...signature.parameters, ...omitted.map(({ type }) => overloadParameter(type))]
+  const given = [...written, ...defaults]
+  const types = given.map(({ type }) => type)
+  const wanted = resolvedTypes(parameters, types, at)
+  const cast = given.map((arg, i) => coerce(arg, wanted[i] as SqlType, 'implicit', at, inputs))
+  inputs.onRoutine?.(syntax, { definition, types: wanted.slice(0, written.length), parameters: targets })
+  const order = [...targets, ...omitted]
+  const argumentTypes = declared.inputs.map((parameter) => {
+    const type = wanted[order.indexOf(parameter)] as SqlType
+    return parameter === collector ? arrayOf(type) : type
+  })
+  const args = declared.inputs.map((parameter, i): Expression => {
+    const first = order.indexOf(parameter)
+    if (parameter !== collector) return cast[first] as Expression
+    return {
+      kind: 'call',
+      type: argumentTypes[i] as SqlType,
+      function: CONTAINER.array,
+      args: cast.slice(first),
+      at,
+    }
+  })
+  const resultType = resultTypeOf(definition, declared, (type) =>
+    type.kind === 'pseudo'
+      ? (resolvedTypes([...parameters, overloadParameter(type)], [...wanted, UNKNOWN], at).at(-1) as SqlType)
+      : type,
+  )
+  return { routine: { definition, argumentTypes, resultType, callerAuthor: inputs.author }, args, at }
+}
+
+function resolvedTypes(
+  parameters: readonly OverloadParameter[],
+  types: readonly SqlType[],
+  at: number,
+): readonly SqlType[] {
+  const found = targetTypes(overloadOf(parameters), types)
+  if (found === null)
+    throw new SqlFailure('CALL_TYPES', ['the polymorphic types of the call are inconsistent'], at)
+  if (found.some(({ kind }) => kind === 'unknown')) throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
+  return found.map((type) => (elementOf(type).domain === undefined ? returnedType(type) : type))
+}
+
+function defaultOf(
+  binder: Binder,
+  routine: RoutineDefinition,
+  { default: text = '', type }: TypedParameter,
+  at: number,
+): Expression {
+  const { inputs } = binder.scope
+  let value = bindDefault(binder, routine, text, at)
+  if (routine.author !== ROOT_AUTHOR && usesStatementContext(value))
+    value = routineValue({ routine: defaultAsRoutine(routine, text, value), args: [], at })
+  const target = overloadParameter(type)
+  return typeof target === 'string' ? value : coerce(value, target, 'assignment', at, inputs)
+}
+
+/** The outputs of a procedure form a record, and so do those of a function that has several. */
+export function resultTypeOf(
+  { isProcedure }: RoutineDefinition,
+  { outputs, result }: RoutineSignature,
+  resolve: (type: SignatureType) => SqlType,
+): SqlType {
+  if (outputs.length < (isProcedure ? 1 : 2)) return resolve(result)
+  const fields = outputs.map(({ name, type }, i) => ({ name: name || `column${i + 1}`, type: resolve(type) }))
+  return { kind: 'record', fields }
+}
+
+/** Says what a function that is declared to return `record` must return. */
+export function withResultType(call: BoundRoutineCall, resultType: SqlType): BoundRoutineCall {
+  return { ...call, routine: { ...call.routine, resultType } }
+}
+
+/** A value does not carry its type, so the fields of every record must be known when a statement is planned. */
+function checkFieldsKnown({ routine, at }: BoundRoutineCall): void {
+  const { resultType: type, definition } = routine
+  const parts = type.kind === 'record' ? [type, ...type.fields.map((field) => field.type)] : [type]
+  if (!parts.map(elementOf).some(isUntypedRecord)) return
+  const hint = 'declare its columns, or call it in FROM with a column definition list'
+  throw new SqlFailure(
+    'NOT_SUPPORTED',
+    [`this use of the untyped record from ${definition.name}()`, hint],
+    at,
+  )
+}
+
+/** The call of a routine that returns one value. */
+export function routineValue(call: BoundRoutineCall): Expression {
+  const { routine, args, at } = call
+  const { oid, name, isStrict, volatility } = routine.definition
+  checkFieldsKnown(call)
+  const run: WaitingCall = function* ({ frame }, values) {
+    return isStrict && values.includes(null) ? null : yield* routinesOf(frame.context).invoke(routine, values)
+  }
+  const number = volatility === 'volatile' ? FUNCTION.volatileRoutine : FUNCTION.routine
+  return { kind: 'call', type: routine.resultType, function: number, args, routine: { oid, name, run }, at }
+}
+
+/** The call of a routine that returns a set. It has one column, even if that is a record. */
+export function routineRows(call: BoundRoutineCall): SetCall {
+  const { routine, args, at } = call
+  const { oid, name, isStrict, volatility, rows } = routine.definition
+  checkFieldsKnown(call)
+  const callee: SetFunction = {
+    ...defineSet(name, [], () => [], { isStrict }),
+    *run({ frame }, values, keep) {
+      const set = ((yield* routinesOf(frame.context).invoke(routine, values)) ?? []) as readonly Value[]
+      keep(set.reduce<number>((bytes, row) => bytes + ROW_BYTES + contentBytesOf(row), 0))
+      return asRows(set)
+    },
+  }
+  const columns = [{ name, type: routine.resultType, length: 0 }]
+  return { name, callee, args, columns, rows, routine: { oid, isVolatile: volatility === 'volatile' }, at }
+}
+
+function* asRows(values: readonly Value[]): SetRows {
+  for (const value of values) yield [value]
+}

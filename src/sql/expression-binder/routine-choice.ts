@@ -1,0 +1,195 @@
+/** Routine resolution (F1): which routine a call means, among those of its name and the built-in functions. */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { aggregatesNamed, functionsNamed } from '../functions/function-table.ts'
+import { bestCandidates, type Overload, type OverloadParameter } from '../functions/postgres/resolve.ts'
+import { setFunctionsNamed } from '../functions/set-returning.ts'
+import { PG_CATALOG } from '../schema/namespace-names.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
+import { pathNamespaces } from '../schema/resolver.ts'
+import {
+  type RoutineSignature,
+  type SignatureType,
+  signatureOf,
+  type TypedParameter,
+} from '../schema/routine-signature.ts'
+import { lookUpRoutines, routineOf } from '../schema/routines.ts'
+import { asPostgresType, declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { elementOf, type SqlType } from '../types/sql-type.ts'
+import type { StatementInputs } from './inputs.ts'
+import type { CallSyntax } from './scope.ts'
+
+export interface RoutineChoice {
+  readonly definition: RoutineDefinition
+  readonly declared: RoutineSignature
+  /** The parameter that each written argument is passed to. */
+  readonly targets: readonly TypedParameter[]
+  /** The VARIADIC parameter, if the last arguments are its elements. */
+  readonly collector: TypedParameter | null
+  /** It has one parameter for each written argument. */
+  readonly signature: Overload
+}
+
+/** Units of the cost meter for matching one parameter of one overload. */
+const PARAMETER_COST = 2_000
+
+/** The built-in functions that PostgreSQL's pg_catalog lacks. An application may define its own under these names. */
+const OWN_NAMES: ReadonlySet<string> = new Set(
+  `any_value approx_distinct approx_median approx_percentile_cont cosine_distance cosine_score covar ends_with
+  ifnull inner_product instr json_as_text json_contains json_get json_get_bool json_get_float json_get_int
+  json_get_json json_get_str json_length l1_distance l2_distance l2_normalize l2_score log2 mean median nvl
+  pg_sequence_counter pg_stat_statements_reset quantile_cont snowflake_id subvector to_timestamp_millis today
+  trim ulid uuid uuid_generate_v4 uuid_v7 uuidv4 uuidv7 var var_population var_sample vector_dims vector_norm`.split(
+    /\s+/,
+  ),
+)
+
+/** The routines that a call can mean, in the order of the search path. */
+export function routinesNamed(
+  { schema, name, routine, at }: CallSyntax,
+  { definitions, environment }: Pick<StatementInputs, 'definitions' | 'environment'>,
+): readonly RoutineDefinition[] {
+  if (schema === undefined || definitions === null) return []
+  if (routine !== undefined) return [routineOf(definitions, routine) ?? []].flat()
+  const found = lookUpRoutines({ definitions, environment }, { namespace: schema, name, at })
+  const { dependsOn } = environment
+  // A newer overload must not change what a stored text means.
+  return dependsOn === undefined ? found : found.filter((one) => dependsOn.some(({ oid }) => oid === one.oid))
+}
+
+/** Returns null if no routine fits, or if a built-in function fits better. Throws SqlFailure if several fit alike. */
+export function chooseRoutine(
+  routines: readonly RoutineDefinition[],
+  syntax: CallSyntax,
+  types: readonly SqlType[],
+  inputs: StatementInputs,
+): RoutineChoice | null {
+  const definitions = must(inputs.definitions, 'schema of a routine')
+  const byTypes = new Map<string, RoutineChoice[]>()
+  for (const definition of routines) {
+    inputs.meter.charge(PARAMETER_COST * (1 + definition.parameters.length + types.length))
+    const choice = matchArguments(definition, signatureOf(definitions, definition), syntax)
+    if (choice === null) continue
+    const key = keyOf(choice.signature.parameters)
+    byTypes.set(key, unhidden(byTypes.get(key) ?? [], choice))
+  }
+  // Only an exact match tells a domain from its base type.
+  const own = byTypes.get(keyOf(types)) ?? [...byTypes.values()].flat()
+  if (own.length === 0) return null
+  const rivals = OWN_NAMES.has(syntax.name) ? [] : builtInOverloads(syntax)
+  const best = bestCandidates([...own, ...rivals.map((signature) => ({ signature }))], types)
+  if (best !== 'ambiguous') {
+    const found = own.filter((choice) => best.includes(choice))
+    const [first] = found
+    if (first === undefined) return null
+    if (found.length < best.length && !winsTie(first, types, inputs)) return null
+    if (found.length === 1) return first
+  }
+  throw new SqlFailure(
+    'AMBIGUOUS_CALL',
+    [`${syntax.isProcedure ? 'procedure' : 'function'} ${shownCall(syntax, types)}`],
+    syntax.at,
+  )
+}
+
+function keyOf(parameters: readonly OverloadParameter[]): string {
+  return parameters.map((type) => (typeof type === 'string' ? type : declaredOid(type))).join()
+}
+
+/** Among overloads that take the same types, an earlier schema wins, and then one that collects no arguments. */
+function unhidden(earlier: RoutineChoice[], choice: RoutineChoice): RoutineChoice[] {
+  const [first] = earlier
+  if (first === undefined) return [choice]
+  if (first.definition.namespace !== choice.definition.namespace) return earlier
+  if ((first.collector === null) === (choice.collector === null)) return [first, choice]
+  return first.collector === null ? earlier : [choice]
+}
+
+/** Whether a routine is preferred to a built-in function that fits as well. */
+function winsTie(
+  { definition, signature }: RoutineChoice,
+  types: readonly SqlType[],
+  { definitions, environment }: StatementInputs,
+): boolean {
+  if (types.some(({ domain }) => domain !== undefined) && keyOf(types) === keyOf(signature.parameters))
+    return true
+  const path = pathNamespaces({ definitions: must(definitions, 'schema of a routine'), environment }).map(
+    ({ name }) => name,
+  )
+  return path.indexOf(definition.namespace) < path.indexOf(PG_CATALOG)
+}
+
+export function builtInOverloads({
+  schema,
+  name,
+  routine,
+  argumentNames,
+  isVariadic,
+}: CallSyntax): readonly Overload[] {
+  if (schema || routine !== undefined || argumentNames !== undefined || isVariadic === true) return []
+  return [
+    ...functionsNamed(name, 'postgres'),
+    ...aggregatesNamed(name, 'postgres'),
+    ...setFunctionsNamed(name, 'postgres'),
+  ].flatMap(({ signatures }) => signatures)
+}
+
+/** Returns null if the number or the names of the arguments do not fit. */
+function matchArguments(
+  definition: RoutineDefinition,
+  declared: RoutineSignature,
+  { args, argumentNames = [], isVariadic = false, isProcedure }: CallSyntax,
+): RoutineChoice | null {
+  const parameters = isProcedure === true ? declared.parameters : declared.inputs
+  const last = parameters.at(-1)
+  const mayCollect = last?.mode === 'variadic' && !isVariadic
+  if (mayCollect && argumentNames.length > 0) return null
+  const collector = mayCollect && args.length >= parameters.length ? last : null
+  if (collector === null && args.length > parameters.length) return null
+  const targets = args.slice(argumentNames.length).map((_arg, i) => (parameters[i] ?? last) as TypedParameter)
+  for (const name of argumentNames) {
+    const named = parameters.find((parameter) => parameter.name === name)
+    if (named === undefined || targets.includes(named)) return null
+    targets.push(named)
+  }
+  if (parameters.some((parameter) => parameter.default === undefined && !targets.includes(parameter)))
+    return null
+  const taken = targets.map((target) =>
+    target === collector ? collectedType(target.type) : overloadParameter(target.type),
+  )
+  return { definition, declared, targets, collector, signature: overloadOf(taken) }
+}
+
+export function overloadOf(parameters: readonly OverloadParameter[]): Overload {
+  return { parameters, required: parameters.length, isVariadic: false }
+}
+
+export function overloadParameter(type: SignatureType): OverloadParameter {
+  if (type.kind === 'pseudo') return type.name === 'trigger' ? 'void' : type.name
+  if (!isUntypedRecord(elementOf(type))) return type
+  return type.kind === 'array' ? 'anyarray' : 'record'
+}
+
+function collectedType(type: SignatureType): OverloadParameter {
+  if (type.kind !== 'pseudo') return overloadParameter(elementOf(type))
+  return type.name === 'anyarray' ? 'anyelement' : 'anycompatible'
+}
+
+/** Whether it is the type `record` of a signature, whose fields are not known. */
+export function isUntypedRecord(type: SignatureType): boolean {
+  return type.kind === 'record' && type.named === undefined && type.fields.length === 0
+}
+
+/** The call with the types of its arguments, for messages. */
+export function shownCall(
+  { schema, name, argumentNames = [] }: CallSyntax,
+  types: readonly SqlType[],
+): string {
+  const shown = types.map((type, i) => {
+    const label = argumentNames[i - types.length + argumentNames.length]
+    return `${label === undefined ? '' : `${label} => `}${postgresTypeText(withoutModifiers(asPostgresType(type)))}`
+  })
+  return `${schema ? `${schema}.` : ''}${name}(${shown.join(', ')})`
+}

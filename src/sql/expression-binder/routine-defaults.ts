@@ -1,0 +1,83 @@
+/** Parameter defaults (F1): their stored text is bound again for each call that omits the argument. */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import type { ResolvedRoutine } from '../expression/routine-access.ts'
+import { parseViewQuery } from '../parser/parse.ts'
+import type { SelectSyntax } from '../parser/query-syntax.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
+import { declaredOid } from '../types/postgres/builtin-types.ts'
+import { isVolatile } from './hoist.ts'
+import { inputsOf } from './inputs.ts'
+import { chargeNodes } from './plan-size.ts'
+import { type Binder, emptyScope } from './scope.ts'
+
+/** Units of the cost meter for parsing and binding one character. */
+const CHARACTER_COST = 3_000
+/** After CREATE OR REPLACE, a default can lead back to itself. Each level can be as deep as a statement. */
+const MAX_DEPTH = 4
+
+/** Returns an expression without inputs, all of whose errors point to `at`. */
+export function bindDefault(
+  binder: Binder,
+  routine: RoutineDefinition,
+  text: string,
+  at: number,
+): Expression {
+  const {
+    meter,
+    definitions,
+    environment: around,
+    uses,
+    bound,
+    author,
+    defaultDepth = 0,
+  } = binder.scope.inputs
+  if (defaultDepth >= MAX_DEPTH) throw new SqlFailure('TOO_DEEP', [`${MAX_DEPTH}`], at)
+  meter.charge(CHARACTER_COST * text.length)
+  const { query, literals } = parseViewQuery(`SELECT ${text}`, 'postgres')
+  const environment = { ...around, searchPath: routine.searchPath, dependsOn: routine.dependsOn }
+  const inputs = {
+    ...inputsOf(literals, [], meter, environment, definitions),
+    uses,
+    bound,
+    author,
+    defaultDepth: defaultDepth + 1,
+  }
+  const detach = (part: Expression): Expression => {
+    chargeNodes(inputs, 1)
+    if (part.kind === 'call') return { ...part, args: part.args.map(detach), at }
+    return part.kind === 'value'
+      ? { kind: 'constant', type: part.type, value: inputs.values[part.index] ?? null }
+      : part
+  }
+  try {
+    const { expression } = must((query.body as SelectSyntax).items[0], 'default')
+    return detach(binder.inner({ ...emptyScope(inputs), hasClock: true }).bind(expression))
+  } catch (error) {
+    throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values, at) : error
+  }
+}
+
+/** F26: a function that computes a default, so that the default can do only what the routine's author may. */
+export function defaultAsRoutine(
+  routine: RoutineDefinition,
+  text: string,
+  value: Expression,
+): ResolvedRoutine {
+  const definition: RoutineDefinition = {
+    ...routine,
+    isProcedure: false,
+    parameters: [],
+    typeOid: declaredOid(value.type),
+    returnsSet: false,
+    language: 'sql',
+    body: `SELECT ${text}`,
+    bodyForm: 'return',
+    volatility: isVolatile(value) ? 'volatile' : 'stable',
+    isSecurityDefiner: false,
+    settings: [],
+  }
+  return { definition, argumentTypes: [], resultType: value.type }
+}
