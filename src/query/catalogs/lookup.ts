@@ -268,6 +268,7 @@ export class SchemaLookup implements CatalogLookup {
         name === UUID_FUNCTION
           ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
           : this.#vectorQualifier(name, type) + quoteIdentifier(name),
+      routine: (routine) => this.#qualified(routine),
       operator: (symbol, type) => {
         const qualifier = this.#vectorQualifier(symbol, type)
         return qualifier === '' ? symbol : `OPERATOR(${qualifier}${symbol})`

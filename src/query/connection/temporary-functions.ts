@@ -22,8 +22,8 @@ export function asFunctionCall(parsed: ConnectionStatement): ConnectionStatement
   const { statement } = parsed
   if (statement.kind !== 'select' || statement.query.body.kind !== 'select') return parsed
   const { from } = statement.query.body
-  if (from?.kind !== 'function' || !from.name.startsWith(TEMPORARY_PREFIX)) return parsed
-  if (from.args.length > 0 || from.hasOrdinality || from.types.length > 0) return parsed
+  if (from?.kind !== 'function' || from.calls[0]?.call.schema !== 'pg_temp') return parsed
+  if (from.calls[0].call.args.length > 0 || from.hasOrdinality) return parsed
   return { ...parsed, statement: { kind: 'call function', query: statement.query, at: statement.at } }
 }
 
@@ -90,7 +90,7 @@ function* callFunction(
 ): Routine<ConnectionStatement> {
   const body = query.body as SelectSyntax
   const { name: written, alias, columns, at } = body.from as FunctionCall
-  const name = written.slice(TEMPORARY_PREFIX.length)
+  const name = written
   const source = state.block.functions.get(name)
   if (source === undefined) throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${written}()`])
   let values = yield* new Interpreter(run, compileRoutine(run, source), `${name}()`).call()

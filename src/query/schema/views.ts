@@ -1,5 +1,6 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
+import { isAtLeast } from '../../engine/accounts/account.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
@@ -18,7 +19,9 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { routineOf } from '../../sql/schema/routines.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -39,6 +42,8 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
   const query = defineView(statement, call, known, new GatewayContext(host, call))
   if (known === null) checkNewName(call, namespace, { text: name, at })
+  const hasAuthor =
+    known?.author !== undefined || query.dependsOn.some(({ oid }) => routineOf(definitions, oid) !== null)
   const after: ViewDefinition = {
     kind: 'view',
     oid: definitions.nextOid,
@@ -47,6 +52,7 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     dialect,
     ...known,
     ...query,
+    ...(hasAuthor && { author: isAtLeast(call.actor.role, 'dba') ? ROOT_AUTHOR : SERVICE_AUTHOR }),
   }
   const answer = messageResult(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,

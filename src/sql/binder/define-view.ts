@@ -11,7 +11,14 @@ import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
-import type { Dependency, ViewColumn, ViewDefinition, ViewReference, ViewSource } from '../schema/objects.ts'
+import type {
+  Dependency,
+  RoutineDefinition,
+  ViewColumn,
+  ViewDefinition,
+  ViewReference,
+  ViewSource,
+} from '../schema/objects.ts'
 import type { SessionClock } from '../types/postgres/text-settings.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
@@ -131,17 +138,16 @@ function bindText(
   const depend = (oid: number, column: number): void => {
     if (oid !== 0) dependencies.set(`${oid} ${column}`, { oid, column })
   }
+  const refer = (at: number, oid: number): void => {
+    references.set(at, { at, oid })
+    depend(oid, 0)
+  }
   const observer: BindingObserver = {
     hasOpaqueRows,
     source: ({ at }, input, relation) => {
       const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
-      sources.set(at, {
-        at,
-        oid,
-        namespace: input.namespace,
-        name: input.name,
-        columns: sourceColumns(input),
-      })
+      const columns = sourceColumns(input)
+      sources.set(at, { at, oid, namespace: input.namespace, name: input.name, columns })
       if (input.kind !== 'view') tables.set(relation, oid)
       depend(oid, 0)
     },
@@ -159,12 +165,7 @@ function bindText(
     const { query, literals } = parseViewQuery(text, environment.dialect)
     const inputs: StatementInputs = {
       ...inputsOf(literals, [], undefined, environment, definitions),
-      onRoutine: ({ at }, { definition }) => {
-        if (definition.namespace === 'pg_temp')
-          throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a view', ''], at)
-        references.set(at, { at, oid: definition.oid })
-        depend(definition.oid, 0)
-      },
+      onRoutine: ({ at }, { definition }) => refer(at, storedOid(definition, at)),
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = literals[index]
         if (literal?.kind !== 'text') return
@@ -173,19 +174,11 @@ function bindText(
         const qualified = named === null ? undefined : qualifiedRelation(definitions, named)
         typed.set(at, { literal: literal.text, type, qualified })
         const isRecorded = environment.dialect === 'postgres' && environment.clusterVersion >= VIEW_ROWS_LEVEL
-        if (!isRecorded || named?.oid === undefined || named.kind === 'system') return
-        references.set(at, { at, oid: named.oid })
-        depend(named.oid, 0)
+        if (isRecorded && named?.oid !== undefined && named.kind !== 'system') refer(at, named.oid)
       },
     }
-    const bound = bindStatement(query, {
-      definitions,
-      namespace,
-      inputs,
-      rowsOf: () => 0,
-      isInView: true,
-      observer,
-    })
+    const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, observer }
+    const bound = bindStatement(query, context)
     return {
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
       sources: [...sources.values()].sort((a, b) => a.at - b.at),
@@ -207,6 +200,12 @@ function refuseTableRows({ columns, sources }: BoundViewText): void {
   const { type } = columns.find((column) => column.type.kind === 'record') ?? {}
   if (type?.kind === 'record' && sources.some((source) => namesOf(source.columns) === namesOf(type.fields)))
     throw new SqlFailure('NOT_SUPPORTED', ['a whole row as a column of a view', 'convert it with to_jsonb()'])
+}
+
+function storedOid({ oid, namespace }: RoutineDefinition, at: number): number {
+  if (namespace === 'pg_temp')
+    throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a view', ''], at)
+  return oid
 }
 
 function withNames(

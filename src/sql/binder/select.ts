@@ -71,12 +71,8 @@ function bindClauses(select: SelectSyntax, { source, names }: BoundSource, block
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
   const windows = new WindowList(select.windows, scope, statement, first)
   const setCalls = new SetCallList(statement)
-  const resultItems =
-    statement.isOutermost && statement.context.isInView !== true && syntax.order.length === 0
-      ? select.items
-      : undefined
-  const outputScope = { ...scope, resultItems, window: windows.collect, setCall: setCalls.collect }
-  const items = selectList(select, { source, names }, outputScope, environment)
+  const outputScope = { ...scope, window: windows.collect, setCall: setCalls.collect }
+  const items = selectList(select, { source, names }, outputScope, block)
   setCalls.isListComplete = true
   const arranged = arrange(select.distinct, syntax, items, outputScope, newIndex(), isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
@@ -158,12 +154,14 @@ function selectList(
   select: SelectSyntax,
   { source, names }: BoundSource,
   scope: NameScope,
-  { statement, omitsSystemColumns }: Environment,
+  { syntax, environment: { statement, omitsSystemColumns } }: BlockContext,
 ): readonly PlannedItem[] {
+  const isResult = statement.isOutermost && statement.context.isInView !== true && syntax.order.length === 0
+  const itemScope = isResult ? { ...scope, resultItems: select.items } : scope
   const table = leavesOf(source).find((leaf) => leaf.kind === 'table')?.table ?? null
   const written = select.from?.kind === 'table' ? select.from.table.namespace : undefined
   const isPlain = isPostgresCompatible(table, statement.context, written)
-  const listed = planItems(select.items, { names, isPlain, omitsSystemColumns }, scope)
+  const listed = planItems(select.items, { names, isPlain, omitsSystemColumns }, itemScope)
   const separatesKeys = select.groupingSets !== null && statement.dialect === 'postgres'
   const items = separatesKeys ? withSeparateKeys(listed, select.group, names, scope.inputs) : listed
   return source.kind === 'table' && select.groupingSets === null

@@ -10,6 +10,7 @@ import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
+import { SERVICE_AUTHOR } from '../schema/objects.ts'
 import type { BoundSelect, Environment } from './statement.ts'
 import { parseStoredView } from './view-stars.ts'
 
@@ -55,9 +56,10 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const own = copy(query) as QuerySyntax
   chargeNodes(around.inputs, Math.ceil(nodes / 2))
   const { observer: _, onSource: _onSource, ...shared } = around
+  const author = view.author === SERVICE_AUTHOR ? view.author : around.inputs.author
   const context = {
     ...shared,
-    inputs: { ...around.inputs, environment, onRoutine: undefined },
+    inputs: { ...around.inputs, environment, author, onRoutine: undefined },
     isInView: true,
   }
   return statement.within(context, () =>

@@ -131,6 +131,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     timeZone: [22, STRING],
     expandsStars: [23, BOOLEAN],
     references: [24, listOf(recordOf<ViewReference>({ at: [1, U32], oid: [2, U32] }))],
+    author: [25, U32],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

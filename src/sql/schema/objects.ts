@@ -73,6 +73,8 @@ export interface ViewDefinition extends ObjectBase {
   readonly expandsStars?: boolean
   /** What the text names apart from its sources. From cluster version 17 on. */
   readonly references?: readonly ViewReference[]
+  /** F26: its routines can do only what this role may. It is present if the view uses a routine. */
+  readonly author?: number
 }
 
 /** P6. Its counter is not part of the schema. */
