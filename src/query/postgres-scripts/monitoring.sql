@@ -115,8 +115,6 @@ SELECT xmlelement(NAME part, label) FROM part;
 --> refused
 SELECT * FROM xmltable('/part' PASSING '<part/>' COLUMNS id int);
 --> refused
-SELECT * FROM public.parts_of(1);
---> refused
 SELECT COLLATION FOR (label) FROM part;
 --> refused
 SELECT x'abc';

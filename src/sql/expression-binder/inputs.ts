@@ -8,9 +8,8 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions } from '../schema/definition.ts'
-import type { RoutineDefinition } from '../schema/objects.ts'
-import { isIdenticalType } from '../types/compatibility.ts'
 import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
+import { isIdenticalType } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
@@ -65,8 +64,6 @@ export interface WrittenRoutineCall {
 
 /** What the expressions of a statement use besides their operands. The binder fills it in. */
 export interface ExpressionUses {
-  routines?: Set<RoutineDefinition>
-  volatileRoutines?: true
   sequences?: true
   /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
   drawsFrom?: Set<number | null>

@@ -36,7 +36,7 @@ function sourceOutline(source: SourceSyntax): string {
     case 'query':
       return `${source.isLateral ? 'lateral' : ''}(${outline(source.query)})${alias}`
     case 'function':
-      return `${source.name}(${source.types.map(({ name }) => name)})${source.hasOrdinality ? '#' : ''}${alias}`
+      return `${source.name}(${source.calls.flatMap(({ definitions }) => definitions.map(({ name, type }) => `${name.text} ${type.name}`))})${source.hasOrdinality ? '#' : ''}${alias}`
     case 'vector search':
       return source.kind
     case 'join':
@@ -59,7 +59,7 @@ describe('the grammar of queries', () => {
       'SELECT * FROM (((TABLE a) INTERSECT TABLE b) x CROSS JOIN c)': '{([a intersect b]) as x cross c}',
       'SELECT * FROM a, LATERAL ((TABLE b)) x': '{a cross lateral(b) as x}',
       'SELECT * FROM LATERAL pg_catalog.f(1) WITH ORDINALITY x (a, n)': 'f()# as x,a,n',
-      'SELECT * FROM f(1) AS x (a INT, b TEXT)': 'f(int,text) as x,a,b',
+      'SELECT * FROM f(1) AS x (a INT, b TEXT)': 'f(a int,b text) as x',
     }
     for (const [text, expected] of Object.entries(cases)) assert.equal(outline(queryOf(text)), expected, text)
     const item = selectOf('SELECT (((TABLE a) LIMIT 1) UNION TABLE b)').items[0]?.expression
