@@ -12,6 +12,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { type Routine, type RoutineError, type RoutineRun, VALUE_BYTES } from '../routines/routine-run.ts'
 import type { PausedQuery } from '../runtime/paused-queries.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
 import { textSettingsOf } from '../session/text-settings.ts'
 
 /** A batch ends with the row that reaches one of these sizes, because it is decoded and written without a pause. */
@@ -43,6 +44,8 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   isFull = false
   rows = 0
   readonly #run: RoutineRun
+  /** Input arrives while triggers run, so it cannot count toward the memory that they release when they return. */
+  readonly #memory: QueryMemory
   readonly #target: CopyTarget
   readonly #channel: CopyChannel
   readonly #decoder: CopyDecoder
@@ -61,6 +64,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   constructor(run: RoutineRun, channel: CopyChannel, format: CopyFormat, target: CopyTarget) {
     const { columns, oid } = target
     this.#run = run
+    this.#memory = run.reads.memory.open(run.session.principal)
     this.#target = target
     this.#decoder = new CopyDecoder(format, columns, textSettingsOf(run))
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
@@ -70,7 +74,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   }
 
   get heldBytes(): number {
-    return this.#run.memory.bytes
+    return this.#memory.bytes
   }
 
   /** Returns null after the last batch. After an error, the frontend discards the rest of the input. */
@@ -105,11 +109,16 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   /** The batch has been written. */
   release(batch: CopyBatch): void {
     batch.rows.length = 0
-    if (this.#failure === null) this.#run.memory.take(-batch.heldBytes, 'COPY')
+    if (this.#failure === null) this.#memory.take(-batch.heldBytes, 'COPY')
   }
 
-  /** The statement has ended, and its memory with it. */
+  /** The statement has ended. */
   close(): void {
+    this.#stop()
+    this.#memory.release()
+  }
+
+  #stop(): void {
     this.isFull = true
     this.#isDone = true
   }
@@ -136,7 +145,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   evict(): void {
     const run = this.#run
     this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${run.reads.memory.maxBytes}`]))
-    run.memory.release()
+    this.#memory.release()
     run.host.clock.defer(() => run.wake())
   }
 
@@ -180,7 +189,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     while (!this.isFull) {
       const row = decoder.next()
       if (row === 'more') break
-      if (row === 'done') this.close()
+      if (row === 'done') this.#stop()
       else {
         lines.push(decoder.line)
         this.isFull = rows.push(row) === this.#batchRows || inputEnd - decoder.unreadBytes >= BATCH_BYTES
@@ -191,12 +200,12 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     const held = batch.heldBytes + this.#bufferBytes
     batch.heldBytes = batch.inputBytes + VALUE_BYTES * rows.length * (this.#target.columns.length + 2)
     this.#bufferBytes = decoder.heldBytes
-    this.#run.memory.take(batch.heldBytes + this.#bufferBytes - held, 'COPY')
+    this.#memory.take(batch.heldBytes + this.#bufferBytes - held, 'COPY')
   }
 
   #fail(thrown: unknown): void {
     this.#failure ??= this.#errorOf(thrown)
-    this.close()
+    this.#stop()
   }
 
   #errorOf(thrown: unknown): RoutineError {

@@ -4,10 +4,12 @@
  * which applies, because two loads that both held a shared lock on the table would deadlock.
  */
 
+import { effectOfError } from '../../api/sql.ts'
 import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { firedTriggers } from '../../sql/binder/fired-triggers.ts'
 import { writableTable } from '../../sql/binder/written-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
@@ -21,13 +23,14 @@ import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeRelationUse } from '../authorization.ts'
-import type { RunStatement, StatementCall } from '../call.ts'
+import type { RunStatement, StatementCall, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
 import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
-import { type FailedOutcome, failed, messageResult } from '../runtime/outcome.ts'
+import { type FailedOutcome, failed, messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { mayBePrivate } from '../write-sets/private-tables.ts'
@@ -39,6 +42,7 @@ import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
 import { runWritePlanLocally } from '../writes/local-write.ts'
 import type { ConnectionStatement } from './connection-state.ts'
 import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
+import { type CopiedRows, copyAtOnce, copyWithTriggers, type TriggeredCopy } from './copy-triggers.ts'
 
 /** The text of a value can be longer than the value: that of bytea is twice as long. */
 const INPUT_BYTES = 2 * limits.sqlChangedBytes
@@ -66,9 +70,14 @@ export class CopyLoad {
   readonly #buffered: CopyBatch[] = []
   /** All rows share one NOW(). */
   #nowMs: number | null = null
+  /** The number of rows that triggers have skipped. */
+  #skipped = 0
+  /** The group of the table. */
+  #home: ReadDeps
 
   constructor(run: RoutineRun, statement: ConnectionStatement, target: LoadedTable, input: CopyInput) {
     this.#run = run
+    this.#home = run
     this.#statement = statement
     this.#target = target
     this.#input = input
@@ -78,13 +87,14 @@ export class CopyLoad {
         : null
   }
 
-  /** Throws RoutineError. */
-  *load(): Routine {
+  /** Returns the number of rows that were stored. Throws RoutineError. */
+  *load(): Routine<number> {
     try {
       const excess = (yield* this.#readFirstBatches()) ?? (yield* this.#insertAtOnce())
-      if (excess === null) return
-      if (this.#committed === null) yield* this.#append(excess)
-      else yield* this.#eachBatch((rows) => this.#commit(rows))
+      if (excess !== null && this.#committed === null) yield* this.#append(excess)
+      else if (excess !== null)
+        yield* this.#eachBatch((batch) => this.#perform(this.#commit(batch), batch.lines))
+      return this.#input.rows - this.#skipped
     } catch (thrown) {
       throw this.#withCommittedRows(this.#run.errorOf(thrown))
     } finally {
@@ -112,32 +122,36 @@ export class CopyLoad {
   /** Returns the error of a write that has turned out to be too large, and has left no change and no lock. */
   *#insertAtOnce(): Routine<SqlFailure | null> {
     const rows = this.#buffered.flatMap((batch) => batch.rows)
-    if (rows.length === 0) return null
     const lines = this.#buffered.flatMap((batch) => batch.lines)
     if (this.#committed !== null) {
-      yield* this.#perform(this.#commit(rows), lines)
+      yield* this.#perform(this.#commit({ rows, lines }), lines)
       return null
     }
     let excess: SqlFailure | null = null
     const insert: LoadStep = (call, table, done) => {
-      const plan = this.#planOf(call, table, rows)
+      const plan = hasTriggers(table) ? null : this.#planOf(call, table, rows)
+      if (plan !== null && rows.length === 0) return done(null)
       const deps = this.#workOf(call)
       const holder = holderOf(deps.host, call.session)
       const { lastCommand } = holder
-      inTransaction(
-        deps,
-        call,
-        (own, end) =>
-          runWritePlanLocally(own, plan, false, (outcome) => {
-            if (outcome.kind === 'error' && outcome.error.kind === 'sql' && isSizeError(outcome.error))
-              excess = outcome.error.failure
-            end(outcome.kind === 'done' ? messageResult('') : outcome)
-          }),
-        (outcome) => {
-          if (excess === null) done(outcome.kind === 'result' ? null : outcome)
-          else holder.release(lastCommand, () => done(null))
-        },
-      )
+      const write = (own: TransactionCall, end: StatementCallback): void => {
+        const answer: StatementCallback = (outcome) => {
+          if (outcome.kind === 'error' && outcome.error.kind === 'sql' && isSizeError(outcome.error))
+            excess = call.executor.restartRoutines() === null ? outcome.error.failure : null
+          end(outcome)
+        }
+        if (plan === null) copyAtOnce(this.#run, this.#copyOf(own, table), { rows, lines }, answer)
+        else
+          runWritePlanLocally(own, plan, false, (outcome) =>
+            answer(outcome.kind === 'done' ? messageResult('') : outcome),
+          )
+      }
+      inTransaction(deps, call, write, (outcome) => {
+        if (excess !== null) return holder.release(lastCommand, () => done(null))
+        if (outcome.kind !== 'result') return done(outcome)
+        if (plan === null) this.#skipped = rows.length - outcome.result.count
+        done(null)
+      })
     }
     yield* this.#perform(insert, lines)
     return excess
@@ -155,28 +169,58 @@ export class CopyLoad {
         beginLargeWrite(run, table)(done)
       else done(failed(excess))
     })
-    yield* this.#eachBatch((batch) => (call, table, done) => {
-      const { template, inputs } = this.#planOf(call, table, batch)
+    const { call } = this.#workOf(this.#run.callOf(this.#statement))
+    const table = this.#tableOf(call)
+    if (hasTriggers(table)) {
+      const copy = this.#copyOf(call, table)
+      const count = yield* copyWithTriggers(this.#run, copy, (write) => this.#eachBatch(write), true)
+      this.#skipped = this.#input.rows - count
+      return
+    }
+    yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
+    yield* this.#perform((call, _table, done) => endLargeWrite(this.#workOf(call))(done))
+  }
+
+  #stage(rows: readonly Value[][]): LoadStep {
+    return (call, table, done) => {
+      const { template, inputs } = this.#planOf(call, table, rows)
       const [form = []] = (compiledTemplate(template) as CompiledInsert).forms
       this.#appender.append(this.#workOf(call), table, inputs.rows, (shape, { values }, context) =>
         NewRow.inserted(shape, form, NO_ROW, { values, context }),
       )(done)
-    })
-    yield* this.#perform((call, _table, done) => endLargeWrite(this.#workOf(call))(done))
-  }
-
-  #commit(rows: readonly Value[][]): LoadStep {
-    return (call, table, done) => {
-      const plan = this.#planOf(call, table, rows)
-      must(this.#committed, 'batches').insert(call, plan, must(this.#nowMs, 'time of COPY'), done)
     }
   }
 
-  *#eachBatch(stepFor: (rows: readonly Value[][]) => LoadStep): Routine {
+  /** With triggers, each batch is a statement and a transaction of its own. */
+  #commit(batch: CopiedRows): LoadStep {
+    const committed = must(this.#committed, 'batches')
+    return (call, table, done) => {
+      if (!hasTriggers(table)) {
+        const plan = this.#planOf(call, table, batch.rows)
+        return committed.insert(call, plan, must(this.#nowMs, 'time of COPY'), done)
+      }
+      const write = (own: TransactionCall, end: StatementCallback): void =>
+        copyAtOnce(this.#run, this.#copyOf(own, table), batch, end)
+      inTransaction(this.#home, call, write, (outcome) => {
+        committed.isInDoubt = outcome.kind === 'error' && effectOfError(outcome.error) !== 'none'
+        if (outcome.kind !== 'result') return done(outcome)
+        committed.batches++
+        committed.rows += outcome.result.count
+        this.#skipped += batch.rows.length - outcome.result.count
+        done(null)
+      })
+    }
+  }
+
+  #copyOf(call: TransactionCall, table: TableDefinition): TriggeredCopy {
+    return { call, table, columns: this.#target.columns.map(({ id }) => id) }
+  }
+
+  *#eachBatch(write: (batch: CopyBatch) => Routine): Routine {
     for (;;) {
       const batch = this.#buffered.shift() ?? (yield* this.#input.next())
       if (batch === null) return
-      yield* this.#perform(stepFor(batch.rows), batch.lines)
+      yield* write(batch)
       this.#input.release(batch)
     }
   }
@@ -187,7 +231,9 @@ export class CopyLoad {
       const { transaction, session, options } = call
       if (this.#run.host.hosts.hasShards) {
         const relations = [{ relation: this.#tableOf(call), use: 'write to', at: -1 } as const]
-        if (enterHome(this.#run, call, { relations }, done) === null) return
+        const home = enterHome(this.#run, call, { relations }, done)
+        if (home === null) return
+        this.#home = home
       }
       if (transaction?.isStarted === false)
         return transaction.start(session.isolation, options, (error) =>
@@ -198,6 +244,7 @@ export class CopyLoad {
     try {
       yield* this.#run.withCall(this.#statement, work)
     } catch (thrown) {
+      if (thrown instanceof RoutineError && thrown.report.context !== undefined) throw thrown
       const row =
         thrown instanceof RoutineError && thrown.error.kind === 'sql' ? thrown.error.failure.row : -1
       const line = lines[lines.length === 1 ? 0 : row]
@@ -253,6 +300,10 @@ export class CopyLoad {
       severity: report.severity,
     })
   }
+}
+
+function hasTriggers(table: TableDefinition): boolean {
+  return firedTriggers({ table, event: 'insert', assigned: [] }).length > 0
 }
 
 function inputsFor({ environment, definitions }: StatementCall): ReturnType<typeof inputsOf> {

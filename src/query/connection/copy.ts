@@ -91,6 +91,5 @@ function* copyFrom(run: RoutineRun, { state, parsed }: ActionCall, action: CopyA
   const target = yield* targetOf(run, action, parsed)
   if (run.session.isReadOnly) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
   const input = new CopyInput(run, must(state.output?.copy, 'channel for COPY'), action.format, target)
-  yield* new CopyLoad(run, parsed, target, input).load()
-  return input.rows
+  return yield* new CopyLoad(run, parsed, target, input).load()
 }

@@ -294,8 +294,8 @@ export class RoutineRun {
   }
 
   /** Does a part of the work of the routine's own statement, with a fresh call. Throws RoutineError. */
-  *withCall(statement: ExecutableStatement, work: RunStatement): Routine {
-    yield* this.#nested(
+  *withCall(statement: ExecutableStatement, work: RunStatement): Routine<readonly StatementResult[]> {
+    return yield* this.#nested(
       () => ({ add: () => 0 }),
       (nested, done) => nested.withCall(statement, work, done),
     )

@@ -69,7 +69,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   const { transaction, session } = call
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
-  const begin = polls.has(query.prepared) && transaction.canRestore(state) ? lockTablesLate : lockTables
+  const begin = transaction.canRestore(state) ? firstStep(deps, query.prepared) : lockTables
   begin(deps, call, query, (outcome) => {
     const { plan } = query.prepared
     const { write } = plan
@@ -102,6 +102,15 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
       }),
     )
   })
+}
+
+/** Polls and writes with triggers are frequent and small, so they avoid a command for their table locks. */
+function firstStep(deps: WriteDeps, prepared: PreparedQuery['prepared']): typeof lockTables {
+  if (polls.has(prepared)) return lockTablesLate
+  const { uses, write } = prepared.plan
+  if (!uses.triggers || !mayLockLate(deps, prepared)) return lockTables
+  // An insert that reads nothing does not depend on its snapshot, and its first local run locks the table.
+  return write?.verb === 'insert' && uses.relations.length === 1 ? execute : lockTablesLate
 }
 
 function runLarge(deps: WriteDeps, planned: TransactionCall, first: WriteOperation, done: Done): void {

@@ -204,6 +204,10 @@ export class TransactionWriter {
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
     const wanted = tried.filter((key): key is ByteString => key !== null && this.#isUnwritten(table, key))
     if (wanted.length === 0) return tried.map(() => null)
+    if (this.tableLocks !== null)
+      yield* this.#lockTables(
+        wanted.filter((key) => !hasProvisionalKey(table, key)).map((key) => rowLock(key, strength)),
+      )
     const keyspace = this.#keyspaceOf(table)
     const prefix = keyspace.row('')
     const own = wanted.map((key) => key.slice(prefix.length))
@@ -317,6 +321,7 @@ export class TransactionWriter {
     const { proposed, bytes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const shape = { ...rows.shape, generated: [] }
+      rows.lockTable()
       rows.needSome(keys.filter((key) => key !== null))
       const held = rows.meter.heldBytes
       const proposed = given.map(({ cells, values }, i): RowVersions | null => {

@@ -1,6 +1,7 @@
 /** The rows of the statement table for the statements that change or show the schema. */
 
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
+import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, alterTable, createIndex, dropIndex } from '../../schema/alter-table.ts'
 import { comment, owner } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
@@ -12,7 +13,7 @@ import { alterRoutine, createRoutine, dropRoutine } from '../../schema/routines.
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'
-import { dropTable, truncate } from '../../schema/tables.ts'
+import { dropTable } from '../../schema/tables.ts'
 import { alterTrigger, createTrigger, dropTrigger } from '../../schema/triggers.ts'
 import { alterView, createView, dropView } from '../../schema/views.ts'
 import { alterTopic, clearTopic, createTopic, dropTopic } from '../../topic-statements/topic-ddl.ts'
@@ -110,7 +111,7 @@ export const SCHEMA_ROWS = {
     changes: 'schema',
     tag: 'TRUNCATE TABLE',
     audit: { targets: ({ tables }) => tables },
-    run: truncate,
+    run: truncateWithTriggers,
   },
   'create index': {
     role: 'user',

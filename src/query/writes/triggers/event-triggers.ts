@@ -1,8 +1,11 @@
 /** Bound triggers: those of one operation on a table, with their functions and conditions. Each schema caches them. */
 
 import { firedTriggers, type TableEvent } from '../../../sql/binder/fired-triggers.ts'
+import { type BoundTriggerCondition, bindTriggerCondition } from '../../../sql/binder/trigger-condition.ts'
 import type { WrittenCell } from '../../../sql/binder/write-operation.ts'
+import { isSameEnvironment, type SqlEnvironment } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { compile } from '../../../sql/expression/compile.ts'
 import type { StatementContext } from '../../../sql/expression/expression.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
 import type { RowCalls } from '../../../sql/expression/suspension.ts'
@@ -14,7 +17,9 @@ import {
   type TriggerDefinition,
 } from '../../../sql/schema/definition.ts'
 import { routineOf } from '../../../sql/schema/routines.ts'
+import { rowTypeOfRelation } from '../../../sql/schema/user-types.ts'
 import type { Value } from '../../../sql/types/value.ts'
+import { EXCLUDED_COLUMNS } from '../../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../../call.ts'
 
 /** OLD or NEW: a value for each column that is not dropped. */
@@ -32,6 +37,8 @@ export interface BoundTrigger {
       ) => boolean)
     | null
   readonly mayUseTables: boolean
+  /** That in which the condition was bound. */
+  readonly environment: SqlEnvironment
 }
 
 interface TableTriggers extends Pick<TriggerData, 'table' | 'rowType'> {
@@ -57,10 +64,13 @@ const cache = new WeakMap<Definitions, WeakMap<TableDefinition, TableTriggers>>(
 /** Throws SqlFailure. */
 export function eventTriggers(call: TransactionCall, change: TableEvent): EventTriggers {
   const definitions = call.transaction.schema.newest
+  const { environment } = call
   const known = tableTriggers(definitions, change.table)
   const { table, rowType, columns, cells, bound } = known
   const all = firedTriggers(change).map((trigger) => {
-    const found = bound.get(trigger) ?? bindTrigger(definitions, known, trigger)
+    const last = bound.get(trigger)
+    if (last && (last.condition === null || isSameEnvironment(last.environment, environment))) return last
+    const found = bindTrigger({ definitions, environment }, known, trigger)
     bound.set(trigger, found)
     return found
   })
@@ -88,7 +98,7 @@ function tableTriggers(definitions: Definitions, table: TableDefinition): TableT
   const cells = columns.flatMap(({ id, generated }, index) => (generated ? [] : { column: id, index }))
   const made = {
     table,
-    rowType: { kind: 'record', fields: columns } as const,
+    rowType: rowTypeOfRelation(table, definitions),
     columns,
     cells,
     bound: new Map(),
@@ -98,18 +108,33 @@ function tableTriggers(definitions: Definitions, table: TableDefinition): TableT
 }
 
 function bindTrigger(
-  definitions: Definitions,
-  { rowType }: TableTriggers,
+  { definitions, environment }: Pick<TransactionCall, 'definitions' | 'environment'>,
+  { table, rowType, columns, bound }: TableTriggers,
   trigger: TriggerDefinition,
 ): BoundTrigger {
   const definition = routineOf(definitions, trigger.routine)
   // A shard can know a trigger whose function has yet to reach this node's replica of the meta group.
   if (definition === null) throw new SqlFailure('SCHEMA_CHANGES')
-  if (trigger.condition) throw new SqlFailure('NOT_SUPPORTED', ['WHEN in a trigger', ''])
+  const condition = bindTriggerCondition(trigger, table, { definitions, environment })
   return {
     definition: trigger,
-    routine: { definition, argumentTypes: [], resultType: rowType },
-    condition: null,
+    // A language caches its work by the identity of this object.
+    routine: bound.get(trigger)?.routine ?? { definition, argumentTypes: [], resultType: rowType },
+    condition: condition && compileCondition(condition, columns),
     mayUseTables: true,
+    environment,
+  }
+}
+
+function compileCondition(
+  { expression, inputs: { values } }: BoundTriggerCondition,
+  columns: readonly ColumnDefinition[],
+): BoundTrigger['condition'] {
+  const evaluate = compile(expression)
+  const positions = new Map(columns.map(({ id }, position) => [id, position]))
+  return (oldRow, newRow, calls, context) => {
+    const at = (column: number): Value =>
+      (column < EXCLUDED_COLUMNS ? oldRow : newRow)?.[positions.get(column % EXCLUDED_COLUMNS) ?? -1] ?? null
+    return evaluate({ at, calls }, { values, context }) === true
   }
 }

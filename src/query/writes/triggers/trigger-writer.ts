@@ -65,7 +65,11 @@ export class TriggerWriter implements RowWriter {
 
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
     this.store.beginWrite(write)
-    if (write.table.triggers === undefined) return false
+    const { id, version, triggers } = write.table
+    if (triggers === undefined) return false
+    // No trigger may fire before its table is locked. For a row trigger, reading or writing the row does that.
+    if (triggers.some(({ level }) => level === 'statement'))
+      yield* this.store.run((tables) => tables.open(id, version).lockTable())
     this.#triggers ??= new TriggerRun(this.#call, waiter)
     const events: EventTriggers[] = []
     for (const change of eventsOfOperation(write)) events.push(yield* this.#run.begin(change))

@@ -1,0 +1,64 @@
+/** TRUNCATE with triggers (F7): they fire before and after all its tables are emptied, in one transaction. */
+
+import type { StatementResult } from '../../api/sql.ts'
+import { objectLock } from '../../engine/locks/lock-request.ts'
+import { must } from '../../lib/assert.ts'
+import { firedTriggers, type TableEvent } from '../../sql/binder/fired-triggers.ts'
+import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { type RunnerOf, type RunStatement, type TransactionCall, tableOf, withNewestSchema } from '../call.ts'
+import { declined } from '../routing/route.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { truncate } from '../schema/tables.ts'
+import { holderOf } from '../session/session-holder.ts'
+import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
+import { TriggerRun } from '../writes/triggers/trigger-run.ts'
+import { type Routine, RoutineRun } from './routine-run.ts'
+import { triggerWaiter } from './trigger-waiter.ts'
+
+export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = (host, call, statement, done, deps) => {
+  const named = statement.tables.map((name) => tableOf(call, name))
+  const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
+  const changes = tables.map((table): TableEvent => ({ table, event: 'truncate', assigned: [] }))
+  const empty: RunStatement = (own, end) => truncate(host, withNewestSchema(own), statement, end)
+  // For a table that is being changed, it only waits, and then the statement is planned again.
+  if (changes.every((change) => firedTriggers(change).length === 0) || tables.some(isBeingChanged))
+    return empty(call, done)
+  const { transaction } = call
+  if (transaction === null) return done(declined('transaction'))
+  const holder = holderOf(transaction.host, call.session)
+  const missing = tables
+    .map(({ oid }) => objectLock(must(oid, 'OID of a table'), 'exclusive'))
+    .filter((lock) => !holder.holds(lock))
+  if (missing.length > 0)
+    return holder.lock(call, missing, 'wait', (error) =>
+      done(error ? { kind: 'error', error } : { kind: 'again' }),
+    )
+  const own = { ...call, transaction }
+  function* body(run: RoutineRun): Routine<() => void> {
+    const result = yield* betweenTriggers(run, own, changes, empty)
+    return () => done({ kind: 'result', result })
+  }
+  new RoutineRun(deps, call.executor, body, ({ error }) =>
+    done({ kind: 'error', error: { ...error, effect: 'none' } }),
+  ).schedule()
+}
+
+function* betweenTriggers(
+  run: RoutineRun,
+  call: TransactionCall,
+  changes: readonly TableEvent[],
+  work: RunStatement,
+): Routine<StatementResult> {
+  const triggers = new TriggerRun(call, yield* triggerWaiter(run, call))
+  try {
+    const events: EventTriggers[] = []
+    for (const change of changes) events.push(yield* triggers.begin(change))
+    const [result] = yield* run.withCall({ ...call.parsed, values: call.parameters }, work)
+    for (const event of events) yield* triggers.end(event)
+    yield* triggers.fireQueued()
+    return must(result, 'result of TRUNCATE')
+  } finally {
+    triggers.close()
+  }
+}
