@@ -32,7 +32,8 @@
  *      `regprocedure`; `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
- *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables
+ *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables;
+ *      triggers, DISABLE TRIGGER ALL and the rules epoch
  */
 
 /** The version of a new cluster, and of a node that reports none. */

@@ -34,7 +34,7 @@ import { tooNew } from './too-new.ts'
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
  * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
- * 9 no lock table, 10 no function libraries, and 11 no busy period.
+ * 9 no lock table, 10 no function libraries, and 11 no busy period or rules epoch.
  */
 const STATE_VERSION = 12
 const WITHOUT_CREATIONS = 3
@@ -124,7 +124,11 @@ export function loadState(
 }
 
 function tablesFormat(version: number): TablesFormat {
-  return { hasSeqOrigin: version > WITHOUT_SEQ_ORIGIN, hasObjects: version > WITHOUT_OBJECTS }
+  return {
+    hasSeqOrigin: version > WITHOUT_SEQ_ORIGIN,
+    hasObjects: version > WITHOUT_OBJECTS,
+    hasRulesEpoch: version > WITHOUT_BUSY_PERIOD,
+  }
 }
 
 /** The newest format that every binary of a cluster at `level` can read. */

@@ -83,14 +83,19 @@ const schema: CatalogPart = {
     const change = tables.schemaChanges(isFirst)
     if (change === null) return null
     return (writer) => {
-      const { epoch, objectEpoch, nextOid } = change.recorded
-      for (const counter of [epoch, objectEpoch, nextOid]) writer.u64(counter)
+      const { epoch, objectEpoch, rulesEpoch, nextOid } = change.recorded
+      for (const counter of [epoch, objectEpoch, rulesEpoch, nextOid]) writer.u64(counter)
       writer.bytes(encodeSchemaChange(change))
       writer.u8(Number(catalog.sparesHolders))
     }
   },
   apply(context, reader) {
-    const recorded = { epoch: reader.u64(), objectEpoch: reader.u64(), nextOid: reader.u64() }
+    const recorded = {
+      epoch: reader.u64(),
+      objectEpoch: reader.u64(),
+      rulesEpoch: reader.u64(),
+      nextOid: reader.u64(),
+    }
     const bytes = reader.bytes()
     const sparesHolders = reader.u8() === 1
     context.meter.charge(bytes.length * DEFINITION_BYTE_COST)

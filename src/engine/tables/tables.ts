@@ -61,6 +61,7 @@ interface Undo {
 export interface TablesFormat {
   readonly hasSeqOrigin: boolean
   readonly hasObjects: boolean
+  readonly hasRulesEpoch: boolean
 }
 
 /** The read-only part of Tables, for code outside the engine. */
@@ -292,7 +293,7 @@ export class Tables {
     this.parquet.rollBack()
   }
 
-  save(writer: ByteWriter, { hasSeqOrigin, hasObjects }: TablesFormat): void {
+  save(writer: ByteWriter, { hasSeqOrigin, hasObjects, hasRulesEpoch }: TablesFormat): void {
     writer.u64(this.#lastSeq)
     writer.u64(this.#lastId)
     writer.u64(this.#schema.epoch)
@@ -308,6 +309,7 @@ export class Tables {
       for (const table of versions) writer.bytes(encodeTable(table))
     }
     if (hasObjects) saveObjects(writer, this.#schema)
+    if (hasRulesEpoch) writer.u64(this.#schema.rulesEpoch)
     if (hasObjects) this.sequences.save(writer)
     this.parquet.save(writer)
     if (!hasSeqOrigin) return
@@ -317,7 +319,7 @@ export class Tables {
   }
 
   /** `reader` is null if the saved state predates tables. */
-  load(reader: ByteReader | null, { hasSeqOrigin, hasObjects }: TablesFormat): void {
+  load(reader: ByteReader | null, { hasSeqOrigin, hasObjects, hasRulesEpoch }: TablesFormat): void {
     this.#lastSeq = reader?.u64() ?? 0
     this.#lastId = reader?.u64() ?? 0
     const epoch = reader?.u64() ?? 0
@@ -337,7 +339,7 @@ export class Tables {
       epoch,
       namespaces,
       tables,
-      hasObjects && reader !== null ? loadObjects(reader) : undefined,
+      hasObjects && reader !== null ? loadObjects(reader, hasRulesEpoch) : undefined,
       this.#group,
     )
     this.hasTime = reader === null || this.#schema.namespace(DEFAULT_NAMESPACE.name)?.createdMs !== 0
@@ -366,11 +368,12 @@ function saveObjects(writer: ByteWriter, { nextOid, objectEpoch, objects }: Save
   writer.list(objects, (object) => writer.bytes(encodeObject(object)))
 }
 
-function loadObjects(reader: ByteReader): SavedObjects {
+function loadObjects(reader: ByteReader, hasRulesEpoch: boolean): SavedObjects {
   return {
     nextOid: reader.u32(),
     objectEpoch: reader.u64(),
     objects: reader.list(() => decodeObject(reader.bytes())),
+    rulesEpoch: hasRulesEpoch ? reader.u64() : 0,
   }
 }
 

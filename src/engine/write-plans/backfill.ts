@@ -185,7 +185,9 @@ function run(
   }
   if (kind === 'key') {
     const key = foreignKeysOf(table.pending ?? table)[position]
-    const links = linksOf(context.tables.definitions, table).outgoing.filter((link) => link.key === key)
+    const links = linksOf(context.tables.definitions, table).outgoing.filter(
+      (link) => link.declaredKey === key,
+    )
     const referencing = links.flatMap((link) => found.map(({ row }) => ({ link, row })))
     const orphan = new KeyLookups(context, owner).firstOrphan(referencing, false)
     if (orphan !== null) throw orphan.link.orphanFailure(orphan.row)

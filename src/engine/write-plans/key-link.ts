@@ -88,7 +88,9 @@ class KeyPath {
 
 export class KeyLink {
   readonly table: TableDefinition
+  /** The key as it is enforced. */
   readonly key: ForeignKeyDefinition
+  readonly declaredKey: ForeignKeyDefinition
   readonly parent: TableDefinition
   readonly columns: readonly ColumnDefinition[]
   readonly parentColumns: readonly ColumnDefinition[]
@@ -100,9 +102,11 @@ export class KeyLink {
   readonly children: KeyPath | null
   readonly #parents: KeyPath
 
-  constructor(table: TableDefinition, key: ForeignKeyDefinition, parent: TableDefinition) {
+  /** F7: `defersKey` says that the table whose writes use this link is under DISABLE TRIGGER ALL. */
+  constructor(table: TableDefinition, key: ForeignKeyDefinition, parent: TableDefinition, defersKey = false) {
     this.table = table
-    this.key = key
+    this.key = defersKey ? { ...key, timing: 'deferred', onDelete: 'no action', onUpdate: 'no action' } : key
+    this.declaredKey = key
     this.parent = parent
     const pending = foreignKeysOf(table).includes(key) ? undefined : table.pending
     this.isPending = pending !== undefined
@@ -208,10 +212,12 @@ function resolve(definitions: Definitions, table: TableDefinition, isLocal: bool
       .filter(
         (key, at, keys) => key.parent === table.oid && keys.findIndex(({ oid }) => oid === key.oid) === at,
       )
-      .map((key) => new KeyLink(child, key, table)),
+      .map((key) => new KeyLink(child, key, table, table.defersKeys)),
   )
   return {
-    outgoing: enforcedKeys(table, isLocal).map((key) => new KeyLink(table, key, parentOf(key))),
+    outgoing: enforcedKeys(table, isLocal).map(
+      (key) => new KeyLink(table, key, parentOf(key), table.defersKeys),
+    ),
     incoming: incoming.sort((a, b) => (a.key.oid ?? 0) - (b.key.oid ?? 0)),
   }
 }

@@ -7,8 +7,9 @@ import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { decodeHeader, decodeInputs } from '../../sql/write-format/codec.ts'
-import { doneReply, failedReply, type StatementChanges } from '../../sql/write-format/outcome.ts'
+import { doneReply, failedReply, PLAN_AGAIN, type StatementChanges } from '../../sql/write-format/outcome.ts'
 import { encodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { CommandContext } from '../context.ts'
@@ -39,6 +40,8 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
       const inputs = decodeInputs(args[at + 1] as Buffer)
       const frame = { values: inputs.values, context: statementContext }
       const plan = compiledWritePlan(args[at] as Buffer)
+      if (hasOutdatedRules(plan, head.rulesEpoch ?? 0, context.tables.definitions))
+        throw new CommandAborted(PLAN_AGAIN)
       const effect = runStatement(tables, plan, inputs, frame)
       const query = head.results?.queries[done.length] ?? null
       if (query !== null) {

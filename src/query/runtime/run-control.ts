@@ -48,6 +48,8 @@ export class RunControl {
   isWriting = false
   /** The statement was planned again after a read barrier, so its schema is recent enough. */
   hasRecentSchema = false
+  /** F2: how often the rules epoch has moved on from the statement's write plan. */
+  outdatedPlans = 0
   /** A scan has shown that a lower limit of a column changes values, so its table must be rewritten after all (P22). */
   mustRewrite = false
   /** The client has closed the cursor, portal or connection, and wants no more results. */
@@ -151,6 +153,7 @@ export class RunControl {
     this.#nested = null
     this.isWriting = false
     this.hasRecentSchema = false
+    this.outdatedPlans = 0
     this.sleepMs = 0
     if (this.#failure?.code === 'QUERY_TIMEOUT') this.#failure = null
   }

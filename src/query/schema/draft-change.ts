@@ -8,6 +8,7 @@ import type { StatementError } from '../../api/sql.ts'
 import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
+import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
@@ -183,7 +184,7 @@ function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): W
   }
   const isDeferred = (key: ForeignKeyDefinition): boolean => isDeferredIn(constraints, key)
   const due = new Set<number | undefined>()
-  for (const { id, isEmptied } of tables) {
+  for (const { id, after, isEmptied } of tables) {
     const table = definitions.tableById(id)
     if (table === null) continue
     const deferred = new Set(
@@ -194,7 +195,11 @@ function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): W
     for (const key of remainingKeys(table)) if (deferred.has(key.oid) && !isDeferred(key)) due.add(key.oid)
     const children = isEmptied && writeSet.has(id) ? definitions.tablesReferencing(table.oid ?? 0) : []
     for (const key of children.flatMap(remainingKeys))
-      if (key.parent === table.oid && isDeferred(key)) due.add(key.oid)
+      if (key.parent === table.oid && (table.defersKeys || isDeferred(key))) due.add(key.oid)
+    if (!table.defersKeys || after === null || after.defersKeys || !writeSet.has(id)) continue
+    // F7: ENABLE TRIGGER ALL.
+    const { outgoing, incoming } = linksOf(definitions, table)
+    for (const { declaredKey: key } of [...outgoing, ...incoming]) if (!isDeferred(key)) due.add(key.oid)
   }
   const check = due.size === 0 ? inSequence([]) : checkDeferred(run, ({ oid }) => due.has(oid))
   return (done) =>

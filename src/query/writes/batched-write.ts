@@ -13,6 +13,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix } from '../../sql/rows/storage-keys.ts'
+import { hasSameRules } from '../../sql/schema/rules-epoch.ts'
 import type { PreparedWrite, TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
@@ -27,7 +28,7 @@ const BATCH_BYTES = limits.sqlChangedBytes / 2
 /** `step` is the statement as a single write. */
 export class BatchedWrite {
   readonly #deps: WriteDeps
-  readonly #call: StatementCall
+  #call: StatementCall
   readonly #plan: PreparedWrite
   readonly #access: TargetAccess
   readonly #step: WriteStep
@@ -104,6 +105,7 @@ export class BatchedWrite {
         this.#maxRows = keys.length >> 1
         return this.next()
       }
+      if (outcome.kind === 'plan' && this.#adoptRulesEpoch()) return this.#change(keys, isLast)
       if (outcome.kind !== 'done') return this.#onSchemaChange()
       this.#batches++
       this.#count += outcome.counts[0] ?? 0
@@ -112,6 +114,19 @@ export class BatchedWrite {
       if (isLast) this.#end()
       else this.next()
     })
+  }
+
+  /** F2: a change of unrelated triggers or routines must not end the statement halfway. */
+  #adoptRulesEpoch(): boolean {
+    const { definitions: planned, tables } = this.#call
+    const { definitions } = tables
+    if (
+      planned.rulesEpoch === definitions.rulesEpoch ||
+      !hasSameRules(this.#plan.table, planned, definitions)
+    )
+      return false
+    this.#call = { ...this.#call, definitions }
+    return true
   }
 
   #end(): void {

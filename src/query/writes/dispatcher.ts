@@ -48,6 +48,9 @@ import { WritePlans } from './write-plans.ts'
 /** Without shards, they are only those of the meta group. */
 type HomeDeps = WriteDeps & Partial<EnteredHome>
 
+/** F2: then the statement becomes a query write, which a series of schema changes cannot starve. */
+const OUTDATED_PLANS_MAX = 3
+
 export class SqlDispatcher {
   readonly #deps: WriteDeps
   readonly #plans: WritePlans
@@ -60,7 +63,7 @@ export class SqlDispatcher {
   /** INSERT, UPDATE and DELETE. */
   readonly write: RunStatement = (given, done) => {
     const context = new GatewayContext(this.#deps.host, given)
-    const planned = this.#plans.get(given, context.meter)
+    const planned = this.#writePlan(given, context)
     if (planned === null) return this.query(given, done)
     const { plan } = planned
     const deps = this.#enter(given, plan.uses, context, done)
@@ -87,6 +90,10 @@ export class SqlDispatcher {
     const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
     if (isDeclined(route)) done(declined(route))
     else this.#runQuery(deps, route, call, query, done)
+  }
+
+  #writePlan(call: StatementCall, { meter }: GatewayContext): BoundPlan<PreparedWrite> | null {
+    return call.control.outdatedPlans < OUTDATED_PLANS_MAX ? this.#plans.get(call, meter) : null
   }
 
   /** See enterHome(). */
@@ -195,7 +202,7 @@ export class SqlDispatcher {
     }
     if (writeOf(call.parsed) === null)
       return new SqlFailure('NOT_IN_TRANSACTION', [statement.kind.toUpperCase()])
-    const planned = this.#plans.get(call, context.meter)
+    const planned = this.#writePlan(call, context)
     if (planned === null || foreignUseOf(deps, planned.plan) !== null) return noWritePlan(statement.kind)
     return fit.addWrite(planned.plan) ?? writePart(deps, planned, call, context)
   }

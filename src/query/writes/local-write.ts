@@ -9,6 +9,7 @@ import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import type { Evaluate } from '../../sql/expression/expression.ts'
 import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
+import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import type { SearchSnapshot, WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
@@ -37,15 +38,21 @@ export function runWritePlanLocally(
   runLocally(
     call,
     (context, statement) =>
-      runStatement(
-        new WritePlanTables(context, header, new WriteBudget()),
-        plan,
-        { ...inputs, found: null },
-        { values: inputs.values, context: statement },
-      ),
+      hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions)
+        ? null
+        : runStatement(
+            new WritePlanTables(context, header, new WriteBudget()),
+            plan,
+            { ...inputs, found: null },
+            { values: inputs.values, context: statement },
+          ),
     (outcome) => {
       call.control.heldBytes -= inputBytes
-      done(outcome)
+      if (outcome.kind !== 'done') return done(outcome)
+      if (outcome.value !== null) return done({ kind: 'done', value: outcome.value })
+      // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
+      call.control.outdatedPlans++
+      done({ kind: 'again' })
     },
     isFresh,
   )

@@ -82,8 +82,11 @@ export function sendWritePlans(
   const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
   const isOwners = plans.some(({ template }) => reachesOwned(template, definitions))
   const owner = isOwners ? actor.owner : ''
+  const { rulesEpoch } = definitions
   // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
-  const args = [encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user: actor.user, owner, results })]
+  const args = [
+    encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user: actor.user, owner, results, rulesEpoch }),
+  ]
   let templateBytes = 0
   for (const [statement, plan] of plans.entries()) {
     try {
@@ -119,6 +122,8 @@ export function sendWritePlans(
       // If the drawn values are lost, currval() must fail rather than return an older one.
       if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
       for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+      if (outcome.kind === 'plan' && group.state.tables.definitions.rulesEpoch !== rulesEpoch)
+        control.outdatedPlans++
       control.isWriting = outcome.kind === 'done' && wantsRows
       done(outcome)
     }

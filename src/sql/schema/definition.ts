@@ -254,6 +254,8 @@ export function isMember(definition: TableDefinition | SchemaObject): definition
 export interface Definitions {
   /** Increases with every change. */
   readonly epoch: number
+  /** F2: the epoch of the last committed change that could outdate the route of a write (rules-epoch.ts). */
+  readonly rulesEpoch: number
   readonly tableCount: number
   /** The encoded size of all definitions. */
   readonly bytes: number

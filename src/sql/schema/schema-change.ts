@@ -53,7 +53,7 @@ export interface SchemaChange {
    * M8: set if the meta group has already made the change, with these counters as a result. A shard then follows it
    * without preconditions or limits. Only catalog records encode it.
    */
-  readonly recorded?: { readonly epoch: number; readonly objectEpoch: number; readonly nextOid: number }
+  readonly recorded?: Readonly<Record<'epoch' | 'objectEpoch' | 'rulesEpoch' | 'nextOid', number>>
 }
 
 const NOTHING = Buffer.alloc(0)

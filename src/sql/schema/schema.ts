@@ -31,6 +31,7 @@ import {
   withOids,
 } from './oids.ts'
 import { inputKey } from './routines.ts'
+import { changesRules } from './rules-epoch.ts'
 import {
   SCHEMA_LIMITS,
   type SchemaChange,
@@ -60,11 +61,12 @@ export interface SavedObjects {
   readonly nextOid: number
   /** The epoch of the last change of an object that other changes may depend on. */
   readonly objectEpoch: number
+  readonly rulesEpoch: number
   readonly objects: readonly SchemaObject[]
 }
 
 const NO_TABLES: readonly TableDefinition[] = []
-const NO_OBJECTS: SavedObjects = { nextOid: 0, objectEpoch: 0, objects: [] }
+const NO_OBJECTS: SavedObjects = { nextOid: 0, objectEpoch: 0, rulesEpoch: 0, objects: [] }
 
 interface NamespaceEntry extends Named {
   readonly definition: NamespaceDefinition
@@ -88,6 +90,7 @@ for (const { definition, tables } of systemNamespaces.values()) {
 export class Schema implements Definitions, SavedObjects {
   readonly epoch: number
   #objectEpoch: number
+  #rulesEpoch: number
   #nextOid: number
   #bytes: number
   #group: GroupIdentity
@@ -117,6 +120,7 @@ export class Schema implements Definitions, SavedObjects {
   private constructor(epoch: number, from: Schema | null) {
     this.epoch = epoch
     this.#objectEpoch = from?.objectEpoch ?? 0
+    this.#rulesEpoch = from?.rulesEpoch ?? 0
     this.#nextOid = from?.nextOid ?? 0
     this.#bytes = from === null ? 0 : from.#bytes
     this.#group = from === null ? UNSHARDED : from.#group
@@ -137,13 +141,14 @@ export class Schema implements Definitions, SavedObjects {
     epoch: number,
     namespaces: readonly NamespaceDefinition[],
     tables: readonly Versions[],
-    { nextOid, objectEpoch, objects }: SavedObjects = NO_OBJECTS,
+    { nextOid, objectEpoch, rulesEpoch, objects }: SavedObjects = NO_OBJECTS,
     group = UNSHARDED,
   ): Schema {
     const schema = new Schema(epoch, null)
     schema.#group = group
     schema.#nextOid = nextOid
     schema.#objectEpoch = objectEpoch
+    schema.#rulesEpoch = rulesEpoch
     for (const definition of namespaces) schema.#putNamespace(definition, null)
     for (const versions of tables) schema.#addTable(versions)
     for (const object of objects) schema.#addObject(object)
@@ -178,6 +183,10 @@ export class Schema implements Definitions, SavedObjects {
 
   get objectEpoch(): number {
     return this.#objectEpoch
+  }
+
+  get rulesEpoch(): number {
+    return this.#rulesEpoch
   }
 
   get namespaces(): readonly NamespaceDefinition[] {
@@ -303,9 +312,11 @@ export class Schema implements Definitions, SavedObjects {
       },
       nextOid: () => take?.(0) ?? 0,
     })
+    if (typeof changed === 'string') return changed
+    if (changesRules(change, this, changed.schema)) changed.schema.#rulesEpoch = changed.schema.epoch
     // A pending change must always be able to end. Both of its definitions were counted when it began.
     const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
-    return typeof changed === 'string' || endsPending ? changed : (changed.schema.excess(this) ?? changed)
+    return endsPending ? changed : (changed.schema.excess(this) ?? changed)
   }
 
   /**
@@ -344,8 +355,8 @@ export class Schema implements Definitions, SavedObjects {
       .keysChangedSince(earlier.#objectsByOid)
       .map((oid) => ({ oid, after: this.objectByOid(oid) }))
     if (namespaces.length + tables.length + objects.length === 0) return null
-    const { epoch, objectEpoch, nextOid } = this
-    return { namespaces, tables, objects, epoch, recorded: { epoch, objectEpoch, nextOid } }
+    const { epoch, objectEpoch, rulesEpoch, nextOid } = this
+    return { namespaces, tables, objects, epoch, recorded: { epoch, objectEpoch, rulesEpoch, nextOid } }
   }
 
   /** M8: only the values that depend on `_seq` are the shard's own. */
@@ -356,6 +367,7 @@ export class Schema implements Definitions, SavedObjects {
   ): ChangedSchema {
     const next = new Schema(recorded.epoch, this)
     next.#objectEpoch = recorded.objectEpoch
+    next.#rulesEpoch = recorded.rulesEpoch
     next.#nextOid = recorded.nextOid
     for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) {
       next.#forgetTable(old)

@@ -6,6 +6,7 @@
  *               Format 2, for tables whose rows have owners: then the owner of the rows that it accesses
  *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
  *               each statement an optional result query
+ *               Last, if its flag is set: u64 rules epoch
  *   1, 3, 5 …   the template of a statement
  *   2, 4, 6 …   its inputs
  *
@@ -35,6 +36,7 @@ const RESULTS_FORMAT = 3
 /** Flags of the header. */
 const KEPT = 1
 const POSTGRES = 2
+const RULES_EPOCH = 4
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface WritePlanHeader {
@@ -51,6 +53,8 @@ export interface WritePlanHeader {
   readonly owner: string
   /** If present, the replicas compute the results, and the reply has the format of results-reply.ts. */
   readonly results?: ResultsSection | undefined
+  /** F2: that of the schema which the gateway node planned with. The default is 0. */
+  readonly rulesEpoch?: number
 }
 
 export interface ResultsSection {
@@ -65,10 +69,14 @@ const USUAL_HEADER_BYTES = 64
 
 export function encodeHeader(header: WritePlanHeader): Buffer {
   const writer = new ByteWriter(Buffer.allocUnsafe(USUAL_HEADER_BYTES))
-  const { owner, results } = header
+  const { owner, results, rulesEpoch = 0 } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
-  writer.u8((header.isKept ? KEPT : 0) | (header.isPostgres === true ? POSTGRES : 0))
+  writer.u8(
+    (header.isKept ? KEPT : 0) |
+      (header.isPostgres === true ? POSTGRES : 0) |
+      (rulesEpoch > 0 ? RULES_EPOCH : 0),
+  )
   writer.u32(header.rowsFor)
   writer.u64(header.nowMs)
   writer.text(header.user)
@@ -77,6 +85,7 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
     writer.bytes(results.memo)
     writer.list(results.queries, (query) => writeOptional(writer, query, (bytes) => writer.bytes(bytes)))
   }
+  if (rulesEpoch > 0) writer.u64(rulesEpoch)
   return writer.finish()
 }
 
@@ -98,6 +107,7 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
     user: reader.text(),
     owner: format === FORMAT ? '' : reader.text(),
     results: format === RESULTS_FORMAT ? readResults(reader) : undefined,
+    rulesEpoch: (flags & RULES_EPOCH) === 0 ? 0 : reader.u64(),
   }
 }
 

@@ -1,0 +1,55 @@
+/**
+ * The rules epoch (F2). The version of a table does not cover the functions of its triggers, or the tables that its
+ * cascades reach. Both decide whether a write may be a write plan, so such a plan also carries this epoch.
+ */
+
+import type { WriteTemplate } from '../write-format/write-plan.ts'
+import { type Definitions, type TableDefinition, triggersOf } from './definition.ts'
+import type { SchemaChange } from './schema-change.ts'
+
+/** Without routines there are no triggers, so the epoch stays 0 before cluster version 17. */
+export function changesRules(
+  { tables, objects = [] }: SchemaChange,
+  before: Definitions,
+  after: Definitions,
+): boolean {
+  if (!before.hasRoutines && !after.hasRoutines) return false
+  return (
+    objects.some(({ oid }) => before.objectByOid(oid)?.kind === 'routine') ||
+    tables.some((table) => hasRules(before.tableById(table.id)) || hasRules(table.after))
+  )
+}
+
+function hasRules(table: TableDefinition | null): boolean {
+  return (table?.triggers ?? table?.foreignKeys) !== undefined
+}
+
+/** What matters here of a write plan, before or after its compilation. */
+type RuledWrite =
+  | {
+      readonly kind: 'insert'
+      readonly table: number
+      readonly conflict: { readonly assignments: unknown } | null
+    }
+  | { readonly kind: Exclude<WriteTemplate['kind'], 'insert'>; readonly target: { readonly table: number } }
+
+/** Whether a write that was planned at `rulesEpoch` could miss a trigger, although its table's version is current. */
+export function hasOutdatedRules(write: RuledWrite, rulesEpoch: number, definitions: Definitions): boolean {
+  if (rulesEpoch === definitions.rulesEpoch) return false
+  if (write.kind === 'select' || (write.kind === 'insert' && !write.conflict?.assignments)) return false
+  const table = definitions.tableById(write.kind === 'insert' ? write.table : write.target.table)
+  return table?.triggers !== undefined || definitions.tablesReferencing(table?.oid ?? 0).length > 0
+}
+
+/** Whether nothing that a write to `table` relied on in `planned` differs in `newest`, whatever their epochs are. */
+export function hasSameRules(table: TableDefinition, planned: Definitions, newest: Definitions): boolean {
+  // The loop also visits the tables that it adds.
+  const reached = new Set([table])
+  for (const each of reached) {
+    if (planned.tableById(each.id) !== newest.tableById(each.id)) return false
+    for (const child of newest.tablesReferencing(each.oid ?? 0)) reached.add(child)
+  }
+  return triggersOf(table).every(
+    ({ routine }) => planned.objectByOid(routine) === newest.objectByOid(routine),
+  )
+}
