@@ -1,107 +1,126 @@
-/**
- * AdvisoryCalls: the advisory lock calls of one run of a query. A call that an earlier run has performed gets its true
- * result. Any other gets a predicted one, and is noted as a step that is still to be performed.
- */
+/** AdvisoryCalls: the advisory lock functions of one query (P13). Each call waits for its own command (F4). */
 
+import type { StatementError } from '../../api/sql.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
-import type { LockScope } from '../../engine/locks/lock-view.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { AdvisoryAccess, AdvisoryCall, AdvisoryKey } from '../../sql/expression/lock-access.ts'
-import type { Holder } from './holder.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import type { QueryRequests } from '../runtime/query-requests.ts'
+import { warning } from '../runtime/reports.ts'
+import type { Holder, LockCaller, LockDone } from './holder.ts'
 
+/** Each call can add a command to the log, or a warning to the client's output. */
 const CALLS_MAX = 100_000
-/** The memory of a step, with its name and its entries in the maps. */
-const STEP_BYTES = 512
 
-export interface AdvisoryLockStep {
-  readonly action: AdvisoryCall['action']
-  readonly scope: LockScope
-  readonly request: LockRequest
-  readonly prediction: boolean
-}
-
-export type AdvisoryStep =
-  | AdvisoryLockStep
-  | { readonly action: 'unlock all' }
-  | { readonly action: 'sleep'; readonly ms: number }
-
-/** The results of the steps that a statement has performed: for each identity, those of its first, second, … call. */
-export type PerformedSteps = Map<string, { readonly step: AdvisoryStep; readonly results: boolean[] }>
-
-export function identityOf(step: AdvisoryStep): string {
-  return 'request' in step ? `${step.action} ${step.scope} ${lockIdentity(step.request)}` : step.action
-}
-
-export function lockIdentity({ mode, name }: LockRequest): string {
-  return `${mode} ${name}`
+interface AdvisoryQuery {
+  readonly call: LockCaller
+  readonly holder: Holder
+  readonly requests: QueryRequests
+  readonly nameOf: (key: AdvisoryKey) => ByteString
+  readonly notice: (report: ErrorReport) => void
+  readonly readBarrier: (done: LockDone) => void
 }
 
 export class AdvisoryCalls implements AdvisoryAccess {
-  /** In the order of the calls. */
-  readonly pending: AdvisoryStep[] = []
-  readonly #holder: Holder
-  readonly #memory: MemoryAccount
-  readonly #performed: PerformedSteps
-  readonly #nameOf: (key: AdvisoryKey) => ByteString
-  readonly #occurrences = new Map<string, number>()
-  /** How often each session lock will be held after the pending steps, where that is not the holder's count. */
-  readonly #counts = new Map<string, number>()
-  #hasUnlockedAll = false
+  /** F6: another session may have the lock by now, so the query cannot start again. */
+  hasUnlocked = false
+  readonly #query: AdvisoryQuery
+  /** The session locks that the query has requested, and how often the session had each before. */
+  readonly #requested = new Map<string, { readonly request: LockRequest; readonly before: number }>()
+  /** The applied state is known to be as new as the statement. */
+  #isFresh = false
   #calls = 0
 
-  constructor(
-    holder: Holder,
-    memory: MemoryAccount,
-    performed: PerformedSteps,
-    nameOf: (key: AdvisoryKey) => ByteString,
-  ) {
-    this.#holder = holder
-    this.#memory = memory
-    this.#performed = performed
-    this.#nameOf = nameOf
+  constructor(query: AdvisoryQuery) {
+    this.#query = query
   }
 
-  call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey): boolean {
-    const request = { name: this.#nameOf(key), mode }
-    const lock = lockIdentity(request)
-    const count =
-      this.#counts.get(lock) ?? (this.#hasUnlockedAll ? 0 : this.#holder.sessionLocks.get(lock)) ?? 0
-    const prediction = action === 'unlock' ? count > 0 : action === 'lock' || !this.#holder.isBlocked(request)
-    const result = this.#note({ action, scope, request, prediction })
-    if (result !== undefined) return result
-    if (prediction && scope === 'session') this.#counts.set(lock, count + (action === 'unlock' ? -1 : 1))
-    return prediction
-  }
-
-  unlockAll(): void {
-    if (this.#note({ action: 'unlock all' }) !== undefined) return
-    this.#hasUnlockedAll = true
-    this.#counts.clear()
-  }
-
-  sleep(ms: number): void {
-    this.#note({ action: 'sleep', ms })
-  }
-
-  /** The session locks that earlier runs took for calls which this one has not made. */
-  *surplus(): Generator<LockRequest> {
-    for (const [identity, { step, results }] of this.#performed) {
-      if (!('request' in step) || step.action === 'unlock' || step.scope !== 'session') continue
-      for (const result of results.slice(this.#occurrences.get(identity) ?? 0)) if (result) yield step.request
-    }
-  }
-
-  /** Returns the result of the step if it has been performed. */
-  #note(step: AdvisoryStep): boolean | undefined {
+  *call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey): Pauses<boolean> {
     if (++this.#calls > CALLS_MAX) throw new SqlFailure('TOO_MANY_ADVISORY_CALLS', [`${CALLS_MAX}`])
-    this.#memory.take(STEP_BYTES, 'The list of advisory lock calls')
-    const identity = identityOf(step)
-    const occurrence = this.#occurrences.get(identity) ?? 0
-    this.#occurrences.set(identity, occurrence + 1)
-    const result = this.#performed.get(identity)?.results[occurrence]
-    if (result === undefined) this.pending.push(step)
-    return result
+    const { call, holder, nameOf } = this.#query
+    const request = { name: nameOf(key), mode }
+    const lock = `${mode} ${request.name}`
+    yield* this.#sleep()
+    if (action === 'unlock') return yield* this.#unlock(lock, request)
+    const isHeld = holder.holds(request, scope)
+    if (!isHeld && action === 'try' && (yield* this.#isBusy(request))) return false
+    const before = holder.sessionLocks.get(lock) ?? 0
+    if (scope === 'session' && !this.#requested.has(lock)) this.#requested.set(lock, { request, before })
+    const wait = action === 'try' ? 'nowait' : 'wait'
+    if (!(yield* this.#succeeds((done) => holder.lock(call, isHeld ? [] : [request], wait, done, scope))))
+      return false
+    if (scope === 'session') this.#setCount(lock, before + 1)
+    return true
+  }
+
+  *unlockAll(): Pauses {
+    const { holder, requests } = this.#query
+    yield* this.#sleep()
+    this.hasUnlocked ||= holder.sessionLocks.size > 0
+    this.#requested.clear()
+    yield* requests.send<void>((done) => holder.unlockAll(done))
+  }
+
+  /** Stops counting the session locks that the query took. They stay granted until close(), for its next attempt. */
+  undo(): void {
+    const { sessionLocks } = this.#query.holder
+    for (const [lock, { before }] of this.#requested)
+      this.#setCount(lock, Math.min(before, sessionLocks.get(lock) ?? 0))
+  }
+
+  /** Releases what the client does not know of: locks that were undone, or granted after a cancellation (P16). */
+  close(done: () => void): void {
+    const { holder } = this.#query
+    const surplus = [...this.#requested]
+      .filter(([lock, { request }]) => !holder.sessionLocks.has(lock) && holder.holds(request, 'session'))
+      .map(([, { request }]) => request)
+    if (surplus.length === 0) done()
+    else holder.unlock(surplus, done)
+  }
+
+  /** An earlier pg_sleep() decides how long a lock is held. The task serves it between two time slices. */
+  *#sleep(): Pauses {
+    if (this.#query.call.control.sleepMs > 0) yield 'again'
+  }
+
+  /** A lock that is not free needs no command, but this node must not have missed its release. */
+  *#isBusy(request: LockRequest): Pauses<boolean> {
+    const { holder, readBarrier } = this.#query
+    if (!holder.isBlocked(request)) return false
+    this.#isFresh ||= yield* this.#succeeds(readBarrier)
+    return holder.isBlocked(request)
+  }
+
+  *#unlock(lock: string, request: LockRequest): Pauses<boolean> {
+    const { holder, requests, notice } = this.#query
+    const count = holder.sessionLocks.get(lock) ?? 0
+    if (count === 0) {
+      const type = request.mode === 'shared' ? 'ShareLock' : 'ExclusiveLock'
+      notice(warning('01000', `you don't own a lock of type ${type}`))
+      return false
+    }
+    this.hasUnlocked = true
+    this.#setCount(lock, count - 1)
+    if (count > 1) return true
+    this.#requested.delete(lock)
+    yield* requests.send<void>((done) => holder.unlock([request], done))
+    return true
+  }
+
+  #setCount(lock: string, count: number): void {
+    const { sessionLocks } = this.#query.holder
+    if (count > 0) sessionLocks.set(lock, count)
+    else sessionLocks.delete(lock)
+  }
+
+  /** Returns false if a lock is busy. Any other error ends the query. */
+  *#succeeds(request: (done: LockDone) => void): Pauses<boolean> {
+    const { requests } = this.#query
+    const error = yield* requests.send<StatementError | null>(request)
+    if (error === null) return true
+    if (error.kind === 'sql' && error.failure.code === 'LOCK_BUSY') return false
+    throw requests.stop({ kind: 'error', error })
   }
 }

@@ -158,7 +158,7 @@ test('pg_try_advisory_lock at a lagging node sees a lock that was released throu
   behind('SELECT pg_advisory_unlock(1)')
   assert.equal(other.run('SELECT pg_try_advisory_lock(1)'), 't')
   behind('SELECT pg_advisory_lock(3)')
-  // The query runs again when it learns that 3 is taken, and must not take 2 a second time.
+  // The node does not know yet that 3 is taken.
   assert.equal(
     other.run('SELECT n FROM generate_series(2, 9) n WHERE pg_try_advisory_lock(n) LIMIT 2'),
     '2;4',

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { limits } from '../../protocol/limits.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
@@ -197,10 +198,37 @@ test('an advisory lock is held during a later pg_sleep of its statement', async 
   assert.equal(await b('SELECT pg_try_advisory_lock(1)'), 't')
 })
 
+test('F4: a value that is drawn under a lock follows those of its previous holder', async (t) => {
+  const { a, b, waiters, stats } = await setUp(t)
+  await a('CREATE SEQUENCE s')
+  await a('SELECT pg_advisory_lock(3)')
+  const drawn = b(`SELECT CASE WHEN n = 3 THEN pg_advisory_xact_lock(n) IS NULL ELSE false END, nextval('s')
+    FROM generate_series(1, 3) n`)
+  await waiters(1)
+  assert.equal(await a("SELECT nextval('s'), pg_advisory_unlock(3)"), '3,t')
+  assert.equal(await drawn, 'f,1;f,2;f,4')
+  assert.equal(stats().holders, 0)
+})
+
+test('F4: a query that is planned again does not have its session lock twice', async (t) => {
+  const { a, b, waiters, stats } = await setUp(t)
+  await a('CREATE SEQUENCE s')
+  await a('BEGIN; ALTER SEQUENCE s RESTART 50')
+  const drawn = b("SELECT pg_try_advisory_lock(1), nextval('s')")
+  await waiters(1)
+  await a('COMMIT')
+  assert.equal(await drawn, 't,50')
+  assert.equal(await b('SELECT pg_advisory_unlock(1), pg_advisory_unlock(1)'), 't,f')
+  assert.equal(stats().holders, 0)
+})
+
 test('P13: a session that exceeds its limit keeps the locks that it has', async (t) => {
   const { a, stats } = await setUp(t)
-  assert.equal(await a('SELECT pg_advisory_lock(n) FROM generate_series(1, 30000) n'), 'ERROR 53200')
-  assert.equal(await a('SELECT pg_advisory_unlock(1), pg_advisory_unlock(30000)'), 't,f')
+  const { sqlHolderLocks } = limits
+  Object.assign(limits, { sqlHolderLocks: 200 })
+  t.after(() => Object.assign(limits, { sqlHolderLocks }))
+  assert.equal(await a('SELECT pg_advisory_lock(n) FROM generate_series(1, 300) n'), 'ERROR 53200')
+  assert.equal(await a('SELECT pg_advisory_unlock(1), pg_advisory_unlock(300)'), 't,f')
   await a('DISCARD ALL')
   assert.equal(stats().holders, 0)
 })

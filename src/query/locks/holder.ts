@@ -62,6 +62,8 @@ export interface HolderOwner {
   lockTimeoutMs(): number
   terminate(reason: string): void
   onLockWait(): void
+  /** F4: sequence values that were drawn before a lock must not be used under it. */
+  beforeLock(then: () => void): void
 }
 
 export class Holder implements RegisteredHolder {
@@ -148,10 +150,12 @@ export class Holder implements RegisteredHolder {
     done: LockDone,
     scope: LockScope = 'transaction',
   ): void {
-    this.#enqueue(done, (finish) => {
-      this.#isOnlyForWrite = false
-      this.#take(call, requests, wait, scope, finish)
-    })
+    this.#owner.beforeLock(() =>
+      this.#enqueue(done, (finish) => {
+        this.#isOnlyForWrite = false
+        this.#take(call, requests, wait, scope, finish)
+      }),
+    )
   }
 
   /**

@@ -22,6 +22,7 @@ import { withObjectNames } from '../catalogs/rows.ts'
 import { bytesOfConstants, bytesOfParameters, SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory, SqlMemoryPool } from '../runtime/query-memory.ts'
+import type { WaitingQuery } from '../runtime/query-requests.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import type { SqlReadOutcome } from '../scans/reads.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
@@ -33,14 +34,6 @@ const pipelines = new WeakMap<TableQuery, QueryPipeline>()
 const SMALL_PLAN_BYTES = 256 * 1024
 /** The objects of a run itself: its request, task and generators. */
 const RUN_BYTES = 8 * 1024
-
-/** What a query that waits for a lock lets its writer do. */
-export interface WaitingQuery {
-  readonly ready: () => void
-  /** If the query reads again after this, it starts over on a new snapshot. */
-  readonly releaseSnapshot: () => void
-  readonly heldBytes: () => number
-}
 
 /** Called for each attempt of a plan that locks or writes rows, before it reads any. */
 export type OpenWriter = (query: WaitingQuery) => RowWriter
@@ -56,6 +49,8 @@ export class SelectRun {
    */
   schema: { readonly definitions: Definitions } | null = null
   openWriter: OpenWriter | undefined
+  /** Set if it uses sequences or advisory locks. It is called before each attempt, and may throw SqlFailure. */
+  onAttempt: ((query: WaitingQuery) => void) | undefined
   /** The stored rows that a query on one table keeps reachable. They are counted when it pauses. */
   storedBytes = 0
   readonly #compiled: CompiledPlan

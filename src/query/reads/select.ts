@@ -1,11 +1,9 @@
 /** Planning and execution of SELECT and VALUES. */
 
-import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
-import type { RowWriter } from '../../sql/executor/operators/row-writer.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { evaluateHoisted, isFrozen } from '../../sql/expression-binder/hoist.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
@@ -14,19 +12,17 @@ import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import type { RunStatement, StatementCall } from '../call.ts'
+import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
-import { bytesOfConstants, bytesOfParameters } from '../runtime/kept-values.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
-import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
-import { runAdvisoryQuery } from './advisory-query.ts'
 import { type PointReadTarget, pointRead, pointReadTarget } from './point-read.ts'
+import { QueryEffects } from './query-effects.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
 
@@ -102,25 +98,16 @@ export function runSelect(
   done: (outcome: StatementOutcome) => void,
   openWriter?: OpenWriter,
 ): void {
-  const run: RunStatement = (own, end) => {
-    const select = new SelectRun(own, prepared, frame, reads.memory)
+  const run = (onAttempt: SelectRun['onAttempt'], end: typeof done): void => {
+    const select = new SelectRun(call, prepared, frame, reads.memory)
     select.openWriter = openWriter
-    own.onRun?.(select)
+    select.onAttempt = onAttempt
+    call.onRun?.(select)
     executeSelect(host, reads, select, end)
   }
-  const { sequences = false, advisoryLocks } = prepared.plan.uses
-  if (!sequences && !advisoryLocks) return run(call, done)
-  // Such a query also keeps its plan and values between its runs, while it waits.
-  const bytes =
-    prepared.bytes + bytesOfParameters(call.parameters) + bytesOfConstants(prepared.plan.taken, frame.values)
-  try {
-    reads.hold(call, bytes)
-  } catch (error) {
-    return done({ kind: 'error', error: errorOf(host, error) })
-  }
-  const query = { host, reads, call, context: frame.context, run }
-  if (advisoryLocks) runAdvisoryQuery(query, sequences, done)
-  else runDrawingQuery(query, done)
+  const { plan } = prepared
+  if (!plan.uses.sequences && !plan.uses.advisoryLocks) run(undefined, done)
+  else new QueryEffects({ host, reads }, call, plan, frame.context).run(run, done)
 }
 
 function executeSelect(
@@ -162,7 +149,7 @@ function readSource(
       readSource(host, reads, run, done)
     })
   } else if (views.length > 0) readViews(host, reads, run, end)
-  else if (tableQuery === null || uses.routines || run.call.executor.routine?.snapshot)
+  else if (tableQuery === null || uses.routines || run.onAttempt || run.call.executor.routine?.snapshot)
     readTables(host, reads, run, end)
   else readOneTable(host, reads, run, tableQuery, end)
 }
@@ -210,30 +197,24 @@ function readTables(
   const over = (
     sourceOf: (table: TableDefinition) => RowSource,
     ready: () => void,
-    writer?: RowWriter,
+    releaseSnapshot: (() => void) | null = null,
   ): QueryExecution => {
+    const query = { ready, releaseSnapshot, heldBytes: () => run.heldBytes }
+    run.onAttempt?.(query)
+    const writer = run.openWriter?.(query)
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
     return run.over((table) => must(sources.get(table), 'source of a table'), ready, writer)
   }
   if (stored.length > 0 || (own !== null && !transaction?.snapshot)) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
-      const writer = run.openWriter?.({ ready, releaseSnapshot, heldBytes: () => run.heldBytes })
-      return over(
-        (table) => {
-          const pinned = { state: stateOf(table), ready }
-          if (table.kind === 'system')
-            return activitySource(table, meta, run) ?? systemSource(table, meta, call, pinned)
-          return storedSource(
-            table,
-            call.actor.owner,
-            call.tables.rowsOf(table.id),
-            pinned,
-            call.transaction?.snapshot?.reads,
-          )
-        },
-        ready,
-        writer,
-      )
+      const sourceOf = (table: TableDefinition): RowSource => {
+        const pinned = { state: stateOf(table), ready }
+        if (table.kind === 'system')
+          return activitySource(table, meta, run) ?? systemSource(table, meta, call, pinned)
+        const rows = call.tables.rowsOf(table.id)
+        return storedSource(table, call.actor.owner, rows, pinned, transaction?.snapshot?.reads)
+      }
+      return over(sourceOf, ready, transaction?.snapshot ? null : releaseSnapshot)
     }
     // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
     return reads.pinnedTables(call, transaction?.snapshot ? stored : tables, begin, end, own ?? inherited)

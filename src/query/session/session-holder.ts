@@ -33,6 +33,8 @@ export function newHolder(host: QueryHost, session: SessionState): Holder {
     processId: session.processId,
     memory: host.transactionMemory.open(session.principal, Number.POSITIVE_INFINITY),
     lockTimeoutMs: () => session.lockTimeoutMs,
+    beforeLock: (then: () => void) =>
+      session.returnUnusedValues === null ? then() : session.returnUnusedValues(then),
     terminate: session.connection.terminate,
     onLockWait: session.connection.onLockWait,
   }

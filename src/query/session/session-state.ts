@@ -105,6 +105,8 @@ const ENTRY_LENGTH = 64
 export class SessionState implements GatewaySession {
   readonly connection: SessionConnection
   readonly sequenceValues = new Map<number, Integer>()
+  /** F4: set while a running query has drawn sequence values ahead. A call resets it. */
+  returnUnusedValues: ((done: () => void) => void) | null = null
   /** The transaction that later statements belong to. */
   transaction: Transaction | null = null
   /** The account as it was when a transaction block opened `transaction`. */

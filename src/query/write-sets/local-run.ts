@@ -25,7 +25,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { drawValues, keepsSequenceLocks, sequenceLocks } from '../sequences/drawing-query.ts'
+import { drawValues, keepsSequenceLocks, sequenceLocks } from '../sequences/draw-values.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { NeededLocks } from './needed-locks.ts'
@@ -125,7 +125,6 @@ export class LocalRun<T> {
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(
       call.transaction.schema.newest,
-      'system',
       (sequence) => this.#reserved.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
     )
     let outcome: LocalOutcome<T>

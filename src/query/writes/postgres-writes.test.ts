@@ -49,9 +49,10 @@ test('P6: a write plan that fails draws nothing, but a rollback does not return 
   assert.equal(await answerOf(session, 'INSERT INTO t (n) VALUES (1); SELECT lastval()'), '5')
   assert.equal(await answerOf(new LocalSession(session.node), 'SELECT lastval()'), '55000')
   assert.equal(
-    await answerOf(session, "SELECT count(nextval('t_id_seq')) FROM generate_series(0, 100000)"),
-    '54000',
+    await answerOf(session, "SELECT count(nextval('t_id_seq')) FROM generate_series(1, 5000)"),
+    '5000',
   )
+  assert.equal(await answerOf(session, "SELECT nextval('t_id_seq')"), '5006')
 })
 
 test('P6: an ordinary user draws values only through defaults', async () => {

@@ -151,7 +151,7 @@ function mayLockLate({ host }: WriteDeps, { plan: { uses, tables } }: PreparedQu
 }
 
 /**
- * A query starts again if its snapshot is evicted or its sequence values were taken. It keeps only its locks.
+ * A query starts again if its snapshot is evicted or a counter that it sets has changed. It keeps only its locks.
  * `onTooLate` is given if it has not locked its tables, and then may be called in place of `done`.
  */
 function execute(
@@ -183,7 +183,8 @@ function execute(
     if (store.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
     if (onTooLate !== undefined && store.tableLocks?.isTooLate) return writer.close(onTooLate)
     const close: Done = (last) => writer.close(() => done(last))
-    if (store.failure !== null || outcome.kind !== 'result') return close(store.failure ?? outcome)
+    if (store.requests.failure !== null || outcome.kind !== 'result')
+      return close(store.requests.failure ?? outcome)
     close({ kind: 'result', result: resultOf(outcome.result as QueryResult, prepared.plan.write, store) })
   }
   runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)

@@ -41,8 +41,8 @@ import {
 } from '../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
-import type { WaitingQuery } from '../reads/select-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
+import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { excessOf } from '../transactions/transaction.ts'
@@ -96,8 +96,7 @@ export function runOnTables<T>(
 }
 
 export class TransactionWriter {
-  /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
-  failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
+  readonly requests: QueryRequests
   /** The table locks that the statement has yet to take. They go with its first request. */
   tableLocks: LateTableLocks | null = null
   /** The query has looked for rows with SKIP LOCKED. */
@@ -109,7 +108,6 @@ export class TransactionWriter {
   readonly #deps: ReadDeps
   readonly #call: TransactionCall
   readonly #context: StatementContext
-  readonly #query: WaitingQuery
   readonly #memory: QueryMemory
   readonly #counts = new Map<RowOperation, number>()
   /** By storage key. As in PostgreSQL, one statement writes a row only once. */
@@ -122,8 +120,6 @@ export class TransactionWriter {
   readonly #changing = new Map<number, RowOperation>()
   /** The memory of the rows that lock() has last returned. */
   #lockedBytes = 0
-  /** Set while a request is unanswered: what to call after it. */
-  #afterRequest: (() => void) | null = null
 
   constructor(
     deps: ReadDeps,
@@ -138,7 +134,7 @@ export class TransactionWriter {
     this.#deps = deps
     this.#call = call
     this.#context = context
-    this.#query = query
+    this.requests = new QueryRequests(deps.host.clock, deps.reads.paused, call, query)
     this.#memory = deps.reads.memory.open(call.options.principal)
   }
 
@@ -190,8 +186,7 @@ export class TransactionWriter {
   close(done: () => void): void {
     this.#memory.release()
     if (this.isLarge) this.#call.transaction.batchedTable = null
-    if (this.#afterRequest === null) done()
-    else this.#afterRequest = done
+    this.requests.close(done)
   }
 
   needsLocks({ table, wait }: RowMark): boolean {
@@ -317,7 +312,6 @@ export class TransactionWriter {
       : (given as readonly TargetRow[]).map(({ key }) =>
           this.#isUnwritten(table, key, write) ? key.slice(length) : null,
         )
-    this.#context.sequences?.beforeStoring?.()
     const { proposed, bytes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const shape = { ...rows.shape, generated: [] }
@@ -355,9 +349,9 @@ export class TransactionWriter {
 
   /** After a failure: whether a large statement can try again with half as many rows. It then forgets the failure. */
   retriesInHalves(rows: number): boolean {
-    if (!this.isLarge || rows < 2 || this.failure?.kind !== 'error' || !isSizeError(this.failure.error))
-      return false
-    this.failure = null
+    const { failure } = this.requests
+    if (!this.isLarge || rows < 2 || failure?.kind !== 'error' || !isSizeError(failure.error)) return false
+    this.requests.failure = null
     return true
   }
 
@@ -487,7 +481,6 @@ export class TransactionWriter {
   /** Leaves the foreign keys for later. A large statement enforces them at once, unless that could fire a trigger. */
   *#write<T>(write: RowOperation, work: Work<T>): Waits<T> {
     const { table } = write
-    this.#context.sequences?.beforeStoring?.()
     const { value, changes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const changes: KeyedChange[] = []
@@ -532,40 +525,10 @@ export class TransactionWriter {
     }
   }
 
-  /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */
   *#request<T>(send: (done: (outcome: LocalOutcome<T>) => void) => void): Waits<T> {
-    const { host, reads } = this.#deps
-    const sentMs = host.clock.monotonicMs()
-    const paused = {
-      hasSnapshot: true,
-      heldBytes: 0,
-      pausedMs: (nowMs: number) => nowMs - sentMs,
-      evict: () => {
-        reads.paused.delete(paused)
-        this.#query.releaseSnapshot()
-      },
-    }
-    const { control } = this.#call
-    const heldBytes = this.#query.heldBytes() + this.#memory.bytes
-    control.heldBytes += heldBytes
-    let outcome = null as LocalOutcome<T> | null
-    send((answer) => {
-      const then = this.#afterRequest
-      outcome = answer
-      control.heldBytes -= heldBytes
-      this.#afterRequest = null
-      reads.paused.delete(paused)
-      then?.()
-    })
-    if (outcome === null) {
-      this.#afterRequest = this.#query.ready
-      if (this.#call.transaction.snapshot === null) reads.paused.add(paused, this.#call.options.principal)
-    }
-    while (outcome === null) yield 'waiting'
-    const answer: LocalOutcome<T> = outcome
+    const answer = yield* this.requests.send(send, this.#memory.bytes)
     if (answer.kind === 'done') return answer.value
-    this.failure ??= answer
-    throw new SqlFailure('CANCELED')
+    throw this.requests.stop(answer)
   }
 }
 

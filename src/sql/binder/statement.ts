@@ -102,8 +102,6 @@ export class StatementBinding {
   readonly bindQuery: (syntax: QuerySyntax | WriteSyntax, environment: Environment) => BoundSelect
   readonly used: RelationUse[] = []
   readonly subqueries: Subquery[] = []
-  /** F4: an expression has a subquery or another call that may wait. */
-  mayWait = false
   readonly labels = new Map<number, RelationLabel>()
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
   readonly markers = new Map<number, ColumnExpression>()
@@ -189,7 +187,6 @@ export class StatementBinding {
     }
     const addCall = (call: CallExpression, level: number): void => {
       isVolatile ||= functionOf(call.function).stability === 'never'
-      this.mayWait ||= functionOf(call.function).waits
       if (call.subquery !== undefined)
         addQuery((this.subqueries[call.subquery] as Subquery).query, level + QUERY_DEPTH)
       for (const arg of call.args) add(arg, level + 1)

@@ -11,8 +11,8 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
 import type { AdvisoryAccess, BackendAccess } from './lock-access.ts'
-import type { SequenceAccess } from './sequence-access.ts'
-import type { WaitingCall } from './suspension.ts'
+import type { Pauses } from './pauses.ts'
+import type { SequenceAccess, WaitingSequences } from './sequence-access.ts'
 
 export type Expression =
   /** A value supplied for each execution: a literal, a parameter or a hoisted subexpression. */
@@ -84,6 +84,7 @@ export interface StatementContext {
   readonly routines?: object | undefined
   /** Present only while a query that calls their functions runs. */
   advisoryLocks?: AdvisoryAccess | undefined
+  waitingSequences?: WaitingSequences | undefined
   backends?: BackendAccess | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
@@ -92,7 +93,7 @@ export interface StatementContext {
    * with each call.
    */
   uniqueBytes(): Buffer
-  /** Present at apply, and at the gateway node while a query that uses sequences runs. */
+  /** Present at apply and in local runs. */
   sequences?: SequenceAccess | undefined
   /** Charges the steps (functions/costs.ts) that calls are about to take. It may throw to refuse them. */
   spend?(steps: number): void
@@ -111,6 +112,22 @@ export interface EvalFrame {
 }
 
 export type Evaluate = (row: Tuple, frame: EvalFrame) => Value
+
+/** What a call that pauses needs of the task that runs it. */
+export interface Waiter {
+  readonly frame: EvalFrame
+  /** It is another one after each pause. */
+  readonly slice: Slice
+  /** Resumes the task after 'waiting'. A task may also be resumed for other reasons. */
+  readonly ready: () => void
+  /** Counts what an unfinished row holds while its call runs. */
+  readonly batchMemory: { take(bytes: number, operator: string): void }
+  /** The results that hold for a whole execution of a plan. */
+  readonly state?: Map<unknown, unknown>
+}
+
+/** The work of one call site. Its identity is the key of the site's results, so each site needs its own function. */
+export type WaitingCall = (waiter: Waiter, args: readonly Value[]) => Pauses<Value>
 
 /** The ids of the columns that an expression refers to. */
 export function columnsOf(expression: Expression, found = new Set<number>()): ReadonlySet<number> {

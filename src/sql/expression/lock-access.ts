@@ -1,5 +1,6 @@
 /** How functions reach the advisory locks of their session (P13), and the other connections of the cluster. */
 
+import type { Pauses } from './pauses.ts'
 export interface AdvisoryKey {
   /** One bigint, or two integers in its halves. The two forms never conflict. */
   readonly value: bigint
@@ -14,10 +15,8 @@ export interface AdvisoryCall {
 
 export interface AdvisoryAccess {
   /** Returns whether the lock was taken or released. Throws SqlFailure. */
-  call(call: AdvisoryCall, key: AdvisoryKey): boolean
-  unlockAll(): void
-  /** For pg_sleep(), whose place among the calls decides how long a lock is held. */
-  sleep(ms: number): void
+  call(call: AdvisoryCall, key: AdvisoryKey): Pauses<boolean>
+  unlockAll(): Pauses
 }
 
 export interface BackendAccess {

@@ -1,6 +1,7 @@
 /** SequenceAccess: how expressions reach sequences, at apply and at the gateway node. */
 
 import type { Integer } from '../types/value.ts'
+import type { Pauses } from './pauses.ts'
 
 export interface SequenceCounter {
   readonly value: bigint
@@ -8,14 +9,16 @@ export interface SequenceCounter {
   readonly isCalled: boolean
 }
 
-/** What expressions can do with sequences, by OID. All but `drawn` throw SqlFailure. */
+/** What write plans can do with sequences, by OID. next() throws SqlFailure. */
 export interface SequenceAccess {
   next(oid: number): Integer
   /** The last value of each sequence that the statement has used so far, with the most recent one last. */
   readonly drawn: ReadonlyMap<number, Integer>
-  /** These two are missing at apply. */
-  set?(oid: number, counter: SequenceCounter): void
-  read?(oid: number): SequenceCounter
-  /** To be called before a query stores rows. It throws if the query must first start again on reserved values. */
-  beforeStoring?: (() => void) | undefined
+}
+
+/** What queries can do with them (F4). `drawn` has the values of the whole session. */
+export interface WaitingSequences extends Pick<SequenceAccess, 'drawn'> {
+  next(oid: number): Pauses<Integer>
+  set(oid: number, counter: SequenceCounter): Pauses
+  read(oid: number): Pauses<SequenceCounter>
 }

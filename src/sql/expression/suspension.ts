@@ -1,35 +1,17 @@
 /**
- * Suspension (F4): the one way for an expression to wait. A call that has to pause throws through the expression. Whoever
- * evaluates it runs the rest of the call, and evaluates the row again.
+ * Suspension (F4): the one way for an expression to wait. A call that has to pause throws through the expression.
+ * Whoever evaluates it runs the rest of the call, and evaluates the row again.
  *
  * Invariant: until the row is finished, each call that is not immutable keeps its result. Every evaluation of the row
  * therefore takes the same branches, and no effect happens twice.
  */
 
-import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { extentOf, type Tuple, type Value } from '../types/value.ts'
-import type { EvalFrame, Evaluate } from './expression.ts'
+import type { EvalFrame, Evaluate, Waiter, WaitingCall } from './expression.ts'
+import type { PauseReason, Pauses } from './pauses.ts'
 
-export type PauseReason = 'again' | 'waiting'
-/** Work that can pause: with 'again' when the time slice is over, and with 'waiting' until it calls `ready`. */
-export type Pauses<Result = void> = Generator<PauseReason, Result, void>
-
-/** What a call that pauses needs of the task that runs it. */
-export interface Waiter {
-  readonly frame: EvalFrame
-  /** It is another one after each pause. */
-  readonly slice: Slice
-  /** Resumes the task after 'waiting'. A task may also be resumed for other reasons. */
-  readonly ready: () => void
-  /** Counts what an unfinished row holds while its call runs. */
-  readonly batchMemory: { take(bytes: number, operator: string): void }
-  /** The results that hold for a whole execution of a plan. */
-  readonly state?: Map<unknown, unknown>
-}
-
-/** The work of one call site. Its identity is the key of the site's results, so each site needs its own function. */
-export type WaitingCall = (waiter: Waiter, args: readonly Value[]) => Pauses<Value>
+export type { PauseReason, Pauses, Waiter, WaitingCall }
 
 /** Thrown through an expression whose call has to pause. The row is evaluated again once `rest` has run. */
 export class Suspension {
@@ -117,7 +99,7 @@ export class RowCalls {
     return result
   }
 
-  /** `heldBytes` is what the unfinished row holds. It is counted while the call runs, because nested calls add it up. */
+  /** `heldBytes` is what the unfinished row holds. It counts while the call runs, because nested calls add it up. */
   *#run(call: WaitingCall, args: readonly Value[], heldBytes: number): Pauses<Value | Thrown> {
     const { batchMemory } = this.#waiter
     batchMemory.take(heldBytes, UNFINISHED_ROW)

@@ -1,4 +1,4 @@
-/** Subqueries and calls of routines. Only a running query can evaluate them, so they are never part of a write plan (F4). */
+/** Subqueries and calls of routines. Only a running query can evaluate them, so no write plan has them (F4). */
 
 import { must } from '../../lib/assert.ts'
 import type { Expression } from '../expression/expression.ts'

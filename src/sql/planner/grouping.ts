@@ -8,7 +8,7 @@ import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { isOwned } from '../schema/definition.ts'
-import { correlatedConditions } from './conjuncts.ts'
+import { correlatedConditions, isMovable } from './conjuncts.ts'
 import { planFrom } from './from-clause.ts'
 import { testOfInputs } from './index-matching.ts'
 import { lateralJoin } from './join-methods.ts'
@@ -49,32 +49,39 @@ function aggregated(
   { planning }: PlanScope,
 ): AggregateNode {
   const computed: NamedExpression[] = []
+  const guarded: NamedExpression[] = []
   let relation = -1
   const { sets } = grouping
   /**
    * Moves a subquery below the node, and a volatile expression that all grouping sets must agree on. With FILTER, it
    * runs only for the rows that pass.
    */
-  const below = (expression: Expression, filter: Expression | null = null): Expression => {
-    if (!hasSubquery(expression) && (sets === null || !isVolatile(expression))) return expression
+  const isMoved = (expression: Expression): boolean =>
+    hasSubquery(expression) || (sets !== null && isVolatile(expression))
+  const columnFor = (expression: Expression, items = computed): Expression => {
     if (relation === -1) relation = planning.statement.newRelation()
+    const column = columnNumber(relation, computed.length + guarded.length)
+    items.push({ column, expression })
+    return columnAt(expression.type, column)
+  }
+  const below = (expression: Expression, filter: Expression | null = null): Expression => {
+    if (!isMoved(expression)) return expression
+    if (filter === null) return columnFor(expression)
     const { type } = expression
-    const column = columnNumber(relation, computed.length)
-    const args = [filter as Expression, expression, { kind: 'constant', type, value: null } as const]
-    const isGuarded = filter !== null && filter !== expression
-    computed.push({
-      column,
-      expression: isGuarded ? { kind: 'call', type, function: FUNCTION.case, args } : expression,
-    })
-    return columnAt(type, column)
+    const args = [filter, expression, { kind: 'constant', type, value: null } as const]
+    return columnFor({ kind: 'call', type, function: FUNCTION.case, args }, guarded)
   }
   const keys = grouping.keys.map((key) => ({ ...key, expression: below(key.expression) }))
-  const aggregates = grouping.aggregates.map((one) => mapAggregate(one, (part) => below(part, one.filter)))
+  const aggregates = grouping.aggregates.map((one) => {
+    // The guards and the aggregate must agree on a filter, so it is evaluated once.
+    const filter = one.filter && (isMovable(one.filter) ? one.filter : columnFor(one.filter))
+    return { ...mapAggregate({ ...one, filter: null }, (part) => below(part, filter)), filter }
+  })
   const expressions = grouping.keys.map(({ expression }) => expression)
   const each = sets?.keys.map((set) => set.map((key) => expressions[key] as Expression)) ?? [expressions]
   const rows = each.reduce((sum, set) => sum + planning.groupsOf(set, input.rows), 0)
   const node = {
-    input: projected(input, computed),
+    input: projected(projected(input, computed), guarded),
     keys,
     relation: grouping.relation,
     aggregates,

@@ -55,7 +55,7 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
   // What write plans and live queries accept must not depend on rewrites.
   const isFlat =
-    query.from.kind === 'table' && !hasSubqueries && !statement.mayWait && views.length + locked.length === 0
+    query.from.kind === 'table' && !hasSubqueries && !uses.routines && views.length + locked.length === 0
   return {
     columns: query.columns,
     uses,
@@ -75,6 +75,7 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
     taken: planning.taken,
     basis: planning.basis,
     isVolatile: query.isVolatile,
+    hasEffects: uses.volatileRoutines === true || uses.advisoryLocks === true,
     labels: statement.labels,
     isSimple: statement.isSimple,
   }

@@ -50,6 +50,8 @@ export interface QueryPlan {
   readonly taken: readonly Expression[]
   /** Some expression generates ids, so the execution needs a source of them. */
   readonly isVolatile: boolean
+  /** F4: it takes advisory locks or calls volatile routines, so no row may be computed before it is needed. */
+  readonly hasEffects: boolean
   readonly labels: ReadonlyMap<number, RelationLabel>
   /** The limit sqlPlanningCost does not apply. */
   readonly isSimple: boolean

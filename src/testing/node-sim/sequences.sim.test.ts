@@ -57,7 +57,17 @@ test('P6: a query that sets a value which it has computed from the counter is at
   valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s')
   const reserve = "SELECT setval('s', nextval('s') + 99)"
   const ends = valuesOf(cluster, cluster.machines, reserve, reserve)
-  assert.deepEqual(ends.sort(), [100, 200, 300, 400, 500, 600])
+  const sorted = ends.map(Number).sort((a, b) => a - b)
+  assert.equal(sorted.length, 6)
+  for (const [at, end] of sorted.entries()) assert.ok(end - (sorted[at - 1] ?? 0) >= 100, `${sorted} overlap`)
+})
+
+test('F4: returning the rest of a block never hands out a value twice', () => {
+  const cluster = withSchema()
+  valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s')
+  const queries = [2, 5, 9, 40].map((count) => `SELECT nextval('s') FROM generate_series(1, ${count})`)
+  const drawn = [1, 2].flatMap(() => valuesOf(cluster, cluster.machines, ...queries))
+  assert.equal(new Set(drawn).size, 2 * 3 * 56)
 })
 
 test('P4: labels and tables that are added through all nodes at once see each other', () => {

@@ -95,10 +95,10 @@ class KeyActions {
       yield* writer.endWrite(write)
     } catch (error) {
       // Q12: the writer may not be allowed to read this table.
-      const cause = store.failure?.kind === 'error' ? store.failure.error : null
+      const cause = store.requests.failure?.kind === 'error' ? store.requests.failure.error : null
       const showsRow = cause?.kind === 'sql' && /^2[23]/.test(cause.failure.form.state)
       if (showsRow && isRestricted(table) && !this.#isAdministrator)
-        store.failure = failed(new SqlFailure('HIDDEN_CASCADE'))
+        store.requests.failure = failed(new SqlFailure('HIDDEN_CASCADE'))
       throw error
     }
   }

@@ -28,6 +28,7 @@ export const lockErrors = {
     state: '54000',
     text: 'a statement may call advisory lock functions at most {0} times',
   },
+  /** Only the stored answers of older versions have it. */
   ADVISORY_LOCKS_CONTENDED: {
     number: 1276,
     state: '55P03',

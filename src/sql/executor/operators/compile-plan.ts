@@ -2,9 +2,10 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
+import { hasSubquery } from '../../expression-binder/hoist.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { bytesOfBound, withPlanningLimit } from '../../expression-binder/plan-size.ts'
-import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
+import { expressionsOf, inputsOf, type PlanNode, type QueryPlan } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../pipeline/operator.ts'
 import { compileAggregate, compileSort } from './blocking.ts'
@@ -46,11 +47,14 @@ export class CompiledPlan {
   /** `heldBefore` is what the meter held before planning began. Throws SqlFailure. */
   constructor(plan: QueryPlan, inputs: StatementInputs, heldBefore = 0) {
     const meter = withPlanningLimit(inputs, () => plan.isSimple)
+    const rowByRow = new Set<PlanNode>()
     const compile: CompileNode = (node, needed) => {
       meter.charge(COLUMN_COST * needed.size)
       const compiled = compileNode(node, needed, compile)
       meter.hold(COLUMN_BYTES * compiled.columns.length)
-      return compiled
+      if (!plan.hasEffects || !hasEffects(node, rowByRow)) return compiled
+      rowByRow.add(node)
+      return { ...compiled, isRowByRow: true }
     }
     const columns = plan.columns.map(({ type }, i) => columnAt(type, columnNumber(plan.relation, i)))
     this.plan = plan
@@ -108,6 +112,15 @@ function* oneAfterAnother(first: Steps, second: Steps): Steps {
 }
 
 const NO_TIME: Slice = { shouldContinue: () => false }
+
+/** Whether asking a node for one more row may call something that waits. `known` has such nodes among its inputs. */
+function hasEffects(node: PlanNode, known: ReadonlySet<PlanNode>): boolean {
+  if (node.kind === 'expand' && node.calls.some(({ callee }) => callee.run !== undefined)) return true
+  return (
+    expressionsOf(node).some(hasSubquery) ||
+    (node.kind !== 'sort' && inputsOf(node).some((input) => known.has(input)))
+  )
+}
 
 function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): CompiledNode {
   switch (node.kind) {

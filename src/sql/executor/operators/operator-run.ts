@@ -40,6 +40,8 @@ export interface CompiledNode {
   readonly node: PlanNode | null
   /** The numbers of the columns in its batches. */
   readonly columns: readonly number[]
+  /** It may have effects, which a row that its consumer never asks for must not cause. */
+  readonly isRowByRow?: boolean
   readonly run: (operator: OperatorRun) => Steps
 }
 
@@ -133,8 +135,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: InputOptions) {
     this.execution = execution
     this.frame = execution.frame
-    // A row that a LIMIT does not reach must not take an advisory lock.
-    this.wanted = this.frame.context.advisoryLocks === undefined ? wanted : ROW_BY_ROW
+    this.wanted = compiled.isRowByRow === true ? ROW_BY_ROW : wanted
     this.scanned = scanned
     this.#node = compiled.node
     if (execution.counts !== null && compiled.node !== null) {

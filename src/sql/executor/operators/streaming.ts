@@ -31,7 +31,7 @@ export function compileValues(node: NodeOf<'values'>): CompiledNode {
   const closures = new Map(
     node.values
       .flat()
-      .filter(hasSubquery)
+      .filter((item) => hasSubquery(item) || isVolatile(item))
       .map((item) => [item, NO_COLUMNS.compile(item)]),
   )
   return {

@@ -1,9 +1,16 @@
 /** Advisory locks, and the functions that find and end a blocker. They run only on the gateway node (P5). */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import type { AdvisoryCall, AdvisoryKey, BackendAccess } from '../../expression/lock-access.ts'
+import type {
+  AdvisoryAccess,
+  AdvisoryCall,
+  AdvisoryKey,
+  BackendAccess,
+} from '../../expression/lock-access.ts'
+import type { Pauses } from '../../expression/pauses.ts'
+import { waiting } from '../../expression/suspension.ts'
 import type { Integer, Value } from '../../types/value.ts'
-import type { SqlFunction } from '../function.ts'
+import { type CompileCall, define, type SqlFunction } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 import { onGateway } from './session.ts'
 
@@ -30,12 +37,23 @@ function keyOf([first = 0, second]: readonly Integer[]): AdvisoryKey {
   return { value: (half(first) << 32n) | half(second), isPair: true }
 }
 
+function waitingFunction(
+  number: number,
+  name: string,
+  signatures: string,
+  run: (locks: AdvisoryAccess, args: readonly Value[]) => Pauses<Value>,
+): SqlFunction {
+  const compile: CompileCall = (_call, args) =>
+    waiting(name, args, ({ frame }, values) => run(required(frame.context.advisoryLocks, name), values))
+  return define(number, name, signatures, compile, { isFrozen: false, stability: 'never', waits: true })
+}
+
 function advisoryFunction(number: number, name: string, call: AdvisoryCall): SqlFunction {
   const result = call.action === 'lock' ? 'void' : 'boolean'
   const signatures = `bigint -> ${result}, int int -> ${result}`
-  return onGateway(number, name, signatures, 'never', (_gateway, args, context) => {
+  return waitingFunction(number, name, signatures, function* (locks, args) {
     if (args.includes(null)) return null
-    const isDone = required(context.advisoryLocks, name).call(call, keyOf(args as readonly Integer[]))
+    const isDone = yield* locks.call(call, keyOf(args as readonly Integer[]))
     return result === 'void' ? '' : isDone
   })
 }
@@ -47,8 +65,8 @@ export const advisorySet: FunctionSet = {
       advisoryFunction(FIRST_NUMBER + 2 * at, name, { action, scope, mode: 'exclusive' }),
       advisoryFunction(FIRST_NUMBER + 2 * at + 1, `${name}_shared`, { action, scope, mode: 'shared' }),
     ]),
-    onGateway(1912, 'pg_advisory_unlock_all', '-> void', 'never', (_gateway, _args, context) => {
-      required(context.advisoryLocks, 'pg_advisory_unlock_all').unlockAll()
+    waitingFunction(1912, 'pg_advisory_unlock_all', '-> void', function* (locks) {
+      yield* locks.unlockAll()
       return ''
     }),
   ],

@@ -1,9 +1,11 @@
 /** Functions of the `postgres` dialect: sequences (P6). expression/bind-sequence-call.ts supplies their OIDs. */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import type { StatementContext } from '../../expression/expression.ts'
+import type { StatementContext, Waiter } from '../../expression/expression.ts'
 import { gatewayOf } from '../../expression/gateway-state.ts'
-import type { SequenceAccess, SequenceCounter } from '../../expression/sequence-access.ts'
+import type { Pauses } from '../../expression/pauses.ts'
+import type { SequenceAccess, WaitingSequences } from '../../expression/sequence-access.ts'
+import { waiting } from '../../expression/suspension.ts'
 import { sequenceOf } from '../../schema/sequence-counter.ts'
 import { sequenceNamed, serialSequenceName } from '../../schema/sequence-names.ts'
 import { integerOf } from '../../types/integer.ts'
@@ -32,8 +34,22 @@ function accessOf({ sequences }: StatementContext): SequenceAccess {
   return sequences ?? refuse()
 }
 
-function counterOf(context: StatementContext, oid: number): SequenceCounter {
-  return accessOf(context).read?.(oid) ?? refuse()
+/** Compiles a strict function that waits in a query (F4). `elsewhere` compiles it for write plans. */
+function inQuery(
+  name: string,
+  evaluate: (sequences: WaitingSequences, ...args: never[]) => Pauses<Value>,
+  elsewhere: CompileCall = () => refuse,
+): CompileCall {
+  const run = evaluate as (sequences: WaitingSequences, ...args: Value[]) => Pauses<Value>
+  function* strictly({ frame }: Waiter, values: readonly Value[]): Pauses<Value> {
+    return values.includes(null) ? null : yield* run(frame.context.waitingSequences ?? refuse(), ...values)
+  }
+  return (call, args) => {
+    const atOnce = elsewhere(call, args)
+    const wait = waiting(name, args, (waiter, values) => strictly(waiter, values))
+    return (row, frame) =>
+      frame.context.waitingSequences === undefined ? atOnce(row, frame) : wait(row, frame)
+  }
 }
 
 /** OID 0 stands for any sequence. */
@@ -43,21 +59,24 @@ function lastDrawn(drawn: ReadonlyMap<number, Integer>, oid: number): Integer | 
 
 /** `earlier` is the session's value from before the statement. */
 function currentValue(context: StatementContext, oid: number, earlier: Integer | null): Integer {
-  const value = lastDrawn(accessOf(context).drawn, oid) ?? earlier
+  const value = lastDrawn((context.waitingSequences ?? accessOf(context)).drawn, oid) ?? earlier
   if (value !== null) return value
   const name = context.catalogs?.nameOf('regclass', oid) ?? `${oid}`
   throw new SqlFailure('NOTHING_DRAWN', [oid === 0 ? 'lastval' : `currval of sequence "${name}"`])
 }
 
-function setValue(context: StatementContext, oid: number, value: Integer, isCalled = true): Integer {
-  const access = accessOf(context)
-  if (access.set === undefined) refuse()
-  access.set(oid, { value: BigInt(value), isCalled })
+function* setValue(
+  sequences: WaitingSequences,
+  oid: number,
+  value: Integer,
+  isCalled = true,
+): Pauses<Integer> {
+  yield* sequences.set(oid, { value: BigInt(value), isCalled })
   return value
 }
 
 const AT_APPLY = { stability: 'never', steps: { call: 10 } } as const
-const AT_GATEWAY = { ...AT_APPLY, isFrozen: false } as const
+const AT_GATEWAY = { ...AT_APPLY, isFrozen: false, waits: true } as const
 const STABLE = { stability: 'statement', isFrozen: false, steps: { call: 200, character: 1 } } as const
 
 export const sequenceSet: FunctionSet = {
@@ -68,10 +87,14 @@ export const sequenceSet: FunctionSet = {
       SEQUENCE.next,
       'nextval',
       'oid -> bigint',
-      withContext(1, (context, oid: number) => accessOf(context).next(oid)),
-      AT_APPLY,
+      inQuery(
+        'nextval',
+        (sequences, oid: number) => sequences.next(oid),
+        withContext(1, (context, oid: number) => accessOf(context).next(oid)),
+      ),
+      { ...AT_APPLY, waits: true },
     ),
-    define(SEQUENCE.set, 'setval', 'oid bigint [boolean] -> bigint', withContext(3, setValue), AT_GATEWAY),
+    define(SEQUENCE.set, 'setval', 'oid bigint [boolean] -> bigint', inQuery('setval', setValue), AT_GATEWAY),
     define(
       SEQUENCE.current,
       'currval',
@@ -109,8 +132,8 @@ export const sequenceSet: FunctionSet = {
       SEQUENCE.lastValue,
       'pg_sequence_last_value',
       'oid -> bigint',
-      withContext(1, (context, oid: number) => {
-        const { value, isCalled } = counterOf(context, oid)
+      inQuery('pg_sequence_last_value', function* (sequences, oid: number) {
+        const { value, isCalled } = yield* sequences.read(oid)
         return isCalled ? integerOf(value) : null
       }),
       AT_GATEWAY,
@@ -119,7 +142,9 @@ export const sequenceSet: FunctionSet = {
       SEQUENCE.counter,
       'pg_sequence_counter',
       'oid -> bigint',
-      withContext(1, (context, oid: number) => integerOf(counterOf(context, oid).value)),
+      inQuery('pg_sequence_counter', function* (sequences, oid: number) {
+        return integerOf((yield* sequences.read(oid)).value)
+      }),
       AT_GATEWAY,
     ),
     define(

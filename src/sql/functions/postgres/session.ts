@@ -53,11 +53,9 @@ const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
   return session.setting(name as string)
 }
 
-const sleep: Evaluation = ({ control }, [seconds], { advisoryLocks }) => {
+const sleep: Evaluation = ({ control }, [seconds]) => {
   if (seconds === null) return null
-  const ms = (seconds as number) > 0 ? 1000 * (seconds as number) : 0
-  if (advisoryLocks === undefined) control.sleepMs += ms
-  else advisoryLocks.sleep(ms)
+  if ((seconds as number) > 0) control.sleepMs += 1000 * (seconds as number)
   return ''
 }
 

@@ -1,0 +1,116 @@
+/** QueryEffects: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { QueryPlan } from '../../sql/planner/plan.ts'
+import { databaseOid } from '../../sql/schema/namespace-names.ts'
+import type { StatementCall } from '../call.ts'
+import { AdvisoryCalls } from '../locks/advisory-calls.ts'
+import { advisoryName } from '../locks/advisory-names.ts'
+import { failed, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
+import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { QuerySequences } from '../sequences/query-sequences.ts'
+import { holderOf } from '../session/session-holder.ts'
+
+/** P6: how often a query may find that the counter which it is about to set has changed. */
+const SETVAL_ATTEMPTS = 20
+
+/** Runs the query, and calls `onAttempt` whenever it starts to read. */
+type RunQuery = (onAttempt: (query: WaitingQuery) => void, done: StatementCallback) => void
+
+export class QueryEffects {
+  readonly #call: StatementCall
+  readonly #context: StatementContext
+  /** The current attempt. */
+  readonly #query: WaitingQuery = { ready: () => {}, releaseSnapshot: null, heldBytes: () => 0 }
+  readonly #requests: QueryRequests
+  readonly #sequences: QuerySequences
+  readonly #locks: AdvisoryCalls | undefined
+
+  constructor(
+    deps: ReadDeps,
+    call: StatementCall,
+    { uses, hasEffects }: QueryPlan,
+    context: StatementContext,
+  ) {
+    const { host, reads } = deps
+    this.#call = call
+    this.#context = context
+    this.#requests = new QueryRequests(host.clock, reads.paused, call, this.#query)
+    this.#sequences = new QuerySequences(host, call, this.#requests, !hasEffects)
+    this.#locks = uses.advisoryLocks && advisoryCalls(deps, call, this.#requests)
+  }
+
+  run(query: RunQuery, done: StatementCallback, attempt = 1): void {
+    const { transaction, session, parsed } = this.#call
+    // A write plan is applied after its queries have ended, and with them their transaction locks.
+    if (this.#locks && transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')) {
+      const hint = 'call it in a SELECT of its own'
+      return done(failed(new SqlFailure('NOT_SUPPORTED', ['an advisory lock function at this point', hint])))
+    }
+    const requests = this.#requests
+    requests.failure = null
+    query(this.#onAttempt, (own) =>
+      requests.close(() =>
+        this.#sequences.returnUnused(() => {
+          const outcome = requests.failure ?? own
+          if (isContended(outcome) && attempt < SETVAL_ATTEMPTS) this.run(query, done, attempt + 1)
+          else this.#end(outcome, done)
+        }),
+      ),
+    )
+  }
+
+  readonly #onAttempt = (query: WaitingQuery): void => {
+    if (this.#locks?.hasUnlocked) throw new SqlFailure('SNAPSHOT_TOO_OLD')
+    this.#locks?.undo()
+    Object.assign(this.#query, query)
+    this.#context.waitingSequences = this.#sequences
+    this.#context.advisoryLocks = this.#locks
+  }
+
+  #end(outcome: StatementOutcome, done: StatementCallback): void {
+    const { transaction, session } = this.#call
+    const locks = this.#locks
+    this.#context.waitingSequences = undefined
+    this.#context.advisoryLocks = undefined
+    // As in PostgreSQL, a query that fails keeps its session locks. One that may be repeated must not have them twice.
+    if (outcome.kind === 'again' || (outcome.kind === 'error' && outcome.error.kind === 'cluster'))
+      locks?.undo()
+    const isStuck = outcome.kind === 'again' && locks?.hasUnlocked
+    const answer = (): void =>
+      done(isStuck ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
+    const release = (): void =>
+      (transaction ?? session.transaction) === null && session.holder !== null
+        ? session.holder.release(0, answer)
+        : answer()
+    if (locks === undefined) release()
+    else locks.close(release)
+  }
+}
+
+function advisoryCalls(
+  { host, reads }: ReadDeps,
+  call: StatementCall,
+  requests: QueryRequests,
+): AdvisoryCalls {
+  const { session, actor, options } = call
+  const database = databaseOid(call.definitions, call.environment.database)
+  return new AdvisoryCalls({
+    call,
+    requests,
+    holder: holderOf(host, session),
+    nameOf: (key) => advisoryName(database, key, actor),
+    notice: (report) => session.connection.notice(report),
+    readBarrier: (done) => reads.confirm({ ...options, consistency: 'linearizable' }, done),
+  })
+}
+
+function isContended(outcome: StatementOutcome): boolean {
+  return (
+    outcome.kind === 'error' &&
+    outcome.error.kind === 'sql' &&
+    outcome.error.failure.code === 'SEQUENCE_CONTENDED'
+  )
+}

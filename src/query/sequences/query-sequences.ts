@@ -1,0 +1,160 @@
+/**
+ * QuerySequences: the sequence functions of one query (P6). They wait for `draw` commands (F4), so no value is seen
+ * before it is committed. nextval() draws blocks of growing size.
+ *
+ * Invariant: the rest of each block is given up before the session requests a lock or draws elsewhere. Values that are
+ * drawn under a lock therefore follow its order, and a session that is alone sees no gaps.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
+import { encodeObject } from '../../sql/schema/object-codec.ts'
+import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import { advanced, afterDraw, exhausted, noteDrawn, sequenceOf } from '../../sql/schema/sequence-counter.ts'
+import { integerOf } from '../../sql/types/integer.ts'
+import type { Integer } from '../../sql/types/value.ts'
+import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import { mayReadSequence, mayUseSequence } from '../authorization.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed } from '../runtime/outcome.ts'
+import type { QueryRequests } from '../runtime/query-requests.ts'
+import { type DrawOutcome, drawValues, lockSequences } from './draw-values.ts'
+import { SEQUENCES_MAX } from './tentative-sequences.ts'
+
+const BLOCK_MAX = 1_024
+
+/** What the query's last command on a sequence has left. */
+interface Block {
+  readonly sequence: SequenceDefinition
+  /** The replicated counter after the command. */
+  readonly end: SequenceCounter
+  readonly size: number
+  /** False after setval(), which tells the query nothing about the counter. */
+  readonly isObserved: boolean
+  /** The counter as the query sees it, and the number of values between that and `end`. */
+  counter: SequenceCounter
+  left: number
+}
+
+type Change = Partial<Pick<SequenceDraw, 'expected' | 'replacement' | 'count'>>
+
+export class QuerySequences implements WaitingSequences {
+  readonly #host: QueryHost
+  readonly #call: StatementCall
+  readonly #requests: QueryRequests
+  readonly #mayRetry: boolean
+  readonly #blocks = new Map<number, Block>()
+
+  constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, mayRetry: boolean) {
+    this.#host = host.hosts.meta
+    this.#call = call
+    this.#requests = requests
+    this.#mayRetry = mayRetry
+  }
+
+  get drawn(): Map<number, Integer> {
+    return this.#call.session.sequenceValues
+  }
+
+  *next(oid: number): Pauses<Integer> {
+    let block = this.#blocks.get(oid)
+    if (block === undefined || block.left === 0) {
+      // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
+      const most = this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
+      const count = Math.min(most, 2 * (block?.size ?? 0) || 1)
+      block = yield* this.#draw(this.#sequenceOf(oid, mayUseSequence), { count })
+    }
+    const counter = advanced(block.sequence, block.counter)
+    if (counter === null) throw exhausted(block.sequence)
+    block.counter = counter
+    block.left--
+    const value = integerOf(counter.value)
+    noteDrawn(this.drawn, oid, value)
+    return value
+  }
+
+  /** The new value may have been computed from the counter that the query saw, so that one must still hold. */
+  *set(oid: number, counter: SequenceCounter): Pauses {
+    const sequence = this.#sequenceOf(oid, mayUseSequence)
+    const { name, min, max } = sequence
+    if (counter.value < min || counter.value > max)
+      throw new SqlFailure('SEQUENCE_BOUNDS', [`${counter.value}`, name, `${min}`, `${max}`])
+    const block = this.#blocks.get(oid)
+    const expected = block?.isObserved && this.#mayRetry ? block.end : null
+    yield* this.#draw(sequence, { expected, replacement: counter })
+    if (counter.isCalled) noteDrawn(this.drawn, oid, integerOf(counter.value))
+  }
+
+  *read(oid: number): Pauses<SequenceCounter> {
+    const sequence = this.#sequenceOf(oid, mayReadSequence)
+    return (this.#blocks.get(oid) ?? (yield* this.#draw(sequence, {}))).counter
+  }
+
+  /** Sets the counters back to the last values used. If others have drawn since, or this fails, a gap remains. */
+  readonly returnUnused = (done: () => void): void => {
+    const { session } = this.#call
+    if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
+    const draws = [...this.#blocks.values()]
+      .filter(({ left }) => left > 0)
+      .map(({ sequence, end, counter }) => drawOf(sequence, { expected: end, replacement: counter }))
+    this.#blocks.clear()
+    if (draws.length === 0) done()
+    else drawValues(this.#host, this.#call, draws, () => done())
+  }
+
+  /** Authorization sees neither the views that a statement reads nor the names that it computes. */
+  #sequenceOf(oid: number, isAllowed: typeof mayUseSequence): SequenceDefinition {
+    const { actor, definitions } = this.#call
+    const sequence = sequenceOf(definitions, oid)
+    if (isAllowed(actor.role, definitions, sequence)) return sequence
+    throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
+  }
+
+  *#draw(sequence: SequenceDefinition, change: Change): Pauses<Block> {
+    const [host, call, requests] = [this.#host, this.#call, this.#requests]
+    const { session } = call
+    const draw = drawOf(sequence, change)
+    const { oid, count, replacement } = draw
+    if (session.isReadOnly && changesCounter(draw))
+      throw new SqlFailure('READ_ONLY', ['nextval() or setval()'])
+    if (this.#blocks.size === SEQUENCES_MAX && !this.#blocks.has(oid))
+      yield* requests.send<void>(this.returnUnused)
+    // The query keeps its blocks of other sequences through its own requests.
+    if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
+    const error = yield* requests.send<StatementError | null>((done) =>
+      lockSequences(host, call, [draw], done),
+    )
+    if (error !== null) throw requests.stop({ kind: 'error', error })
+    const drawn = yield* requests.send<DrawOutcome>((done) => drawValues(host, call, [draw], done))
+    if (drawn.kind !== 'drawn') throw requests.stop(drawn)
+    if (!drawn.isApplied) throw requests.stop(failed(new SqlFailure('SEQUENCE_CONTENDED')))
+    const { start } = must(drawn.reserved.get(oid), 'counter of a draw')
+    const end = afterDraw(sequence, start, draw)
+    const block = {
+      sequence,
+      end,
+      size: count,
+      isObserved: replacement === null,
+      counter: replacement ?? start,
+      left: count,
+    }
+    this.#blocks.set(oid, block)
+    session.returnUnusedValues = this.returnUnused
+    return block
+  }
+}
+
+function drawOf(sequence: SequenceDefinition, change: Change): SequenceDraw {
+  return {
+    oid: sequence.oid,
+    definition: encodeObject(sequence),
+    expected: null,
+    replacement: null,
+    count: 0,
+    ...change,
+  }
+}

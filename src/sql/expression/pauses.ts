@@ -1,0 +1,5 @@
+/** Pauses: the type of work that gives up its time slice, or waits, by yielding (P8). */
+
+/** 'again' means that the time slice is over. After 'waiting', the work wakes its task when it can continue. */
+export type PauseReason = 'again' | 'waiting'
+export type Pauses<Result = void> = Generator<PauseReason, Result, void>
