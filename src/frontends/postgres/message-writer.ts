@@ -124,6 +124,7 @@ export class MessageWriter {
       s: report.schema,
       t: report.table,
       c: report.column,
+      d: report.datatype,
       n: report.constraint,
       R: report.routine,
     }

@@ -2,12 +2,19 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { parseTypeName } from '../../sql/parser/name-text.ts'
 import type { QuerySyntax, SelectSyntax, SourceSyntax } from '../../sql/parser/query-syntax.ts'
 import { TEMPORARY_PREFIX } from '../../sql/parser/routines.ts'
+import type { FunctionSource } from '../../sql/parser/session-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { programOf } from '../../sql/plpgsql/programs.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { SyntaxOf } from '../call.ts'
-import { compileRoutine, Interpreter } from '../routines/interpreter.ts'
+import type { StatementCall, SyntaxOf } from '../call.ts'
+import { bindingsOf } from '../routines/plpgsql/bindings.ts'
+import { resolveDeclaredType } from '../routines/plpgsql/declared-types.ts'
+import { runPlpgsql } from '../routines/plpgsql/language.ts'
 import type { Routine, RoutineRun } from '../routines/routine-run.ts'
 import { type ActionCall, startRoutine } from './action-call.ts'
 import { type ConnectionState, type ConnectionStatement, innerStatement } from './connection-state.ts'
@@ -62,9 +69,26 @@ function* createFunction(
     throw new SqlFailure('CONNECTION_LIMIT', [most, 'sqlFunctionsLength'])
   }
   state.hold('functions', length)
-  const program = compileRoutine(run, source)
-  yield* new Interpreter(run, program, `${name}()`).declare(program.outputs)
+  yield* run.pause()
+  programOf(resolved(run, name, source).definition)
   block.functions = functions
+}
+
+function resolved(run: RoutineRun, name: string, { body, outputs }: FunctionSource) {
+  const bindings = bindingsOf(run.context.gateway as StatementCall)
+  const fields = outputs.map((output) => ({
+    name: output.name,
+    type: withoutModifiers(
+      resolveDeclaredType({ kind: 'named', syntax: parseTypeName(output.type) }, bindings),
+    ),
+  }))
+  const parameters: RoutineDefinition['parameters'] = outputs.map((output) => ({
+    name: output.name,
+    mode: 'out',
+    typeOid: 0,
+  }))
+  const definition = { name, body, parameters, isProcedure: true } as RoutineDefinition
+  return { definition, argumentTypes: [], resultType: { kind: 'record', fields } as const }
 }
 
 function dropFunction(
@@ -93,7 +117,9 @@ function* callFunction(
   const name = written
   const source = state.block.functions.get(name)
   if (source === undefined) throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${written}()`])
-  let values = yield* new Interpreter(run, compileRoutine(run, source), `${name}()`).call()
+  const routine = resolved(run, name, source)
+  const result = (yield* runPlpgsql(run, routine, [])) as Value[]
+  let values = routine.resultType.fields.map(({ type }, index) => ({ type, value: result[index] ?? null }))
   let names = source.outputs.map((output) => output.name)
   const [only] = values
   if (values.length === 1 && only?.type.kind === 'record') {

@@ -1,4 +1,4 @@
--- P26: the subset of PL/pgSQL. First, what ORMs and migrations send.
+-- F5: PL/pgSQL in DO and temporary functions. First, what ORMs and migrations send.
 DO 'BEGIN CREATE TYPE "public"."role" AS ENUM(''reader'', ''admin''); EXCEPTION WHEN duplicate_object THEN null; END';
 DO $$ BEGIN CREATE TYPE role AS ENUM ('other'); EXCEPTION WHEN duplicate_object THEN null; END $$;
 DO $$ BEGIN IF NOT EXISTS (SELECT 1 FROM pg_type WHERE typname = 'role') THEN CREATE TYPE role AS ENUM ('x'); END IF; END $$;
@@ -114,13 +114,9 @@ SELECT count(*) FROM pg_tables WHERE schemaname = 'public';
 
 -- OTHERS does not hide a refusal, and a branch that is not taken may have one.
 DO $$ BEGIN IF false THEN GRANT ALL ON t TO u; END IF; END $$;
-DO $$ BEGIN CREATE TRIGGER t BEFORE INSERT ON t EXECUTE FUNCTION f(); EXCEPTION WHEN OTHERS THEN NULL; END $$;
---> refused
-DO $$ BEGIN COMMIT; END $$;
+DO $$ BEGIN CREATE RULE r AS ON INSERT TO t DO NOTHING; EXCEPTION WHEN OTHERS THEN NULL; END $$;
 --> refused
 DO $$ BEGIN EXECUTE 'ROLLBACK'; END $$;
---> refused
-CREATE FUNCTION f() RETURNS int AS 'BEGIN RETURN 1; END' LANGUAGE plpgsql;
 --> refused
 SELECT pg_temp.a();
 --> refused

@@ -139,8 +139,8 @@ test('a nested statement has the privileges of its caller', async () => {
   const { error } = await answer(text, {}, { principal })
   assert.equal(error?.kind === 'sql' && error.failure.code, 'TABLE_HIDDEN')
   assert.deepEqual(
-    (await answer(block('DELETE FROM absent;'), {}, { principal })).error?.report,
-    error?.report,
+    (await answer(block('DELETE FROM absent;'), {}, { principal })).error?.report?.message,
+    error?.report?.message,
   )
 })
 

@@ -3,7 +3,7 @@
 import type { RunnerOf } from '../call.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { compileRoutine, Interpreter } from './interpreter.ts'
+import { runInlineBlock } from './plpgsql/language.ts'
 import { positioned, type Routine, type RoutineError, RoutineRun } from './routine-run.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
@@ -12,7 +12,7 @@ export const doBlock: RunnerOf<'do', ReadDeps> = (_host, call, { body, at }, don
   if (transaction === null) return done(refusedWith('UPGRADING'))
   const before = transaction.state
   function* block(run: RoutineRun): Routine<() => void> {
-    yield* new Interpreter(run, compileRoutine(run, { body, outputs: [] }), 'inline_code_block').call()
+    yield* runInlineBlock(run, body)
     return succeed
   }
   const succeed = (): void => {

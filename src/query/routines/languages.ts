@@ -3,6 +3,7 @@
 import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { runPlpgsql } from './plpgsql/language.ts'
 import type { Routine, RoutineRun } from './routine-run.ts'
 
 /** Runs the body for one call. RoutineAccess describes the arguments and the result. */
@@ -13,4 +14,6 @@ export type RoutineLanguage = (
   trigger?: TriggerData,
 ) => Routine<Value>
 
-export const LANGUAGES: { readonly [Name in RoutineDefinition['language']]?: RoutineLanguage } = {}
+export const LANGUAGES: { readonly [Name in RoutineDefinition['language']]?: RoutineLanguage } = {
+  plpgsql: runPlpgsql,
+}

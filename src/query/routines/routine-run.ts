@@ -117,7 +117,12 @@ export class RoutineRun {
     this.reads = reads
     this.executor = executor
     this.session = session
-    this.#shared = outer ?? { memory: reads.memory.open(session.principal), noticeBytes: 0, onStack: 0 }
+    this.#shared = outer ?? {
+      memory: reads.memory.open(session.principal),
+      noticeBytes: 0,
+      onStack: 0,
+      callStack: [],
+    }
     this.#outerBytes = outer && outer.memory.bytes - outer.noticeBytes
     this.memory = this.#shared.memory
     this.#fail = fail
@@ -149,6 +154,10 @@ export class RoutineRun {
     // A loop without queries must end with its request too.
     if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
       control.cancel(new SqlFailure('QUERY_TIMEOUT'))
+  }
+
+  get callStack(): RoutineMemory['callStack'] {
+    return this.#shared.callStack
   }
 
   get slice(): Slice {

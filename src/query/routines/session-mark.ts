@@ -24,7 +24,12 @@ export class SessionMark {
     this.#notices = session.heldNotices?.length ?? null
     control.hasCalledRoutine = true
     if (control.routines === null) {
-      this.#memory = { memory: reads.memory.open(session.principal), noticeBytes: 0, onStack: 0 }
+      this.#memory = {
+        memory: reads.memory.open(session.principal),
+        noticeBytes: 0,
+        onStack: 0,
+        callStack: [],
+      }
       control.routines = this.#memory
     }
     // Other statements of the session may run while a query waits for its client.

@@ -23,9 +23,13 @@ export class NodeIds {
     this.#group = group
   }
 
+  get isPrepared(): boolean {
+    return this.#left >= RESERVED_IDS / 2
+  }
+
   /** Reserves a new block unless enough ids remain for a query. */
   prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    if (this.#left >= RESERVED_IDS / 2) return done(null)
+    if (this.isPrepared) return done(null)
     const command = { spec: writePlanCommands.reserveIds, database: 0, args: [] }
     this.#group.execute(command, options, (result) => {
       const error = errorOfReservation(result)

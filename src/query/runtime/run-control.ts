@@ -16,11 +16,20 @@ export interface RoutineMemory {
   readonly memory: QueryMemory
   /** The part that notices take. They are kept until the outermost routine ends. */
   noticeBytes: number
+  /** The calls of PL/pgSQL that are running, the innermost one last. */
+  readonly callStack: RunningCall[]
   /** The number of these routines that are on the JavaScript stack. */
   onStack: number
 }
 
 const NO_RELATIONS: readonly RelationUse[] = []
+
+export interface RunningCall {
+  /** The same for all calls of one routine. */
+  readonly code: object
+  /** Where it is now, as the context of an error shows it. */
+  readonly context: string
+}
 
 export class RunControl {
   /** The number of statements that enclose the current one. */

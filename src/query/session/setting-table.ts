@@ -103,6 +103,8 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
   ['role', only(text('none')), 'The current role, which can only be that of the user.'],
   ['row_security', flag('on'), 'If off, queries on USER and STREAM tables fail.'],
+  ['plpgsql.check_asserts', flag('on'), 'Whether ASSERT checks its condition.'],
+  ['plpgsql.print_strict_params', flag('off'), 'Whether an error of INTO STRICT shows the parameters.'],
   [
     'search_path',
     text(DEFAULT_PATH, (value) => (readNameList(value) === null ? null : value)),

@@ -84,6 +84,7 @@ export function sortKey(
   const { inputs } = scope
   if (
     order.expression.kind === 'parameter' &&
+    order.expression.variable === undefined &&
     assume(inputs, inputs.literals + order.expression.number - 1, mayMeanColumn)
   )
     throw new SqlFailure('ORDER_BY_PARAMETER', [], order.expression.at)

@@ -90,7 +90,8 @@ export function outputColumns(items: readonly PlannedItem[], relation: number): 
 function columnOfItem(item: Expression, type: SqlType, column: number): Expression {
   if (type.kind !== 'array' || type.variant !== undefined || lowerBoundOf(item) !== 0)
     return columnAt(type, column)
-  const variant = type.element.kind === 'oid' ? 'oidvector' : 'int2vector'
+  const variant =
+    type.element.kind === 'oid' ? 'oidvector' : type.element.kind === 'text' ? 'zero-based' : 'int2vector'
   return coerce(columnAt({ ...type, variant }, column), type, 'explicit')
 }
 

@@ -35,6 +35,7 @@ import {
   chargeFields,
   isOwnRowCast,
   recordOfRow,
+  rowNamed,
   tableRow,
 } from './bind-containers.ts'
 import { bindLike, matchedText, REGEX_OPERATOR } from './bind-pattern.ts'
@@ -227,8 +228,14 @@ class ExpressionBinder implements Binder {
   #parameter(syntax: Of<'parameter'>): Expression {
     const { variable, number, at } = syntax
     const { inputs } = this.scope
-    if (variable && this.scope.column(variable.table, variable.name, at) !== null)
-      throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', variable.name], at)
+    if (this.scope.variables !== undefined) return must(this.scope.variables[number - 1], 'variable')
+    if (variable !== undefined && variable.conflict !== 'variable') {
+      const { table, name, conflict } = variable
+      const row = name === '*' ? rowNamed(this.scope, table) : null
+      const column = row === null ? this.scope.column(table, name, at) : recordOfRow(row, at)
+      if (column !== null && conflict === 'column') return column
+      if (column !== null) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
+    }
     const value = this.#input(inputs.literals + number - 1, at)
     const type = value.type.kind === 'unknown' ? inputs.laterUses?.get(syntax) : undefined
     return type === undefined

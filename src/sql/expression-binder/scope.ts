@@ -26,6 +26,8 @@ export interface NameScope {
   starColumns?(table: string): WholeRow['fields'] | null
   /** In a value that is assigned to a subscript of a column: the value of the whole column. */
   readonly assignedColumn?: Expression
+  /** In an expression of PL/pgSQL that runs without a statement: what its parameters stand for. */
+  readonly variables?: readonly Expression[]
   /** For suggestions. */
   columnNames(): Iterable<string>
   readonly inputs: StatementInputs

@@ -26,15 +26,22 @@ export interface Positioned {
   readonly at: number
 }
 
+/** What a name means if both a column and a variable have it. */
+export type VariableConflict = 'error' | 'column' | 'variable'
+
 export type ExpressionSyntax = Positioned &
   /** The value is at `index` in the statement's literals. */
   (
     | { readonly kind: 'literal'; readonly index: number }
-    /** $1 is 1. If it stands for a variable of PL/pgSQL, no column may have the name of that. */
+    /** $1 is 1. It may stand for a variable of a routine. */
     | {
         readonly kind: 'parameter'
         readonly number: number
-        readonly variable?: { readonly table: string; readonly name: string }
+        readonly variable?: {
+          readonly table: string
+          readonly name: string
+          readonly conflict: VariableConflict
+        }
       }
     /** `isQuoted` hints that a string may have been meant. */
     | (ColumnQualifier & { readonly kind: 'column'; readonly name: string; readonly isQuoted: boolean })

@@ -1,56 +1,125 @@
-/** Embedded SQL: parses a statement of a PL/pgSQL block, and replaces its variables with parameters. */
+/** Embedded SQL: replaces the variables in a statement of a routine with parameters. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { parse } from '../parser/parse.ts'
-import type { ExpressionSyntax, QuerySyntax, SelectItem } from '../parser/query-syntax.ts'
+import type {
+  ExpressionSyntax,
+  QuerySyntax,
+  SelectItem,
+  SelectSyntax,
+  VariableConflict,
+} from '../parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../parser/syntax.ts'
-import { type SyntaxNode, walkSyntax } from '../parser/walk.ts'
-import type { EmbeddedSql, PlReference, PlVariable } from './syntax.ts'
+import { isExpanded, type SyntaxNode, walkSyntax } from '../parser/walk.ts'
 
-type ColumnName = Extract<ExpressionSyntax, { kind: 'column' }>
-
-/** As in PostgreSQL, other statements do not see variables. They set FOUND and ROW_COUNT too. */
+/** These set FOUND. */
 export const DATA_STATEMENTS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete'])
+/** As in PostgreSQL, other statements do not see variables. */
+const WITH_VARIABLES: ReadonlySet<string> = new Set([...DATA_STATEMENTS, 'call', 'explain'])
 
-/** Throws SqlFailure for a syntax error. */
-export function embedSql(text: string, lookUp: (name: string) => PlVariable | null): EmbeddedSql {
-  const references: PlReference[] = []
-  let parsed: ParsedStatement
-  try {
-    parsed = parse(text, 'postgres')[0] as ParsedStatement
-  } catch (error) {
-    if (error instanceof SqlFailure && error.code === 'NOT_SUPPORTED') return { parsed: error, references }
-    throw error
-  }
-  if (parsed.parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parsed.parameters}`])
-  if (!DATA_STATEMENTS.has(parsed.statement.kind)) return { parsed, references }
+/**
+ * Returns the number of the parameter for a dotted name or for `$1`, or null if that is no variable. With `isRow`, the
+ * name is followed by `.*`.
+ */
+export type ResolveVariable = (path: readonly string[], isRow: boolean) => number | null
 
-  const numbers = new Map<string, number>()
+/** Throws SqlFailure. */
+export function replaceVariables(
+  parsed: ParsedStatement,
+  resolve: ResolveVariable,
+  conflict: VariableConflict,
+): ParsedStatement {
+  const isTableAs = parsed.statement.kind === 'create table' && parsed.statement.contents !== undefined
+  if (!WITH_VARIABLES.has(parsed.statement.kind) && !isTableAs) return parsed
   const kept = outputNamesIn(parsed.statement)
-  const replace = (column: ColumnName): ExpressionSyntax => {
-    const { table, name, at } = column
-    const variable = column.namespace === undefined && !kept.has(column) ? lookUp(table || name) : null
-    if (variable === null || (table !== '' && variable.mayHaveFields !== true)) return column
-    const key = `${table}\0${name}`
-    const number = numbers.get(key) ?? references.push({ variable, field: table === '' ? null : name })
-    numbers.set(key, number)
-    return { kind: 'parameter', number, variable: { table, name }, at }
+  let parameters = 0
+  const numberOf = (path: readonly string[], isRow = false): number | null => {
+    const number = resolve(
+      path.filter((part) => part !== ''),
+      isRow,
+    )
+    parameters = Math.max(parameters, number ?? 0)
+    return number
+  }
+  const replace = (node: ExpressionSyntax): ExpressionSyntax | null => {
+    const { at } = node
+    if (node.kind === 'literal' || kept.has(node)) return node
+    if (node.kind === 'parameter') {
+      const number = numberOf([`$${node.number}`])
+      if (number === null) throw new SqlFailure('NO_PARAMETER', [`$${node.number}`])
+      return { ...node, number }
+    }
+    if (node.kind === 'star' && node.table !== '') {
+      const number = numberOf([node.namespace ?? '', node.table], true)
+      const variable = { table: node.table, name: '*', conflict }
+      return number === null
+        ? node
+        : { kind: 'field', operand: { kind: 'parameter', number, variable, at }, name: null, at }
+    }
+    if (node.kind !== 'column') return null
+    const { namespace = '', table, name } = node
+    const number = numberOf([namespace, table, name])
+    return number === null ? node : { kind: 'parameter', number, variable: { table, name, conflict }, at }
   }
   // The parse cache shares the tree, so it is copied. Nodes that occur twice must stay identical.
   const copies = new Map<object, object>()
   const copy = (node: unknown): unknown => {
     if (typeof node !== 'object' || node === null) return node
     if (Array.isArray(node)) return node.map(copy)
-    const { kind } = node as SyntaxNode
-    if (kind === 'literal') return node
-    if (kind === 'column') return replace(node as ColumnName)
-    let made = copies.get(node)
-    made ??= named(Object.fromEntries(Object.entries(node).map(([key, child]) => [key, copy(child)])))
+    let made = copies.get(node) ?? replace(node as ExpressionSyntax)
+    if (made === null) {
+      const fields: Record<string, unknown> = { ...node }
+      for (const key of Object.keys(fields)) fields[key] = copy(fields[key])
+      made = named(fields)
+    }
     copies.set(node, made)
     return made
   }
   const statement = copy(parsed.statement) as StatementSyntax
-  return { parsed: { ...parsed, statement, parameters: references.length }, references }
+  return { ...parsed, statement, parameters }
+}
+
+/** The expression of a SELECT that consists of nothing else, and has no subquery. */
+export function onlyExpressionOf({ statement }: ParsedStatement): ExpressionSyntax | null {
+  if (statement.kind !== 'select' || statement.query.body.kind !== 'select') return null
+  const { with: tables, body, order, limit, offset } = statement.query
+  const { items, distinct, from, where, group, groupingSets, having, windows } = body
+  if (
+    items.length !== 1 ||
+    distinct !== 'all' ||
+    [tables, order, group, windows].some(({ length }) => length > 0)
+  )
+    return null
+  if ([limit, offset, from, where, groupingSets, having].some((clause) => clause !== null)) return null
+  const { expression } = items[0] as SelectItem
+  let isPlain = !isExpanded(expression)
+  walkSyntax(expression, null, ({ kind }: SyntaxNode) => {
+    isPlain &&= kind !== 'query'
+    return null
+  })
+  return isPlain ? expression : null
+}
+
+/** SELECT … INTO must neither lock nor evaluate the rows that it does not need. */
+export function withLimit(parsed: ParsedStatement, count: number): ParsedStatement {
+  const { statement, literals } = parsed
+  if (statement.kind !== 'select' || statement.query.limit !== null) return parsed
+  const limit = { kind: 'literal', index: literals.length, at: statement.at } as const
+  return {
+    ...parsed,
+    statement: { ...statement, query: { ...statement.query, limit } },
+    literals: [...literals, { kind: 'integer', text: `${count}` }],
+  }
+}
+
+/** Turns `SELECT a[i], v` into a SELECT of the array that results from assigning v to a[i]. Throws SqlFailure. */
+export function asElementAssignment(parsed: ParsedStatement): ParsedStatement {
+  const statement = parsed.statement as Extract<StatementSyntax, { kind: 'select' }>
+  const body = statement.query.body as SelectSyntax
+  const [target, value, ...others] = body.kind === 'select' ? body.items : []
+  if (target?.expression.kind !== 'subscript' || value === undefined || others.length > 0)
+    throw new SqlFailure('ROUTINE_SYNTAX', ['assignment source must return one column'])
+  const items = [{ alias: '', expression: { ...target.expression, assigned: value.expression } }]
+  return { ...parsed, statement: { ...statement, query: { ...statement.query, body: { ...body, items } } } }
 }
 
 /** A result column keeps the name of its variable. */

@@ -1,427 +1,258 @@
-/**
- * PL/pgSQL parser (P26). As in PostgreSQL, it only finds where an expression or SQL statement ends, and leaves that
- * text to the SQL parser.
- */
+/** PL/pgSQL parser (F5): the entry point, and the grammar of blocks, branches and loops. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { quoteName } from '../functions/quotes.ts'
-import { END, QUOTED_NAME, SqlTokens, TEXT, WORD } from '../parser/lexer.ts'
-import type { OutParameter } from '../parser/session-syntax.ts'
-import { grammar } from '../parser/statements.ts'
-import { TokenReader } from '../parser/token-reader.ts'
-import { parseType } from '../parser/types.ts'
-import { builtinNamed } from '../types/postgres/type-names.ts'
-import { SQLSTATE_FORM, STACKED_ITEMS, stateOfCondition } from './conditions.ts'
-import { embedSql } from './embedded-sql.ts'
-import type {
-  EmbeddedSql,
-  PlAction,
-  PlBlock,
-  PlDeclaration,
-  PlHandler,
-  PlProgram,
-  PlQuery,
-  PlReference,
-  PlStatement,
-  PlType,
-  PlVariable,
+import { END } from '../parser/lexer.ts'
+import { parseAction, parseCondition, parseQuery } from './parse-actions.ts'
+import { parseAssignment, parseDeclarations } from './parse-variables.ts'
+import { invalidProgram, ProgramReader, statementAt } from './program-reader.ts'
+import {
+  type EmbeddedSql,
+  type PlAction,
+  type PlFor,
+  type PlHandler,
+  type PlHeader,
+  type PlLabel,
+  type PlProgram,
+  type PlStatement,
+  type PlTry,
+  TRIGGER_VARIABLES,
 } from './syntax.ts'
 
-/** The interpreter uses a few stack frames for each level. */
+/** The parser, and the interpreter for exception handlers, use a few stack frames for each level. */
 const NESTING_MAX = 100
-const REFUSED = ['case', 'open', 'fetch', 'move', 'close', 'assert', 'commit', 'rollback']
-const LEVELS = ['debug', 'log', 'info', 'notice', 'warning', 'exception']
-const RAISE_OPTIONS = ['message', 'detail', 'hint', 'errcode', 'schema', 'table', 'column', 'constraint']
 const LIST_ENDS = ['end', 'else', 'elsif', 'elseif', 'exception', 'when']
+const CONFLICTS = { error: 'error', use_variable: 'variable', use_column: 'column' } as const
 
-/** Throws SqlFailure, whose position means nothing. */
-export function parseProgram(body: string, outputs: readonly OutParameter[] = []): PlProgram {
-  return new ProgramParser(body).program(outputs)
+/** A syntax error, and the line of the body near which it was found. The failure's own position means nothing. */
+export class ProgramFailure extends SqlFailure {
+  readonly line: number
+
+  constructor({ code, values }: SqlFailure, line: number) {
+    super(code, values)
+    this.line = line
+  }
 }
 
-function readerOf(text: string): TokenReader {
-  const tokens = new SqlTokens()
-  tokens.read(text, 'postgres')
-  return new TokenReader(tokens, grammar, 'postgres')
+/** Throws SqlFailure. */
+export function parseProgram(body: string, header: PlHeader): PlProgram {
+  const reader = new ProgramReader(body, header)
+  const label = { name: header.name, isLoop: false }
+  try {
+    return reader.inScope(label, () => parseRoutine(reader))
+  } catch (error) {
+    throw error instanceof SqlFailure ? new ProgramFailure(error, reader.line) : error
+  }
 }
 
-function invalid(message: string): SqlFailure {
-  return new SqlFailure('ROUTINE_SYNTAX', [message])
+function parseRoutine(reader: ProgramReader): PlProgram {
+  const { header } = reader
+  const parameters = header.parameters.map(({ name, mayHaveFields }, index) => {
+    const variable = reader.declare(name || `$${index + 1}`, { mayHaveFields })
+    reader.addName(`$${index + 1}`, variable)
+    return variable
+  })
+  const repeated = parameters.find((variable) => reader.findReference([variable.name])?.variable !== variable)
+  if (repeated !== undefined)
+    throw new SqlFailure('INVALID_PROGRAM', [`parameter name "${repeated.name}" used more than once`])
+  if (header.returns === 'trigger' && parameters.length > 0)
+    throw new SqlFailure('INVALID_PROGRAM', ['trigger functions cannot have declared arguments'])
+  const result = header.hasPolymorphicResult ? reader.declare('$0', { mayHaveFields: true }) : null
+  const special = (header.returns === 'trigger' ? TRIGGER_VARIABLES : []).map((name) =>
+    reader.declare(name, { mayHaveFields: name === 'new' || name === 'old' }),
+  )
+  const found = reader.declare('found')
+  let printsParameters: boolean | null = null
+  while (reader.take('#')) {
+    if (reader.expectOne(['variable_conflict', 'print_strict_params']) === 'variable_conflict')
+      reader.conflict = CONFLICTS[reader.expectOne(Object.keys(CONFLICTS)) as keyof typeof CONFLICTS]
+    else printsParameters = reader.expectOne(['on', 'off']) === 'on'
+  }
+  const body = parseBlock(reader, { name: parseLabel(reader), isLoop: false })
+  reader.take(';')
+  if (reader.kind !== END) reader.fail()
+  const { slots, hasQueries, calledNames, usedVariables } = reader
+  const triggerVariables = special.filter((variable) => usedVariables.has(variable))
+  return {
+    header,
+    parameters,
+    found,
+    result,
+    triggerVariables,
+    slots,
+    body,
+    hasQueries,
+    calledNames,
+    printsParameters,
+  }
 }
 
-class ProgramParser {
-  readonly #reader: TokenReader
-  readonly #scopes: Map<string, PlVariable>[] = [new Map()]
-  #depth = 0
-  #loops = 0
-  /** The line of the text at `#lineOffset`. */
-  #line = 1
-  #lineOffset = 0
+function parseLabel(reader: ProgramReader): string {
+  if (!reader.take('<<')) return ''
+  const { text } = reader.anyName('a label')
+  reader.expect('>>')
+  return text
+}
 
-  constructor(body: string) {
-    this.#reader = readerOf(body)
-  }
+function parseEndLabel(reader: ProgramReader, { name }: PlLabel): void {
+  if (reader.isEnd()) return
+  const { text } = reader.anyName('a semicolon')
+  if (name === '') throw invalidProgram(`end label "${text}" specified for unlabeled block`)
+  if (text !== name) throw invalidProgram(`end label "${text}" differs from block's label "${name}"`)
+}
 
-  program(parameters: readonly OutParameter[]): PlProgram {
-    const reader = this.#reader
-    const found = this.#declare({ name: 'found' })
-    this.#scopes.push(new Map())
-    const outputs = parameters.map(({ name, type: text }) => {
-      const type = this.#type(readerOf(text))
-      return { variable: this.#declare({ name, mayHaveFields: type.kind !== 'column' }), type, initial: null }
-    })
-    if (reader.is('#')) reader.unsupported('a compiler option of PL/pgSQL')
-    const block = { line: this.#currentLine(), ...this.#block() }
-    reader.take(';')
-    if (reader.kind !== END) reader.fail()
-    return { outputs, found, block }
-  }
+/** A block without a label is no statement of its own, because its variables have been resolved. */
+function parseBlock(reader: ProgramReader, label: PlLabel): PlStatement[] {
+  return reader.inScope(label, () => {
+    const declarations = parseDeclarations(reader)
+    const position = `line ${reader.line} at statement block`
+    reader.expect('begin')
+    const statements = parseStatements(reader)
+    const body = declarations.concat(
+      reader.take('exception') ? statementAt(position, parseHandlers(reader, statements)) : statements,
+    )
+    reader.expect('end')
+    parseEndLabel(reader, label)
+    return label.name === '' ? body : [statementAt(position, { kind: 'block', label, body })]
+  })
+}
 
-  #block(): PlBlock {
-    const reader = this.#reader
-    if (reader.is('<<')) reader.unsupported('a label in PL/pgSQL')
-    return this.#inScope(() => {
-      const declarations: PlDeclaration[] = []
-      if (reader.is('declare'))
-        while (!reader.is('begin')) if (!reader.take('declare')) declarations.push(this.#declaration())
-      reader.expect('begin')
-      const body = this.#statements()
-      return this.#inScope(() => {
-        const sqlstate = this.#declare({ name: 'sqlstate', isConstant: true })
-        const sqlerrm = this.#declare({ name: 'sqlerrm', isConstant: true })
-        const handlers: PlHandler[] = []
-        if (reader.take('exception')) {
-          do handlers.push(this.#handler())
-          while (reader.is('when'))
-        }
-        reader.expect('end')
-        return { kind: 'block', declarations, body, handlers, sqlstate, sqlerrm }
-      })
-    })
-  }
+function parseHandlers(reader: ProgramReader, body: readonly PlStatement[]): PlTry {
+  return reader.inScope({ name: '', isLoop: false }, () => {
+    const sqlstate = reader.declare('sqlstate', { isConstant: true })
+    const sqlerrm = reader.declare('sqlerrm', { isConstant: true })
+    const handlers: PlHandler[] = []
+    do {
+      const states: (string | null)[] = []
+      reader.expect('when')
+      do states.push(...(reader.take('others') ? [null] : parseCondition(reader).states))
+      while (reader.take('or'))
+      if (states.includes('57014')) reader.unsupported('catching a cancellation')
+      reader.expect('then')
+      handlers.push({ states, body: parseStatements(reader) })
+    } while (reader.is('when'))
+    return { kind: 'try', body, handlers, sqlstate, sqlerrm }
+  })
+}
 
-  #declaration(): PlDeclaration {
-    const reader = this.#reader
-    const name = reader.anyName('a variable name').text
-    if (['alias', 'cursor', 'scroll', 'no', 'refcursor'].includes(reader.word))
-      reader.unsupported(`${reader.is('alias') ? 'ALIAS' : 'a cursor'} in PL/pgSQL`)
-    const isConstant = reader.take('constant')
-    const type = this.#type(reader)
-    const isRequired = reader.takeAll('not null')
-    const hasValue = reader.take(':=') || reader.take('=') || reader.take('default')
-    const initial = hasValue ? this.#expression(';') : null
+function parseStatements(reader: ProgramReader): PlStatement[] {
+  if (++reader.nesting > NESTING_MAX)
+    reader.unsupported(`PL/pgSQL that is nested more than ${NESTING_MAX} levels deep`)
+  const lists: PlStatement[][] = []
+  while (!LIST_ENDS.includes(reader.word) || isAssignmentNext(reader)) {
+    lists.push(parseStatement(reader))
     reader.expect(';')
-    return {
-      variable: this.#declare({ name, isConstant, isRequired, mayHaveFields: type.kind !== 'column' }),
-      type,
-      initial,
-    }
   }
+  reader.nesting--
+  return lists.flat()
+}
 
-  #type(reader: TokenReader): PlType {
-    if (reader.take('record')) return { kind: 'record' }
-    const { at } = reader
-    const syntax = parseType(reader)
-    const text = reader.between(at, reader.at - 1)
-    const row = (): EmbeddedSql => this.#embed(`SELECT * FROM ${text} LIMIT 0`)
-    if (reader.takeAll('% rowtype')) return { kind: 'row', query: row() }
-    if (reader.takeAll('% type')) {
-      const from = reader.at - at > 3 ? `FROM ${reader.between(at, reader.at - 5)}` : ''
-      const column = from === '' ? text : `${quoteName(syntax.namespace ?? '')}.${quoteName(syntax.name)}`
-      return { kind: 'column', query: this.#embed(`SELECT ${column} ${from} LIMIT 0`) }
-    }
-    const column = this.#embed(`SELECT CAST(NULL AS ${text})`)
-    if (syntax.isArray || syntax.parameters.length > 0 || builtinNamed(syntax) !== null)
-      return { kind: 'column', query: column }
-    return {
-      kind: 'named',
-      name: { namespace: syntax.namespace ?? '', name: syntax.name, at },
-      row: row(),
-      column,
-    }
-  }
+function isAssignmentNext(reader: ProgramReader): boolean {
+  return reader.isPathNext() && [':=', '=', '.', '['].includes(reader.peek())
+}
 
-  #handler(): PlHandler {
-    const reader = this.#reader
-    const states: (string | null)[] = []
-    reader.expect('when')
-    do states.push(reader.take('others') ? null : this.#condition()[1])
-    while (reader.take('or'))
-    if (states.includes('57014')) reader.unsupported('catching a cancellation')
+function parseStatement(reader: ProgramReader): PlStatement[] {
+  const name = parseLabel(reader)
+  const { word } = reader
+  const at = `line ${reader.line} at`
+  if (['loop', 'while', 'for', 'foreach'].includes(word))
+    return [parseLoop(reader, { name, isLoop: true }, at)]
+  if (name !== '' || word === 'declare' || word === 'begin')
+    return parseBlock(reader, { name, isLoop: false })
+  if (isAssignmentNext(reader))
+    return parseAssignment(reader).map((action) => statementAt(`${at} assignment`, action))
+  if (reader.take('if')) return parseBranches(reader, 'if', `${at} IF`, () => reader.valueUntil('then'))
+  if (reader.take('case')) return parseCase(reader, `${at} CASE`)
+  const [action, shown] = parseAction(reader)
+  return [statementAt(`${at} ${shown}`, action)]
+}
+
+function parseCase(reader: ProgramReader, position: string): PlStatement[] {
+  if (reader.take('when')) return parseBranches(reader, 'case', position, () => reader.valueUntil('then'))
+  const variable = reader.declareHidden()
+  const operand = reader.valueUntil('when')
+  reader.expect('when')
+  const condition = (): EmbeddedSql =>
+    reader.embed(`SELECT ${variable.name} IN (${reader.textUntil('then')})`)
+  return [
+    statementAt(position, { kind: 'declare', variable, type: null, operand }),
+    ...parseBranches(reader, 'case', position, condition),
+  ]
+}
+
+/** Each branch becomes an IF within the ELSE of the previous one. */
+function parseBranches(
+  reader: ProgramReader,
+  word: 'if' | 'case',
+  position: string,
+  condition: () => EmbeddedSql,
+): PlStatement[] {
+  const branches: { operand: EmbeddedSql; body: PlStatement[] }[] = []
+  do {
+    const operand = condition()
     reader.expect('then')
-    return { states, body: this.#statements() }
-  }
+    branches.push({ operand, body: parseStatements(reader) })
+  } while (word === 'case' ? reader.take('when') : reader.take('elsif') || reader.take('elseif'))
+  const unmatched = word === 'case' ? [statementAt(position, { kind: 'case not found' })] : []
+  const last = reader.take('else') ? parseStatements(reader) : unmatched
+  reader.expect('end')
+  reader.expect(word)
+  return branches.reduceRight(
+    (otherwise, branch) => [statementAt(position, { kind: 'if', ...branch, otherwise })],
+    last,
+  )
+}
 
-  #condition(): readonly [name: string, state: string] {
-    const reader = this.#reader
-    const { text } = reader.anyName('an exception condition')
-    if (text !== 'sqlstate') return [text, stateOfCondition(text)]
-    const state = reader.quoted()
-    if (!SQLSTATE_FORM.test(state)) throw invalid('invalid SQLSTATE code')
-    return [state, state]
-  }
-
-  #statements(): PlStatement[] {
-    const reader = this.#reader
-    if (++this.#depth > NESTING_MAX)
-      reader.unsupported(`PL/pgSQL that is nested more than ${NESTING_MAX} levels deep`)
-    const statements: PlStatement[] = []
-    while (!LIST_ENDS.includes(reader.word)) {
-      statements.push({ line: this.#currentLine(), ...this.#statement() })
-      reader.expect(';')
-    }
-    this.#depth--
+function parseLoop(reader: ProgramReader, label: PlLabel, at: string): PlStatement {
+  const loop = (name: string, action: PlAction): PlStatement => statementAt(`${at} ${name}`, action)
+  const body = (): PlStatement[] => {
+    reader.expect('loop')
+    const statements = parseStatements(reader)
+    reader.expect('end')
+    reader.expect('loop')
+    parseEndLabel(reader, label)
     return statements
   }
-
-  #statement(): PlAction {
-    const reader = this.#reader
-    const { word } = reader
-    if ([':=', '=', '.', '['].includes(reader.peek()) && this.#lookUp(reader.text(reader.at)) !== null) {
-      const target = this.#target()
-      if (reader.is('[')) reader.unsupported('assignment to an array element in PL/pgSQL')
-      reader.expectOne([':=', '='])
-      return { kind: 'assign', target, value: this.#expression(';') }
+  return reader.inScope(label, () => {
+    if (reader.is('loop')) return loop('LOOP', { kind: 'loop', label, body: body() })
+    if (reader.take('while')) {
+      const test = loop('WHILE', { kind: 'while', label, operand: reader.valueUntil('loop') })
+      return loop('WHILE', { kind: 'loop', label, body: [test].concat(body()) })
     }
-    if (reader.peek() === ':=') this.#target()
-    if (word === 'declare' || word === 'begin' || word === '<<') return this.#block()
-    if (REFUSED.includes(word)) reader.unsupported(`${word.toUpperCase()} in PL/pgSQL`)
-    if (reader.take('null')) return { kind: 'null' }
-    if (reader.take('if')) return this.#if()
-    if (reader.take('raise')) return this.#raise()
-    if (reader.take('get')) return this.#diagnostics()
-    if (reader.take('execute')) return this.#execute()
-    if (reader.take('for')) return this.#for()
-    if (reader.take('perform'))
-      return {
-        kind: 'perform',
-        query: { kind: 'static', sql: this.#expression(';') },
-        targets: [],
-        isStrict: false,
-      }
-    if (reader.take('return')) {
-      if (!reader.is(';')) throw new SqlFailure('ROUTINE_TYPE', ['RETURN cannot have a parameter here'])
-      return { kind: 'return' }
-    }
-    if (word === 'loop' || reader.take('while'))
-      return {
-        kind: 'while',
-        condition: word === 'loop' ? null : this.#expression('loop'),
-        body: this.#loopBody(),
-      }
     if (reader.take('foreach')) {
-      const target = this.#target()
-      if (reader.is('slice')) reader.unsupported('FOREACH … SLICE')
+      const targets = reader.targets()
+      const slice = reader.take('slice') ? reader.integer() : 0
       reader.expect('in')
       reader.expect('array')
-      return { kind: 'foreach', target, array: this.#expression('loop'), body: this.#loopBody() }
+      const array = reader.valueUntil('loop')
+      return loop('FOREACH over array', { kind: 'foreach', targets, slice, array, label, body: body() })
     }
-    if (word !== 'exit' && word !== 'continue') return this.#sql()
-    if (this.#loops === 0) throw invalid(`${word.toUpperCase()} cannot be used outside a loop`)
-    reader.advance()
-    return { kind: word, condition: reader.take('when') ? this.#expression(';') : null }
-  }
-
-  #if(): PlAction {
-    const reader = this.#reader
-    const branches: { condition: EmbeddedSql | null; body: PlStatement[] }[] = []
-    do {
-      const condition = this.#expression('then')
-      reader.expect('then')
-      branches.push({ condition, body: this.#statements() })
-    } while (reader.take('elsif') || reader.take('elseif'))
-    if (reader.take('else')) branches.push({ condition: null, body: this.#statements() })
-    reader.expect('end')
-    reader.expect('if')
-    return { kind: 'if', branches }
-  }
-
-  #for(): PlAction {
-    const reader = this.#reader
-    const { at } = reader
-    const name = reader.anyName('a variable name').text
-    const range = reader.take('in') ? this.#range() : null
-    if (range !== null)
-      return this.#inScope(() => ({
-        kind: 'for range',
-        ...range,
-        variable: this.#declare({ name }),
-        body: this.#loopBody(),
-      }))
-    reader.moveTo(at)
-    const targets = this.#targets()
+    reader.expect('for')
+    const range = parseRange(reader)
+    if (range !== null) return loop('FOR with integer loop variable', { ...range, label, body: body() })
+    const targets = reader.targets()
     reader.expect('in')
-    const query: PlQuery = reader.take('execute')
-      ? { kind: 'dynamic', text: this.#expression('loop', 'using'), using: this.#using('loop') }
-      : { kind: 'static', sql: this.#embed(this.#textUntil('loop')) }
-    return { kind: 'for rows', targets, query, body: this.#loopBody() }
-  }
-
-  /** Null unless there are two bounds. The SQL lexer has no token for the two dots between them. */
-  #range(): { from: EmbeddedSql; to: EmbeddedSql } | null {
-    const reader = this.#reader
-    const { at, tokens } = reader
-    if (reader.is('reverse')) reader.unsupported('FOR … IN REVERSE')
-    this.#textUntil('loop')
-    const starts = tokens.starts.subarray(at, reader.at)
-    const dots = starts.find((start) => tokens.text.startsWith('..', start))
-    if (dots === undefined) return null
-    if (starts.some((_, index) => reader.peek(index - starts.length) === 'by')) reader.unsupported('FOR … BY')
-    const bound = (from?: number, to?: number): EmbeddedSql =>
-      this.#embed(`SELECT ${tokens.text.slice(from, to)}`)
-    return { from: bound(starts[0], dots), to: bound(dots + 2, tokens.starts[reader.at]) }
-  }
-
-  #loopBody(): PlStatement[] {
-    const reader = this.#reader
-    reader.expect('loop')
-    this.#loops++
-    const body = this.#statements()
-    this.#loops--
-    reader.expect('end')
-    reader.expect('loop')
-    return body
-  }
-
-  #raise(): PlAction {
-    const reader = this.#reader
-    if (reader.is(';')) return { kind: 'raise again' }
-    const level = LEVELS.includes(reader.word) ? reader.expectOne(LEVELS) : 'exception'
-    const parts = reader.kind === TEXT ? splitMessage(reader.quoted()) : null
-    const condition = parts === null && !reader.is('using') ? this.#condition() : null
-    const args: EmbeddedSql[] = []
-    while (parts !== null && reader.take(',')) args.push(this.#expression(',', ';', 'using'))
-    if (parts !== null && args.length !== parts.length - 1)
-      throw invalid(`too ${args.length < parts.length ? 'few' : 'many'} parameters specified for RAISE`)
-    const options = new Map<string, EmbeddedSql>()
-    while (reader.take(options.size === 0 ? 'using' : ',')) {
-      const name = reader.expectOne(RAISE_OPTIONS)
-      if (options.has(name) || (name === 'message' && parts !== null) || (name === 'errcode' && condition))
-        throw invalid(`RAISE option already specified: ${name.toUpperCase()}`)
-      reader.expectOne(['=', ':='])
-      options.set(name, this.#expression(',', ';'))
-    }
-    return { kind: 'raise', level, condition, parts, args, options }
-  }
-
-  #diagnostics(): PlAction {
-    const reader = this.#reader
-    const isStacked = !reader.take('current') && reader.take('stacked')
-    reader.expect('diagnostics')
-    const items: [PlReference, string][] = []
-    do {
-      const target = this.#target()
-      reader.expectOne(['=', ':='])
-      const { text } = reader.anyName('a diagnostics item')
-      if (isStacked ? !STACKED_ITEMS.has(text) : text !== 'row_count')
-        reader.unsupported(`the diagnostics item ${text.toUpperCase()}`)
-      items.push([target, text])
-    } while (reader.take(','))
-    return { kind: 'diagnostics', isStacked, items }
-  }
-
-  #execute(): PlAction {
-    const text = this.#expression(';', 'into', 'using')
-    const before = this.#into()
-    const using = this.#using(';', 'into')
-    return {
-      kind: 'sql',
-      query: { kind: 'dynamic', text, using },
-      ...(before.targets.length > 0 ? before : this.#into()),
-    }
-  }
-
-  #using(...ends: string[]): EmbeddedSql[] {
-    const values: EmbeddedSql[] = []
-    while (this.#reader.take(values.length === 0 ? 'using' : ',')) values.push(this.#expression(',', ...ends))
-    return values
-  }
-
-  #sql(): PlAction {
-    const reader = this.#reader
-    let text = this.#textUntil(';', 'into')
-    while (reader.is('into') && ['insert', 'merge'].includes(reader.peek(-1))) {
-      reader.advance()
-      text += ` INTO ${this.#textUntil(';', 'into')}`
-    }
-    const into = this.#into()
-    if (!reader.is(';')) text += ` ${this.#textUntil(';')}`
-    return { kind: 'sql', query: { kind: 'static', sql: this.#embed(text) }, ...into }
-  }
-
-  #into(): { isStrict: boolean; targets: PlReference[] } {
-    if (!this.#reader.take('into')) return { isStrict: false, targets: [] }
-    return { isStrict: this.#reader.take('strict'), targets: this.#targets() }
-  }
-
-  #targets(): PlReference[] {
-    const targets = [this.#target()]
-    while (this.#reader.take(',')) targets.push(this.#target())
-    return targets
-  }
-
-  #target(): PlReference {
-    const reader = this.#reader
-    if (reader.kind !== WORD && reader.kind !== QUOTED_NAME) reader.fail('a variable is expected')
-    const { text } = reader.anyName()
-    const variable = this.#lookUp(text)
-    if (variable === null) throw invalid(`"${text}" is not a known variable`)
-    if (variable.isConstant === true) throw new SqlFailure('CONSTANT_ASSIGNED', [text])
-    return { variable, field: reader.take('.') ? reader.anyName('a field name').text : null }
-  }
-
-  #expression(...ends: string[]): EmbeddedSql {
-    return this.#embed(`SELECT ${this.#textUntil(...ends)}`)
-  }
-
-  /** The text up to the first of `ends` that is outside parentheses. It is not empty. */
-  #textUntil(...ends: string[]): string {
-    const reader = this.#reader
-    const { at } = reader
-    for (let depth = 0; depth > 0 || !ends.includes(reader.word); reader.advance()) {
-      if (reader.isEnd()) reader.fail(`${depth > 0 ? ')' : ends[0]?.toUpperCase()} is expected`)
-      if (reader.is('(') || reader.is('[')) depth++
-      if (reader.is(')') || reader.is(']')) depth--
-    }
-    if (reader.at === at) reader.fail()
-    return reader.between(at, reader.at - 1)
-  }
-
-  #embed(text: string): EmbeddedSql {
-    return embedSql(text, this.#lookUp)
-  }
-
-  readonly #lookUp = (name: string): PlVariable | null =>
-    this.#scopes.findLast((scope) => scope.has(name))?.get(name) ?? null
-
-  #declare(variable: PlVariable): PlVariable {
-    const scope = this.#scopes.at(-1) as Map<string, PlVariable>
-    if (scope.has(variable.name)) throw invalid(`duplicate declaration of "${variable.name}"`)
-    scope.set(variable.name, variable)
-    return variable
-  }
-
-  #inScope<T>(parse: () => T): T {
-    this.#scopes.push(new Map())
-    const parsed = parse()
-    this.#scopes.pop()
-    return parsed
-  }
-
-  #currentLine(): number {
-    const { tokens, at } = this.#reader
-    for (; this.#lineOffset < (tokens.starts[at] as number); this.#lineOffset++)
-      if (tokens.text[this.#lineOffset] === '\n') this.#line++
-    return this.#line
-  }
+    const query = parseQuery(reader, 'loop')
+    const name = query.kind === 'static' ? 'FOR over SELECT rows' : 'FOR over EXECUTE statement'
+    return loop(name, { kind: 'for rows', targets, query, label, body: body() })
+  })
 }
 
-/** The texts between the placeholders of RAISE. */
-function splitMessage(format: string): string[] {
-  const parts = ['']
-  for (const piece of format.split(/(%%?)/)) {
-    if (piece === '%') parts.push('')
-    else parts[parts.length - 1] += piece === '%%' ? '%' : piece
-  }
-  return parts
+/** Returns null, and consumes nothing, unless the loop has two bounds. */
+function parseRange(
+  reader: ProgramReader,
+): Omit<Extract<PlFor, { kind: 'for range' }>, 'label' | 'body'> | null {
+  const { at, tokens } = reader
+  reader.textUntil('loop', '..')
+  const isRange = !reader.is('loop')
+  reader.moveTo(at)
+  if (!isRange) return null
+  const name = reader.anyName('a variable name').text
+  reader.expect('in')
+  const isReverse = reader.take('reverse')
+  const from = reader.valueUntil('..')
+  const start = (tokens.starts[reader.at] as number) + '..'.length
+  reader.textUntil('loop', 'by')
+  const to = reader.embed(`SELECT ${tokens.text.slice(start, tokens.ends[reader.at - 1])}`)
+  const step = reader.take('by') ? reader.valueUntil('loop') : null
+  return { kind: 'for range', variable: reader.declare(name), from, to, step, isReverse }
 }

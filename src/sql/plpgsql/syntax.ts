@@ -1,16 +1,22 @@
-/** Syntax tree of PL/pgSQL (P26). The parser has already resolved the names of variables. */
+/**
+ * Syntax tree of PL/pgSQL (F5). The parser has resolved variables and labels, and has rewritten ELSIF, CASE and WHILE
+ * to IF and EXIT. The tree does not depend on the schema.
+ */
 
 import type { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 
-/** Variables are compared by identity, since an inner block may use a name again. */
 export interface PlVariable {
   readonly name: string
-  readonly isConstant?: boolean
-  readonly isRequired?: boolean
+  /** Its index among all variables of the program. */
+  readonly slot: number
+  readonly isConstant: boolean
+  readonly isRequired: boolean
   /** Its type may be a row. Otherwise `name.field` is a column of a table with the same name. */
-  readonly mayHaveFields?: boolean
+  readonly mayHaveFields: boolean
 }
 
 export interface PlReference {
@@ -24,25 +30,17 @@ export interface EmbeddedSql {
   /** An unsupported feature fails only the branch that uses it. */
   readonly parsed: ParsedStatement | SqlFailure
   readonly references: readonly PlReference[]
+  /** Set if the statement only selects this expression, and has no subquery. */
+  readonly expression: ExpressionSyntax | null
 }
 
-/** A type is that of a query's column or rows. So the type of a table takes the privilege to read it. */
 export type PlType =
   | { readonly kind: 'record' }
-  | { readonly kind: 'column' | 'row'; readonly query: EmbeddedSql }
-  /** Only the schema can tell whether the name is that of a table or of an enum. */
-  | {
-      readonly kind: 'named'
-      readonly name: QualifiedName
-      readonly row: EmbeddedSql
-      readonly column: EmbeddedSql
-    }
-
-export interface PlDeclaration {
-  readonly variable: PlVariable
-  readonly type: PlType
-  readonly initial: EmbeddedSql | null
-}
+  | { readonly kind: 'named'; readonly syntax: TypeSyntax }
+  /** variable%TYPE */
+  | { readonly kind: 'variable'; readonly source: PlReference }
+  /** table.column%TYPE, or table%ROWTYPE if `column` is null. */
+  | { readonly kind: 'relation'; readonly name: QualifiedName; readonly column: string | null }
 
 export type PlQuery =
   | { readonly kind: 'static'; readonly sql: EmbeddedSql }
@@ -54,72 +52,136 @@ export interface PlHandler {
   readonly body: readonly PlStatement[]
 }
 
-export interface PlBlock {
-  readonly kind: 'block'
-  readonly declarations: readonly PlDeclaration[]
+/** What EXIT and CONTINUE refer to. Labels are compared by identity, and each block and loop has one. */
+export interface PlLabel {
+  /** '' if none is written. */
+  readonly name: string
+  readonly isLoop: boolean
+}
+
+export interface PlBody {
+  readonly label: PlLabel
   readonly body: readonly PlStatement[]
-  readonly handlers: readonly PlHandler[]
-  /** The variables SQLSTATE and SQLERRM of the handlers. */
-  readonly sqlstate: PlVariable
-  readonly sqlerrm: PlVariable
 }
 
 export interface PlRaise {
   readonly kind: 'raise'
   readonly level: string
   /** The condition as written, and its SQLSTATE. */
-  readonly condition: readonly [name: string, state: string] | null
+  readonly condition: { readonly name: string; readonly states: readonly string[] } | null
   /** The message, split at its placeholders. */
   readonly parts: readonly string[] | null
   readonly args: readonly EmbeddedSql[]
-  readonly options: ReadonlyMap<string, EmbeddedSql>
+  readonly options: readonly (readonly [name: string, value: EmbeddedSql])[]
 }
 
-export type PlLoop = { readonly body: readonly PlStatement[] } & (
-  | { readonly kind: 'while'; readonly condition: EmbeddedSql | null }
-  | {
-      readonly kind: 'for range'
-      readonly variable: PlVariable
-      readonly from: EmbeddedSql
-      readonly to: EmbeddedSql
-    }
-  | { readonly kind: 'for rows'; readonly targets: readonly PlReference[]; readonly query: PlQuery }
-  | { readonly kind: 'foreach'; readonly target: PlReference; readonly array: EmbeddedSql }
-)
+export type PlFor = PlBody &
+  (
+    | {
+        readonly kind: 'for range'
+        readonly variable: PlVariable
+        readonly from: EmbeddedSql
+        readonly to: EmbeddedSql
+        readonly step: EmbeddedSql | null
+        readonly isReverse: boolean
+      }
+    | { readonly kind: 'for rows'; readonly targets: readonly PlReference[]; readonly query: PlQuery }
+    | {
+        readonly kind: 'foreach'
+        readonly targets: readonly PlReference[]
+        readonly slice: number
+        readonly array: EmbeddedSql
+      }
+  )
 
-export type PlAction =
-  | PlBlock
+export interface PlSql {
+  readonly kind: 'sql' | 'perform'
+  readonly query: PlQuery
+  readonly targets: readonly PlReference[]
+  readonly isStrict: boolean
+}
+
+/** The statements of a block with exception handlers. */
+export interface PlTry {
+  readonly kind: 'try'
+  readonly body: readonly PlStatement[]
+  readonly handlers: readonly PlHandler[]
+  readonly sqlstate: PlVariable
+  readonly sqlerrm: PlVariable
+}
+
+/** The interpreter evaluates `operand` before it performs the action. */
+export type PlAction = { readonly operand?: EmbeddedSql | null } & (
   | PlRaise
-  | PlLoop
-  | { readonly kind: 'null' | 'return' | 'raise again' }
-  | { readonly kind: 'exit' | 'continue'; readonly condition: EmbeddedSql | null }
-  | { readonly kind: 'assign'; readonly target: PlReference; readonly value: EmbeddedSql }
-  /** ELSE is a branch without a condition. */
-  | {
-      readonly kind: 'if'
-      readonly branches: readonly {
-        readonly condition: EmbeddedSql | null
-        readonly body: readonly PlStatement[]
-      }[]
-    }
-  | {
-      readonly kind: 'sql' | 'perform'
-      readonly query: PlQuery
-      readonly targets: readonly PlReference[]
-      readonly isStrict: boolean
-    }
+  | PlFor
+  | PlSql
+  | PlTry
+  | (PlBody & { readonly kind: 'block' | 'loop' })
+  | { readonly kind: 'null' | 'return' | 'return next' | 'raise again' | 'case not found' }
+  /** Without a type, the variable gets that of the operand. */
+  | { readonly kind: 'declare'; readonly variable: PlVariable; readonly type: PlType | null }
+  | { readonly kind: 'assign'; readonly target: PlReference }
+  /** `while` leaves its loop unless the operand is true. */
+  | { readonly kind: 'exit' | 'continue' | 'while'; readonly label: PlLabel }
+  | { readonly kind: 'if'; readonly body: readonly PlStatement[]; readonly otherwise: readonly PlStatement[] }
+  | { readonly kind: 'return query'; readonly query: PlQuery }
+  | { readonly kind: 'assert'; readonly condition: EmbeddedSql; readonly message: EmbeddedSql | null }
+  | { readonly kind: 'commit' | 'rollback'; readonly isChained: boolean }
   | {
       readonly kind: 'diagnostics'
-      readonly isStacked: boolean
       readonly items: readonly (readonly [target: PlReference, item: string])[]
     }
+)
 
-/** `line` counts from the start of the body. */
-export type PlStatement = PlAction & { readonly line: number }
+/** All statements have one shape, which keeps the interpreter's loop fast. */
+export interface PlStatement {
+  readonly kind: PlAction['kind']
+  readonly operand: EmbeddedSql | null
+  readonly action: PlAction
+  /** For the context of errors, such as 'line 3 at RAISE'. Lines count from the start of the body. */
+  readonly position: string
+}
+
+/** What the parser must know of a routine besides its body. */
+export interface PlHeader {
+  /** It is the label of the parameters. */
+  readonly name: string
+  readonly parameters: readonly { readonly name: string; readonly mayHaveFields: boolean }[]
+  /** What RETURN and RETURN NEXT return. Only a value and a trigger's row are written after them. */
+  readonly returns: 'value' | 'trigger' | 'outputs' | 'void'
+  readonly returnsSet: boolean
+  readonly isProcedure: boolean
+  readonly hasPolymorphicResult: boolean
+}
+
+export const TRIGGER_VARIABLES = [
+  'new',
+  'old',
+  'tg_name',
+  'tg_when',
+  'tg_level',
+  'tg_op',
+  'tg_relid',
+  'tg_relname',
+  'tg_table_name',
+  'tg_table_schema',
+  'tg_nargs',
+  'tg_argv',
+] as const
 
 export interface PlProgram {
-  /** The OUT parameters. */
-  readonly outputs: readonly PlDeclaration[]
+  readonly header: PlHeader
+  readonly parameters: readonly PlVariable[]
   readonly found: PlVariable
-  readonly block: PlStatement
+  /** $0, which has the type of a polymorphic result. */
+  readonly result: PlVariable | null
+  /** Those that the body names. */
+  readonly triggerVariables: readonly PlVariable[]
+  readonly slots: number
+  readonly body: readonly PlStatement[]
+  /** It has an SQL statement or a subquery. If not, only the routines among `calledNames` can use tables. */
+  readonly hasQueries: boolean
+  readonly calledNames: ReadonlySet<string>
+  /** The option print_strict_params, if the body sets it. */
+  readonly printsParameters: boolean | null
 }

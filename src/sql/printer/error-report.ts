@@ -18,6 +18,7 @@ export interface ErrorReport {
   readonly schema?: string | undefined
   readonly table?: string | undefined
   readonly column?: string | undefined
+  readonly datatype?: string | undefined
   readonly constraint?: string | undefined
   /** The function of PostgreSQL that raises the error, where drivers test for it. */
   readonly routine?: string | undefined

@@ -65,11 +65,11 @@ export interface PlainType extends DomainBase {
   readonly modifiers?: readonly number[]
 }
 
-/** A one-dimensional array, whose first index is 1. The vectors of the catalogs start at 0. */
+/** A one-dimensional array, whose first index is 1. The vectors of the catalogs and TG_ARGV start at 0. */
 export interface ArrayType extends DomainBase {
   readonly kind: 'array'
   readonly element: SqlType
-  readonly variant?: 'int2vector' | 'oidvector'
+  readonly variant?: 'int2vector' | 'oidvector' | 'zero-based'
 }
 
 /** It carries its labels, so that a value can be read and printed without the schema. */

@@ -77,13 +77,13 @@ export function arrayText(
   { element, variant }: ArrayType,
   print: PrintItem,
 ): string {
-  if (variant !== undefined) return items.join(' ')
+  if (variant !== undefined && variant !== 'zero-based') return items.join(' ')
   const body = joinItems(items, ',', (item) => {
     if (item === null) return 'NULL'
     const text = print(item, element)
     return QUOTED_ELEMENT.test(text) ? quoted(text, BACKSLASH) : text
   })
-  return `{${body}}`
+  return variant === undefined ? `{${body}}` : `[0:${items.length - 1}]={${body}}`
 }
 
 export function recordText(items: readonly Value[], { fields }: RowType, print: PrintItem): string {

@@ -139,11 +139,15 @@ export function declaredOid(type: SqlType): number {
 }
 
 /** The OID by which a client decodes a value. For a domain, it is that of the base type. */
+function isCatalogVector({ variant }: { readonly variant?: string }): boolean {
+  return variant === 'int2vector' || variant === 'oidvector'
+}
+
 export function oidOfType(given: SqlType): number {
   const type = asPostgresType(given)
   if (isComposite(type)) return type.named.oid
   if (type.kind === 'enum') return type.oid
-  if (type.kind !== 'array' || type.variant !== undefined) return must(builtinOf(type), 'built-in type').oid
+  if (type.kind !== 'array' || isCatalogVector(type)) return must(builtinOf(type), 'built-in type').oid
   const { element } = type
   if (isComposite(element)) return element.named.arrayOid
   return element.kind === 'enum' ? element.oid + 1 : must(builtinOf(element), 'element type').arrayOid
@@ -202,7 +206,7 @@ export function postgresTypeText(given: SqlType): string {
   if (identity !== undefined) return identity.name
   const type = asPostgresType(given)
   if (type.kind === 'enum') return type.name
-  if (type.kind === 'array' && type.variant === undefined) return `${postgresTypeText(type.element)}[]`
+  if (type.kind === 'array' && !isCatalogVector(type)) return `${postgresTypeText(type.element)}[]`
   const { sqlName } = must(builtinOf(type), 'built-in type')
   const modifiers = 'modifiers' in type ? (type.modifiers ?? []) : []
   if (modifiers.length === 0) return sqlName

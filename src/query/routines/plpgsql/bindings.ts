@@ -1,0 +1,87 @@
+/**
+ * Bindings (F5): the cache of what the expressions and type names of programs mean in one schema and environment, for
+ * one account role. All of them share a bound on their memory.
+ */
+
+import { isSameEnvironment } from '../../../sql/environment.ts'
+import type { Evaluate } from '../../../sql/expression/expression.ts'
+import type { EmbeddedSql, PlType } from '../../../sql/plpgsql/syntax.ts'
+import type { Definitions } from '../../../sql/schema/definition.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { StatementCall } from '../../call.ts'
+import type { GatewayContext } from '../../gateway-context.ts'
+import type { RoutineRun } from '../routine-run.ts'
+import type { Closure } from './closures.ts'
+
+const CACHE_BYTES = 16 * 1024 * 1024
+const VARIANTS_MAX = 32
+const ENTRY_BYTES = 1_024
+
+export type BindingScope = Pick<StatementCall, 'definitions' | 'environment' | 'actor'>
+
+let cache = new WeakMap<Definitions, Bindings[]>()
+let cachedBytes = 0
+
+export class Bindings {
+  readonly definitions: Definitions
+  readonly environment: BindingScope['environment']
+  readonly role: BindingScope['actor']['role']
+  /** An expression has a closure for each combination of types that its variables have had. */
+  readonly closures = new WeakMap<EmbeddedSql, Closure[]>()
+  readonly types = new WeakMap<PlType, SqlType>()
+  /** By source type, and then by target type. */
+  readonly casts = new WeakMap<SqlType, WeakMap<SqlType, Evaluate>>()
+
+  constructor({ definitions, environment, actor }: BindingScope) {
+    this.definitions = definitions
+    this.environment = environment
+    this.role = actor.role
+  }
+
+  /** Counts an entry that is being added. */
+  count(bytes = 0): void {
+    cachedBytes += ENTRY_BYTES + bytes
+  }
+}
+
+export function bindingsOf(scope: BindingScope): Bindings {
+  if (cachedBytes > CACHE_BYTES) {
+    cache = new WeakMap()
+    cachedBytes = 0
+  }
+  const variants = cache.get(scope.definitions) ?? []
+  for (const known of variants)
+    if (known.role === scope.actor.role && isSameEnvironment(known.environment, scope.environment))
+      return known
+  const bindings = new Bindings(scope)
+  bindings.count()
+  cache.set(scope.definitions, [bindings, ...variants.slice(0, VARIANTS_MAX - 1)])
+  return bindings
+}
+
+/** What one call evaluates with. A nested statement can change the schema and the settings, and so can others during a pause. */
+export class Surroundings {
+  readonly #run: RoutineRun
+  #context: GatewayContext | null = null
+  #bindings: Bindings | null = null
+
+  constructor(run: RoutineRun) {
+    this.#run = run
+  }
+
+  get context(): GatewayContext {
+    this.#context ??= this.#run.context
+    return this.#context
+  }
+
+  get bindings(): Bindings {
+    this.#bindings ??= bindingsOf(this.context.gateway as StatementCall)
+    return this.#bindings
+  }
+
+  /** Must be called before anything that can pause. */
+  forget(): void {
+    this.#context = null
+    this.#bindings = null
+  }
+}

@@ -1,0 +1,78 @@
+/** Closures (F5): expressions of PL/pgSQL that are evaluated without a statement, because they never have to wait. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { compile } from '../../../sql/expression/compile.ts'
+import type { Evaluate, Expression } from '../../../sql/expression/expression.ts'
+import { bind } from '../../../sql/expression-binder/bind.ts'
+import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
+import { hasSubquery, isVolatile } from '../../../sql/expression-binder/hoist.ts'
+import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
+import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
+import { emptyScope } from '../../../sql/expression-binder/scope.ts'
+import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
+import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
+import { isIdenticalType } from '../../../sql/types/compatibility.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
+import type { StatementCall } from '../../call.ts'
+
+export interface Closure {
+  /** The variables that the expression uses, and the types for which it was bound. */
+  readonly slots: readonly number[]
+  readonly types: SqlType[]
+  /** Null if the expression must run as a statement. */
+  readonly code: CompiledExpression | null
+}
+
+export interface CompiledExpression {
+  readonly evaluate: Evaluate
+  readonly type: SqlType
+  readonly literals: readonly Value[]
+  /** It may use the node's reserved ids. */
+  readonly isVolatile: boolean
+  readonly bytes: number
+}
+
+/** `types` are those of all variables. A closure adopts equal types, so that the next search finds it by identity. */
+export function findClosure(closures: readonly Closure[], types: readonly SqlType[]): Closure | undefined {
+  for (const closure of closures) {
+    const { slots, types: own } = closure
+    let at = 0
+    for (; at < slots.length; at++) {
+      const type = types[slots[at] as number] as SqlType
+      if (type === own[at]) continue
+      if (!isIdenticalType(type, own[at] as SqlType)) break
+      own[at] = type
+    }
+    if (at === slots.length) return closure
+  }
+  return undefined
+}
+
+/**
+ * `variables` stand for the statement's parameters. Returns null if the expression needs anything that only a statement
+ * has. That includes an error, which a statement confirms and redacts.
+ */
+export function compileExpression(
+  syntax: ExpressionSyntax,
+  { literals }: ParsedStatement,
+  variables: readonly Expression[],
+  authorize: () => StatementCall,
+): CompiledExpression | null {
+  try {
+    const { environment, definitions } = authorize()
+    const inputs = inputsOf(literals, [], undefined, environment, definitions)
+    const expression = resolveUnknown(bind(syntax, { ...emptyScope(inputs), variables, hasClock: true }))
+    if (hasSubquery(expression) || Object.keys(inputs.uses).length > 0) return null
+    return {
+      evaluate: compile(expression),
+      type: expression.type,
+      literals: inputs.values,
+      isVolatile: isVolatile(expression),
+      bytes: bytesOfBound(inputs) + inputs.meter.heldBytes,
+    }
+  } catch (error) {
+    if (error instanceof SqlFailure) return null
+    throw error
+  }
+}

@@ -1,0 +1,94 @@
+/** Conversions: the casts that assignments and RETURN make in PL/pgSQL, and the text form that RAISE prints. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { compile } from '../../../sql/expression/compile.ts'
+import type { Evaluate } from '../../../sql/expression/expression.ts'
+import { coerce, withObjectNames } from '../../../sql/expression-binder/coerce.ts'
+import { checkDomains } from '../../../sql/expression-binder/domain-check.ts'
+import { isIdenticalType } from '../../../sql/types/compatibility.ts'
+import { oidOfType, postgresTypeText, withNamesForOids } from '../../../sql/types/postgres/builtin-types.ts'
+import { canCast, isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
+import { postgresText } from '../../../sql/types/postgres/text-form.ts'
+import { hasDomain, type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
+import type { Surroundings } from './bindings.ts'
+
+/** Every method throws SqlFailure. */
+export class Conversions {
+  readonly #around: Surroundings
+
+  constructor(around: Surroundings) {
+    this.#around = around
+  }
+
+  /** As in PostgreSQL, a value goes through its text form where there is no assignment cast. */
+  convert(value: Value, from: SqlType, to: SqlType): Value {
+    if (isIdenticalType(from, to)) return value
+    if (value === null) return hasDomain(to) ? this.checkDomains(null, to) : null
+    if (to.kind === 'record' && from.kind === 'record')
+      return this.#convertRow(value as readonly Value[], from, to)
+    const cast = this.#castOf(from, to)
+    return cast === null ? this.convert(this.print(value, from), UNKNOWN, to) : this.#apply(cast, value)
+  }
+
+  checkDomains(value: Value, type: SqlType): Value {
+    checkDomains(value, type, this.#around.context)
+    return value
+  }
+
+  /** `value` must not be NULL. */
+  print(value: Value, type: SqlType): string {
+    const { timeZone, intervalStyle } = this.#around.bindings.environment
+    const named = withNamesForOids(type)
+    const shown =
+      named === type
+        ? value
+        : this.#apply(compile(withObjectNames({ kind: 'column', type, column: 0 }, -1)), value)
+    return postgresText(shown, named, timeZone, intervalStyle)
+  }
+
+  /** Fields are assigned by position, and missing ones are NULL. */
+  #convertRow(row: readonly Value[], from: RowType, to: RowType): Value {
+    if (isAnyRecord(to))
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'a record whose fields are not declared',
+        'add a column definition list',
+      ])
+    const fields = to.fields.map(({ type }, at) =>
+      this.convert(row[at] ?? null, from.fields[at]?.type ?? UNKNOWN, type),
+    )
+    return to.domain === undefined ? fields : this.checkDomains(fields, to)
+  }
+
+  #castOf(from: SqlType, to: SqlType): Evaluate | null {
+    const { bindings } = this.#around
+    const casts = bindings.casts.get(from) ?? new WeakMap<SqlType, Evaluate>()
+    let cast = casts.get(to)
+    if (cast !== undefined) return cast
+    if (from.kind !== 'unknown' && !canCast(from, to, 'assignment')) return null
+    cast = compile(coerce({ kind: 'column', type: from, column: 0 }, to, 'assignment', -1, bindings))
+    bindings.count()
+    bindings.casts.set(from, casts.set(to, cast))
+    return cast
+  }
+
+  #apply(cast: Evaluate, value: Value): Value {
+    const { context } = this.#around
+    context.beginRow()
+    return cast({ at: () => value }, { values: [], context })
+  }
+}
+
+/** Unlike an assignment, a returned row must have exactly the expected types. Throws SqlFailure. */
+export function checkRowStructure({ fields: given }: RowType, { fields }: RowType, message: string): void {
+  if (given === fields) return
+  for (const [at, { type }] of fields.entries()) {
+    const found = given[at]?.type ?? type
+    if (oidOfType(found) === oidOfType(type)) continue
+    const detail = `Returned type ${postgresTypeText(found)} does not match expected type ${postgresTypeText(type)} in column ${at + 1}.`
+    throw new SqlFailure('RETURNED_STRUCTURE', [message, detail])
+  }
+  if (given.length === fields.length) return
+  const detail = `Number of returned columns (${given.length}) does not match expected column count (${fields.length}).`
+  throw new SqlFailure('RETURNED_STRUCTURE', [message, detail])
+}

@@ -1,0 +1,63 @@
+/** The resolution of the types in the declarations of PL/pgSQL. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { lookUpType, namedType } from '../../../sql/expression-binder/named-type.ts'
+import type { QualifiedName } from '../../../sql/names/object-name.ts'
+import type { PlType } from '../../../sql/plpgsql/syntax.ts'
+import { isTable, type NamespaceMember } from '../../../sql/schema/definition.ts'
+import { lookUpRelation } from '../../../sql/schema/resolver.ts'
+import { definedType, rowIdentityIn } from '../../../sql/schema/user-types.ts'
+import { builtinNamed, missingType } from '../../../sql/types/postgres/type-names.ts'
+import type { RowType, SqlType } from '../../../sql/types/sql-type.ts'
+import type { TypeSyntax } from '../../../sql/types/type-syntax.ts'
+import { mayUseType } from '../../authorization.ts'
+import type { Bindings } from './bindings.ts'
+
+type SchemaType = Extract<PlType, { kind: 'named' | 'relation' }>
+
+/** Throws SqlFailure. */
+export function resolveDeclaredType(type: SchemaType, bindings: Bindings): SqlType {
+  let found = bindings.types.get(type)
+  if (found !== undefined) return found
+  found =
+    type.kind === 'named'
+      ? typeNamed(type.syntax, bindings)
+      : typeInRelation(type.name, type.column, bindings)
+  bindings.count()
+  bindings.types.set(type, found)
+  return found
+}
+
+function typeNamed(syntax: TypeSyntax, bindings: Bindings): SqlType {
+  if (builtinNamed(syntax) !== null) return namedType(syntax, bindings)
+  const owner = lookUpType(syntax, bindings)?.member
+  if (owner !== undefined && isHidden(owner, bindings)) throw missingType(syntax)
+  // A catalog has no named row type, but a variable can hold its rows.
+  const row =
+    owner === undefined && !syntax.isArray ? rowTypeNamed({ namespace: '', ...syntax }, bindings) : null
+  return row ?? namedType(syntax, bindings)
+}
+
+function typeInRelation(name: QualifiedName, column: string | null, bindings: Bindings): SqlType {
+  const row = rowTypeNamed(name, bindings)
+  if (row === null) throw new SqlFailure('UNKNOWN_ROW_SOURCE', [name.name])
+  if (column === null) return row
+  const field = row.fields.find((each) => each.name === column)
+  if (field === undefined) throw new SqlFailure('UNKNOWN_COLUMN', [`${name.name}.${column}`, ''])
+  return field.type
+}
+
+function rowTypeNamed(name: QualifiedName, bindings: Bindings): RowType | null {
+  const { definitions, environment } = bindings
+  const member = lookUpRelation(bindings, name) ?? lookUpType(name, bindings)?.member
+  if (member?.kind === 'composite') return definedType(member, definitions) as RowType
+  if (member === undefined || !(isTable(member) || member.kind === 'view') || isHidden(member, bindings))
+    return null
+  const row = definedType(member, definitions) as RowType
+  return rowIdentityIn(environment, member) === undefined ? { kind: 'record', fields: row.fields } : row
+}
+
+/** Q12: the name of a hidden table must fail like an unknown one. */
+function isHidden(member: NamespaceMember, { role, definitions }: Bindings): boolean {
+  return !mayUseType(role, definitions, member)
+}

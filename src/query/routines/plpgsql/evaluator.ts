@@ -1,0 +1,184 @@
+/** Evaluator: runs the expressions and SQL statements of one call of a PL/pgSQL routine with its variables. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { Expression } from '../../../sql/expression/expression.ts'
+import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
+import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
+import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
+import { SYNTAX_BYTES } from '../../../sql/plpgsql/programs.ts'
+import type { EmbeddedSql, PlProgram, PlQuery } from '../../../sql/plpgsql/syntax.ts'
+import { BOOLEAN, type RowType, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import { contentBytesOf, shortened, type Value } from '../../../sql/types/value.ts'
+import { parseMessage } from '../../parse-message.ts'
+import { type InnerResult, type Routine, type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
+import { Surroundings } from './bindings.ts'
+import { type Closure, compileExpression, findClosure } from './closures.ts'
+import { Conversions } from './conversions.ts'
+import { MEMORY_OWNER, Variables } from './variables.ts'
+
+/** One trigger function can serve many tables, whose rows differ in type. */
+const CLOSURES_MAX = 128
+const NO_CLOSURES: readonly Closure[] = []
+const NOTHING: InnerResult = { columns: null, rows: [], count: 0, bytes: 0 }
+
+export interface PlResult extends InnerResult {
+  readonly parameters: readonly TypedValue[]
+}
+
+export class Evaluator {
+  readonly run: RoutineRun
+  readonly program: PlProgram
+  readonly around: Surroundings
+  readonly conversions: Conversions
+  readonly variables: Variables
+  /** The type of the value that was evaluated last. */
+  type: SqlType = UNKNOWN
+  rowCount = 0
+  /** The text of the SQL statement that is running or has failed; otherwise ''. */
+  statementText = ''
+
+  constructor(run: RoutineRun, program: PlProgram) {
+    this.run = run
+    this.program = program
+    this.around = new Surroundings(run)
+    this.conversions = new Conversions(this.around)
+    this.variables = new Variables(program.slots, run.memory, this.conversions)
+    this.setFound(false)
+  }
+
+  setFound(value: boolean): void {
+    this.variables.declare(this.program.found, BOOLEAN, value)
+  }
+
+  /** Returns undefined, and has evaluated nothing, if the expression needs a statement. */
+  compute(sql: EmbeddedSql): Value | undefined {
+    const { expression } = sql
+    if (expression === null) return undefined
+    const { variables, around } = this
+    const known = findClosure(around.bindings.closures.get(sql) ?? NO_CLOSURES, variables.types)
+    const { code } = known ?? this.#compile(sql, expression)
+    if (code === null || (code.isVolatile && !this.run.reads.ids.isPrepared)) return undefined
+    const { context } = around
+    context.beginRow()
+    this.type = code.type
+    return code.evaluate(variables, { values: code.literals, context })
+  }
+
+  #compile(sql: EmbeddedSql, syntax: ExpressionSyntax): Closure {
+    const { variables } = this
+    const { bindings } = this.around
+    const { references } = sql
+    const parsed = sql.parsed as ParsedStatement
+    const columns = references.map(
+      (reference): Expression => ({ kind: 'column', ...variables.columnOf(reference) }),
+    )
+    const code = compileExpression(syntax, parsed, columns, () => this.run.callOf({ ...parsed, values: [] }))
+    const slots = [...new Set(references.map(({ variable }) => variable.slot))]
+    const closure = { slots, types: slots.map((slot) => variables.types[slot] as SqlType), code }
+    bindings.count(code?.bytes)
+    bindings.closures.set(sql, [closure, ...(bindings.closures.get(sql) ?? []).slice(0, CLOSURES_MAX - 1)])
+    return closure
+  }
+
+  *value(sql: EmbeddedSql): Routine<Value> {
+    if (this.run.isDue()) yield* this.pause()
+    const computed = this.compute(sql)
+    if (computed !== undefined) return computed
+    const { columns, rows, count } = yield* this.#static(sql, 1, false)
+    const column = columns?.length === 1 ? columns[0] : undefined
+    if (column === undefined)
+      throw new SqlFailure('ROUTINE_SYNTAX', [`query returned ${columns?.length} columns`])
+    if (count > 1) throw new SqlFailure('SEVERAL_VALUES')
+    this.type = column.type
+    return rows[0]?.[0] ?? null
+  }
+
+  pause(): Routine {
+    this.around.forget()
+    return this.run.pause()
+  }
+
+  /** `what` names the value in the error for NULL. */
+  *required(sql: EmbeddedSql, type: SqlType, what: string): Routine<Value> {
+    const value = yield* this.value(sql)
+    if (value === null) throw new SqlFailure('NULL_IN_ROUTINE', [what])
+    return this.conversions.convert(value, this.type, type)
+  }
+
+  /** Whether the value that was evaluated last is true. */
+  holds(value: Value): boolean {
+    return typeof value === 'boolean' ? value : this.conversions.convert(value, this.type, BOOLEAN) === true
+  }
+
+  /** Keeps the first `limit` rows, whose memory the caller must count. */
+  query(query: PlQuery, limit: number): Routine<PlResult> {
+    return query.kind === 'static' ? this.#static(query.sql, limit, true) : this.#dynamic(query, limit)
+  }
+
+  *#dynamic(query: Extract<PlQuery, { kind: 'dynamic' }>, limit: number): Routine<PlResult> {
+    const { memory } = this.run
+    let held = 0
+    const hold = (bytes: number): void => {
+      memory.take(bytes, MEMORY_OWNER)
+      held += bytes
+    }
+    try {
+      const text = (yield* this.required(query.text, TEXT, 'query string argument of EXECUTE')) as string
+      const statements = parseMessage(text)
+      hold(SYNTAX_BYTES * text.length)
+      const parameters: TypedValue[] = []
+      for (const expression of query.using) {
+        const value = yield* this.value(expression)
+        hold(VALUE_BYTES + contentBytesOf(value))
+        parameters.push({ type: this.type, value })
+      }
+      let result = { ...NOTHING, parameters } as PlResult
+      for (const parsed of statements) result = yield* this.#execute(parsed, parameters, limit, true)
+      return result
+    } finally {
+      memory.take(-held, MEMORY_OWNER)
+    }
+  }
+
+  #static({ parsed, references }: EmbeddedSql, limit: number, isShown: boolean): Routine<PlResult> {
+    if (parsed instanceof SqlFailure) throw parsed
+    return this.#execute(
+      parsed,
+      references.map((reference) => this.variables.get(reference)),
+      limit,
+      isShown,
+    )
+  }
+
+  *#execute(
+    parsed: ParsedStatement,
+    values: readonly TypedValue[],
+    limit: number,
+    isShown: boolean,
+  ): Routine<PlResult> {
+    const { statement, text, literals, parameters } = parsed
+    if (parameters > values.length) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
+    this.around.forget()
+    if (isShown) this.statementText = shortened(text)
+    const { columns, rows, count, bytes } = yield* this.run.execute(
+      { statement, text, literals, parameters, values },
+      limit,
+    )
+    this.statementText = ''
+    return { columns, rows, count, bytes, parameters: values }
+  }
+}
+
+const rowTypes = new WeakMap<object, RowType>()
+
+/** `what` needs the rows. A cached plan always gives the same object, so closures recognize it. Throws SqlFailure. */
+export function rowTypeOf({ columns }: InnerResult, what: string): RowType {
+  if (columns === null)
+    throw new SqlFailure('ROUTINE_SYNTAX', [`${what} used with a command that cannot return data`])
+  let row = rowTypes.get(columns)
+  if (row === undefined) {
+    row = { kind: 'record', fields: columns.map(({ name, type }) => ({ name, type })) }
+    rowTypes.set(columns, row)
+  }
+  return row
+}

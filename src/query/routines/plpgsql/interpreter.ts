@@ -1,0 +1,321 @@
+/**
+ * PL/pgSQL interpreter (F5): the control flow of one call. It keeps its own stack of branches and loops, so a statement
+ * that does not wait costs no generator. Only a block with exception handlers, which is a savepoint, recurses.
+ */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { isCaught, STACKED_ITEMS } from '../../../sql/plpgsql/conditions.ts'
+import type { PlAction, PlFor, PlLabel, PlStatement, PlTry, PlType } from '../../../sql/plpgsql/syntax.ts'
+import { type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
+import type { RunningCall } from '../../runtime/run-control.ts'
+import { bytesOfReport, type Routine, RoutineError } from '../routine-run.ts'
+import { resolveDeclaredType } from './declared-types.ts'
+import type { Evaluator } from './evaluator.ts'
+import { type Iterations, iterationsOf } from './loops.ts'
+import { checkAssertion, raise } from './messages.ts'
+import type { RoutineResult } from './results.ts'
+import { runSql } from './sql-statement.ts'
+import { ANY_RECORD, MEMORY_OWNER } from './variables.ts'
+
+type ActionOf<Kind extends PlAction['kind']> = PlAction & { readonly kind: Kind }
+
+/** A statement that leaves the lists around it. */
+type Jump = ActionOf<'exit' | 'continue' | 'while' | 'return'>
+
+const BIGINT: SqlType = { kind: 'bigint' }
+
+/** A list of statements that is being executed. */
+class OpenList {
+  readonly outer: OpenList | null
+  readonly body: readonly PlStatement[]
+  /** The statement that it belongs to. */
+  readonly position: string
+  readonly label: PlLabel | null
+  readonly iterations: Iterations | null
+  /** The indexes of the next statement and of the next iteration. */
+  next: number
+  iteration = 0
+
+  constructor(
+    outer: OpenList | null,
+    body: readonly PlStatement[],
+    position: string,
+    label: PlLabel | null = null,
+    iterations: Iterations | null = null,
+  ) {
+    this.outer = outer
+    this.body = body
+    this.position = position
+    this.label = label
+    this.iterations = iterations
+    this.next = iterations === null ? 0 : body.length
+  }
+
+  /** Starts the next iteration, if there is one. */
+  repeats(): boolean {
+    const { label, iterations } = this
+    if (label?.isLoop !== true || (iterations !== null && this.iteration >= iterations.count)) return false
+    iterations?.assign(this.iteration++)
+    this.next = 0
+    return true
+  }
+}
+
+export class Interpreter implements RunningCall {
+  readonly #evaluator: Evaluator
+  readonly #result: RoutineResult
+  readonly #name: () => string
+  /** The innermost list. */
+  #list: OpenList | null = null
+  #position = ''
+  #returned: Value | undefined
+  /** The error whose handler is running. */
+  #handled: RoutineError | null = null
+
+  /** `name` is for the context of errors. */
+  constructor(evaluator: Evaluator, result: RoutineResult, name: () => string) {
+    this.#evaluator = evaluator
+    this.#result = result
+    this.#name = name
+  }
+
+  get context(): string {
+    const { statementText } = this.#evaluator
+    const own = `PL/pgSQL function ${this.#name()} ${this.#position}`.trimEnd()
+    return statementText === '' ? own : `SQL statement "${statementText}"\n${own}`
+  }
+
+  get code(): object {
+    return this.#evaluator.program
+  }
+
+  *call(): Routine<Value> {
+    const evaluator = this.#evaluator
+    const { run, program } = evaluator
+    run.callStack.push(this)
+    try {
+      yield* this.#execute(program.body)
+      // The last expression may have called pg_sleep().
+      if (run.isDue()) yield* evaluator.pause()
+      this.#position =
+        this.#returned === undefined ? '' : "while casting return value to function's return type"
+      return this.#result.end(this.#returned)
+    } catch (thrown) {
+      throw this.#errorOf(thrown)
+    } finally {
+      run.callStack.pop()
+    }
+  }
+
+  /** Returns the jump that leaves `body`, if there is one. */
+  *#execute(body: readonly PlStatement[]): Routine<Jump | null> {
+    const evaluator = this.#evaluator
+    const { run } = evaluator
+    const base = this.#list
+    this.#open(body)
+    try {
+      while (this.#list !== base) {
+        if (run.isDue()) yield* evaluator.pause()
+        const statement = this.#nextStatement()
+        if (statement === undefined) continue
+        const { operand } = statement
+        let value = operand === null ? null : evaluator.compute(operand)
+        if (value === undefined) value = operand && (yield* evaluator.value(operand))
+        let jump = this.#perform(statement, value)
+        if (jump === undefined) jump = (yield* this.#performWaiting(statement.action)) ?? null
+        if (jump !== null && !this.#follows(jump, base)) return jump
+      }
+      return null
+    } catch (thrown) {
+      while (this.#list !== base) this.#drop()
+      throw this.#errorOf(thrown)
+    }
+  }
+
+  #nextStatement(): PlStatement | undefined {
+    const list = this.#list as OpenList
+    const { body } = list
+    if (list.next >= body.length) {
+      this.#position = list.position
+      if (!list.repeats()) return void this.#close()
+    }
+    const statement = body[list.next++]
+    if (statement !== undefined) this.#position = statement.position
+    return statement
+  }
+
+  /** Returns undefined if the statement may have to wait. `value` is that of its operand. */
+  #perform({ kind, operand, action }: PlStatement, value: Value): Jump | null | undefined {
+    const evaluator = this.#evaluator
+    switch (kind) {
+      case 'assign':
+        evaluator.variables.set((action as ActionOf<'assign'>).target, evaluator.type, value)
+        return null
+      case 'if': {
+        const { body, otherwise } = action as ActionOf<'if'>
+        const branch = evaluator.holds(value) ? body : otherwise
+        if (branch.length > 0) this.#open(branch)
+        return null
+      }
+      case 'while':
+        return evaluator.holds(value) ? null : (action as Jump)
+      case 'exit':
+      case 'continue':
+        return operand === null || evaluator.holds(value) ? (action as Jump) : null
+      case 'return':
+        this.#returned = value
+        return action as Jump
+      case 'declare':
+        this.#declare(action as ActionOf<'declare'>, operand === null ? UNKNOWN : evaluator.type, value)
+        return null
+      case 'block':
+      case 'loop': {
+        const { body, label } = action as ActionOf<'block'>
+        this.#open(body, label)
+        return null
+      }
+      case 'return next':
+        this.#result.addNext(value)
+        return null
+      case 'diagnostics':
+        this.#getDiagnostics(action as ActionOf<'diagnostics'>)
+        return null
+      case 'null':
+        return null
+      case 'raise again':
+        throw this.#handledError('RAISE without parameters')
+      case 'case not found':
+        throw new SqlFailure('CASE_NOT_FOUND')
+      default:
+        return undefined
+    }
+  }
+
+  #performWaiting(action: PlAction): Routine<Jump | null> | Routine {
+    const evaluator = this.#evaluator
+    switch (action.kind) {
+      case 'sql':
+      case 'perform':
+        return runSql(evaluator, action)
+      case 'raise':
+        return raise(evaluator, action)
+      case 'assert':
+        return checkAssertion(evaluator, action)
+      case 'return query':
+        return this.#result.addQuery(action.query)
+      case 'commit':
+      case 'rollback':
+        evaluator.around.forget()
+        return evaluator.run.endTransaction(action.kind, action.isChained)
+      case 'try':
+        return this.#try(action)
+      default:
+        return this.#openLoop(action as PlFor)
+    }
+  }
+
+  *#openLoop(loop: PlFor): Routine {
+    const iterations = yield* iterationsOf(this.#evaluator, loop)
+    this.#evaluator.run.memory.take(iterations.bytes, MEMORY_OWNER)
+    this.#open(loop.body, loop.label, iterations)
+  }
+
+  #open(
+    body: readonly PlStatement[],
+    label: PlLabel | null = null,
+    iterations: Iterations | null = null,
+  ): void {
+    this.#list = new OpenList(this.#list, body, this.#position, label, iterations)
+  }
+
+  #close(): void {
+    const { iterations } = this.#list as OpenList
+    if (iterations !== null) this.#evaluator.setFound(iterations.count > 0)
+    this.#drop()
+  }
+
+  #drop(): void {
+    const { outer, iterations } = this.#list as OpenList
+    if (iterations !== null) this.#evaluator.run.memory.take(-iterations.bytes, MEMORY_OWNER)
+    this.#list = outer
+  }
+
+  /** Closes the lists up to the jump's target. Returns false if that is not above `base`. */
+  #follows(jump: Jump, base: OpenList | null): boolean {
+    while (this.#list !== base) {
+      const list = this.#list as OpenList
+      const isTarget = jump.kind !== 'return' && list.label === jump.label
+      if (isTarget && jump.kind === 'continue') list.next = list.body.length
+      else this.#close()
+      if (isTarget) return true
+    }
+    return false
+  }
+
+  #declare({ variable, type }: ActionOf<'declare'>, from: SqlType, value: Value): void {
+    const { variables } = this.#evaluator
+    variables.declare(variable, type === null ? from : this.#typeOf(type), null)
+    variables.set({ variable, field: null }, from, value)
+  }
+
+  #typeOf(type: PlType): SqlType {
+    const { variables, around } = this.#evaluator
+    if (type.kind === 'record') return ANY_RECORD
+    return type.kind === 'variable'
+      ? variables.declaredType(type.source)
+      : resolveDeclaredType(type, around.bindings)
+  }
+
+  /** If the statements fail, their changes are undone and their locks released. Variables keep their values. */
+  *#try({ body, handlers, sqlstate, sqlerrm }: PlTry): Routine<Jump | null> {
+    const { run, variables, around } = this.#evaluator
+    const outcome = yield* run.inSavepoint(this.#execute(body))
+    if (!(outcome instanceof RoutineError)) return outcome
+    around.forget()
+    const { code, message } = outcome.report
+    const handler = handlers.find(({ states }) => states.some((state) => isCaught(state, code)))
+    if (handler === undefined) throw outcome
+    variables.declare(sqlstate, TEXT, code)
+    variables.declare(sqlerrm, TEXT, message)
+    const bytes = bytesOfReport(outcome.report)
+    const outer = this.#handled
+    run.memory.take(bytes, MEMORY_OWNER)
+    this.#handled = outcome
+    try {
+      return yield* this.#execute(handler.body)
+    } finally {
+      this.#handled = outer
+      run.memory.take(-bytes, MEMORY_OWNER)
+    }
+  }
+
+  #getDiagnostics({ items }: ActionOf<'diagnostics'>): void {
+    const { run, variables, rowCount } = this.#evaluator
+    for (const [target, item] of items) {
+      const field = STACKED_ITEMS.get(item)
+      if (item === 'row_count') variables.set(target, BIGINT, rowCount)
+      else if (field === undefined)
+        variables.set(
+          target,
+          TEXT,
+          run.callStack
+            .map(({ context }) => context)
+            .reverse()
+            .join('\n'),
+        )
+      else variables.set(target, TEXT, `${this.#handledError('GET STACKED DIAGNOSTICS').report[field] ?? ''}`)
+    }
+  }
+
+  #handledError(what: string): RoutineError {
+    if (this.#handled === null) throw new SqlFailure('OUTSIDE_HANDLER', [what])
+    return this.#handled
+  }
+
+  #errorOf(thrown: unknown): RoutineError {
+    const error = this.#evaluator.run.errorOf(thrown, this.context)
+    this.#evaluator.statementText = ''
+    return error
+  }
+}

@@ -1,0 +1,112 @@
+/** The language plpgsql (F5): gives a program its parameters and trigger variables, and starts the interpreter. */
+
+import { routineLabel } from '../../../sql/ddl/routine-names.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
+import { ProgramFailure, parseProgram } from '../../../sql/plpgsql/parse-program.ts'
+import { INLINE_HEADER, programOf, SYNTAX_BYTES } from '../../../sql/plpgsql/programs.ts'
+import type { PlProgram, PlVariable, TRIGGER_VARIABLES } from '../../../sql/plpgsql/syntax.ts'
+import { schemaName } from '../../../sql/schema/namespace-names.ts'
+import { isInput, isOutput } from '../../../sql/schema/routines.ts'
+import { type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
+import type { Routine, RoutineRun } from '../routine-run.ts'
+import { Evaluator } from './evaluator.ts'
+import { Interpreter } from './interpreter.ts'
+import { outputTypes, RoutineResult } from './results.ts'
+import { MEMORY_OWNER } from './variables.ts'
+
+export function runPlpgsql(
+  run: RoutineRun,
+  { definition, argumentTypes, resultType }: ResolvedRoutine,
+  args: readonly Value[],
+  trigger?: TriggerData,
+): Routine<Value> {
+  const { name, body, parameters, isProcedure } = definition
+  // The cache may drop the program while it runs. The calls of a recursion share it.
+  const program = parsedFor(run, name, () => programOf(definition))
+  if (!run.callStack.some((call) => call.code === program))
+    run.memory.take(SYNTAX_BYTES * body.length, MEMORY_OWNER)
+  const evaluator = new Evaluator(run, program)
+  const { variables } = evaluator
+  const types = outputTypes(resultType, parameters.filter(isOutput).length, isProcedure)
+  const outputs: PlVariable[] = []
+  let input = 0
+  for (const [at, parameter] of parameters.entries()) {
+    const variable = program.parameters[at] as PlVariable
+    if (isInput(parameter))
+      variables.declare(variable, argumentTypes[input] as SqlType, args[input++] as Value)
+    else variables.declare(variable, types[outputs.length] as SqlType, null)
+    if (isOutput(parameter)) outputs.push(variable)
+  }
+  if (program.result !== null) variables.declare(program.result, resultType, null)
+  if (program.header.returns === 'trigger') {
+    if (trigger === undefined)
+      throw new SqlFailure('NOT_SUPPORTED', ['calling a trigger function outside a trigger', ''])
+    for (const variable of program.triggerVariables)
+      variables.declare(variable, ...triggerValue(variable, trigger, run))
+  }
+  const result = new RoutineResult(evaluator, resultType, outputs)
+  return new Interpreter(evaluator, result, () =>
+    routineLabel(run.executor.resolution.definitions, definition),
+  ).call()
+}
+
+/** Runs the body of DO. */
+export function runInlineBlock(run: RoutineRun, body: string): Routine<Value> {
+  const { name } = INLINE_HEADER
+  run.memory.take(SYNTAX_BYTES * body.length, MEMORY_OWNER)
+  const evaluator = new Evaluator(
+    run,
+    parsedFor(run, name, () => parseProgram(body, INLINE_HEADER)),
+  )
+  return new Interpreter(evaluator, new RoutineResult(evaluator, UNKNOWN, []), () => name).call()
+}
+
+function parsedFor(run: RoutineRun, name: string, parse: () => PlProgram): PlProgram {
+  try {
+    return parse()
+  } catch (error) {
+    throw error instanceof ProgramFailure
+      ? run.errorOf(error, `compilation of PL/pgSQL function "${name}" near line ${error.line}`)
+      : error
+  }
+}
+
+const NAME: SqlType = { kind: 'text', variant: 'name' }
+const OID: SqlType = { kind: 'oid' }
+const INT: SqlType = { kind: 'int' }
+const ARGUMENTS: SqlType = { kind: 'array', element: TEXT, variant: 'zero-based' }
+
+function triggerValue(
+  { name }: PlVariable,
+  trigger: TriggerData,
+  run: RoutineRun,
+): [type: SqlType, value: Value] {
+  const { table, rowType, args } = trigger
+  switch (name as (typeof TRIGGER_VARIABLES)[number]) {
+    case 'new':
+      return [rowType, trigger.newRow]
+    case 'old':
+      return [rowType, trigger.oldRow]
+    case 'tg_name':
+      return [NAME, trigger.name]
+    case 'tg_when':
+      return [TEXT, trigger.timing]
+    case 'tg_level':
+      return [TEXT, trigger.level]
+    case 'tg_op':
+      return [TEXT, trigger.operation]
+    case 'tg_relid':
+      return [OID, table.oid ?? null]
+    case 'tg_relname':
+    case 'tg_table_name':
+      return [NAME, table.name]
+    case 'tg_table_schema':
+      return [NAME, schemaName(run.executor.resolution.definitions, table.namespace)]
+    case 'tg_nargs':
+      return [INT, args.length]
+    case 'tg_argv':
+      return [ARGUMENTS, args.length === 0 ? null : args]
+  }
+}

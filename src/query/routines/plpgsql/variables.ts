@@ -1,0 +1,151 @@
+/** Variables: the values and types in one call of a PL/pgSQL routine, and their memory. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { detached } from '../../../sql/expression/compile.ts'
+import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
+import type { PlReference, PlVariable } from '../../../sql/plpgsql/syntax.ts'
+import { isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
+import { type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import { contentBytesOf, ELEMENT_EXTENT, isList, type Tuple, type Value } from '../../../sql/types/value.ts'
+import type { QueryMemory } from '../../runtime/query-memory.ts'
+import { VALUE_BYTES } from '../routine-run.ts'
+import type { Conversions } from './conversions.ts'
+
+export const MEMORY_OWNER = 'The PL/pgSQL block'
+/** The type `record`, which a variable keeps only until it is given a row. */
+export const ANY_RECORD: RowType = { kind: 'record', fields: [] }
+
+/** More than a program can have variables, because each takes a token. */
+const FIELD_FACTOR = 2 ** 18
+
+/** A closure reads a variable as a column. Every method throws SqlFailure. */
+export class Variables implements Tuple {
+  /** The current type in each slot. */
+  readonly types: SqlType[] = []
+  readonly #declared: SqlType[] = []
+  readonly #values: Value[] = []
+  /** The memory of each value's contents. */
+  readonly #bytes: number[] = []
+  readonly #memory: QueryMemory
+  readonly #conversions: Conversions
+
+  constructor(slots: number, memory: QueryMemory, conversions: Conversions) {
+    this.#memory = memory
+    this.#conversions = conversions
+    memory.take(VALUE_BYTES * slots, MEMORY_OWNER)
+    for (let slot = 0; slot < slots; slot++) {
+      this.types.push(UNKNOWN)
+      this.#declared.push(UNKNOWN)
+      this.#values.push(null)
+      this.#bytes.push(0)
+    }
+  }
+
+  at(column: number): Value {
+    if (column < FIELD_FACTOR) return this.#values[column] as Value
+    const row = this.#values[column % FIELD_FACTOR] as readonly Value[] | null
+    return row?.[Math.floor(column / FIELD_FACTOR) - 1] ?? null
+  }
+
+  /** It is valid while the variable keeps its type. */
+  columnOf({ variable, field }: PlReference): { readonly column: number; readonly type: SqlType } {
+    const { slot } = variable
+    const type = this.types[slot] as SqlType
+    if (field === null) return { column: slot, type }
+    const index = this.#indexOf(variable, field)
+    return {
+      column: slot + FIELD_FACTOR * (index + 1),
+      type: (type as RowType).fields[index]?.type as SqlType,
+    }
+  }
+
+  get(reference: PlReference): TypedValue {
+    const { column, type } = this.columnOf(reference)
+    return { type, value: this.at(column) }
+  }
+
+  declaredType(reference: PlReference): SqlType {
+    return reference.field === null
+      ? (this.#declared[reference.variable.slot] as SqlType)
+      : this.columnOf(reference).type
+  }
+
+  /** Gives a variable its type, and a value that has that type already. */
+  declare({ slot }: PlVariable, type: SqlType, value: Value): void {
+    this.#declared[slot] = type
+    this.#put(slot, type, value, contentBytesOf(value))
+  }
+
+  set({ variable, field }: PlReference, from: SqlType, given: Value): void {
+    if (field !== null) return this.#setField(variable, field, from, given)
+    const { slot } = variable
+    const declared = this.#declared[slot] as SqlType
+    const type = keepsType(from, declared) ? from : declared
+    const value = this.#conversions.convert(given, from, type)
+    if (value === null && variable.isRequired) throw new SqlFailure('VARIABLE_NOT_NULL', [variable.name])
+    this.#store(slot, type, value)
+  }
+
+  /** Assigns a row to one variable with fields, or its columns to the targets. Missing values are NULL. */
+  setRow(targets: readonly PlReference[], type: RowType, row: readonly Value[] | undefined): void {
+    const { fields } = type
+    const first = targets[0] as PlReference
+    if (targets.length === 1 && first.field === null && this.declaredType(first).kind === 'record')
+      return this.set(first, type, row ?? fields.map(() => null))
+    for (const [at, target] of targets.entries())
+      this.set(target, fields[at]?.type ?? UNKNOWN, row?.[at] ?? null)
+  }
+
+  #setField(variable: PlVariable, field: string, from: SqlType, given: Value): void {
+    const { slot } = variable
+    const index = this.#indexOf(variable, field)
+    const type = this.types[slot] as RowType
+    const value = this.#conversions.convert(given, from, type.fields[index]?.type as SqlType)
+    const row = ((this.#values[slot] as readonly Value[] | null) ?? type.fields.map(() => null)).with(
+      index,
+      value,
+    )
+    if (type.domain !== undefined) this.#conversions.checkDomains(row, type)
+    this.#store(slot, type, row)
+  }
+
+  #indexOf({ slot, name }: PlVariable, field: string): number {
+    const type = this.types[slot] as SqlType
+    if (type.kind !== 'record') throw new SqlFailure('UNKNOWN_SOURCE', [name])
+    if (isAnyRecord(type)) throw new SqlFailure('UNASSIGNED_RECORD', [name])
+    const index = type.fields.findIndex((each) => each.name === field)
+    if (index === -1) throw new SqlFailure('UNKNOWN_RECORD_FIELD', [name, field])
+    return index
+  }
+
+  /** A value may be a part of a larger one, which it would keep in memory. So whatever is new gets copied. */
+  #store(slot: number, type: SqlType, value: Value): void {
+    if (typeof value === 'number') return this.#put(slot, type, value, 0)
+    const before = this.#values[slot] as Value
+    if (!isList(value) || !isList(before) || value.length < before.length)
+      return this.#put(slot, type, detached(value), contentBytesOf(value))
+    let bytes = (this.#bytes[slot] as number) + ELEMENT_EXTENT * (value.length - before.length)
+    const items = value.map((item, at) => {
+      const old = before[at] ?? null
+      if (Object.is(item, old)) return old
+      bytes += contentBytesOf(item) - contentBytesOf(old)
+      return detached(item)
+    })
+    this.#put(slot, type, items, bytes)
+  }
+
+  #put(slot: number, type: SqlType, value: Value, bytes: number): void {
+    const growth = bytes - (this.#bytes[slot] as number)
+    if (growth !== 0) this.#memory.take(growth, MEMORY_OWNER)
+    this.#bytes[slot] = bytes
+    this.types[slot] = type
+    this.#values[slot] = value
+  }
+}
+
+/** The fields of a `record` and the lower bound of TG_ARGV belong to the value, but only a type can carry them. */
+function keepsType(from: SqlType, declared: SqlType): boolean {
+  if (declared.kind === 'record') return from.kind === 'record' && isAnyRecord(declared)
+  if (declared.kind !== 'array' || from.kind !== 'array') return false
+  return from.variant === 'zero-based' && declared.element.kind === 'text'
+}

@@ -1,0 +1,133 @@
+/** Grammar of the declarations and assignments of PL/pgSQL. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { quoteName } from '../functions/quotes.ts'
+import { parseCollation, parseType } from '../parser/types.ts'
+import { builtinNamed } from '../types/postgres/type-names.ts'
+import { asElementAssignment } from './embedded-sql.ts'
+import { checkAssignable, invalidProgram, type ProgramReader, statementAt } from './program-reader.ts'
+import type { PlAction, PlStatement, PlType, PlVariable } from './syntax.ts'
+
+export const CURSOR_HINT = 'use FOR … IN query LOOP'
+
+/** The declarations before BEGIN, as the first statements of their block. */
+export function parseDeclarations(reader: ProgramReader): PlStatement[] {
+  const statements: PlStatement[] = []
+  if (!reader.is('declare')) return statements
+  while (!reader.is('begin')) {
+    if (reader.take('declare')) continue
+    const position = `line ${reader.line} during statement block local variable initialization`
+    const name = reader.anyName('a variable name').text
+    if (reader.takeAll('alias for')) {
+      const path = reader.path()
+      const source = reader.findReference(path)
+      if (source?.field !== null) throw new SqlFailure('UNKNOWN_VARIABLE', [path.join('.')])
+      reader.addName(name, source.variable)
+    } else statements.push(statementAt(position, parseDeclaration(reader, name)))
+    reader.expect(';')
+  }
+  return statements
+}
+
+function parseDeclaration(reader: ProgramReader, name: string): PlAction {
+  const isConstant = reader.take('constant')
+  if (['cursor', 'scroll', 'no', 'refcursor'].includes(reader.word))
+    reader.unsupported('a cursor in PL/pgSQL', CURSOR_HINT)
+  const type = parseVariableType(reader)
+  if (reader.is('collate')) parseCollation(reader)
+  const isRequired = reader.takeAll('not null')
+  const operand =
+    reader.take(':=') || reader.take('=') || reader.take('default') ? reader.valueUntil(';') : null
+  if (isRequired && operand === null) throw new SqlFailure('VARIABLE_NEEDS_DEFAULT', [name])
+  const variable = reader.declare(name, { isConstant, isRequired, mayHaveFields: mayHaveFields(type) })
+  return { kind: 'declare', variable, type, operand }
+}
+
+function parseVariableType(reader: ProgramReader): PlType {
+  const { at } = reader
+  const path = reader.path()
+  const isRow = reader.takeAll('% rowtype')
+  if (!isRow && !reader.takeAll('% type')) {
+    reader.moveTo(at)
+    const syntax = parseType(reader)
+    return syntax.name === 'record' && !syntax.isArray ? { kind: 'record' } : { kind: 'named', syntax }
+  }
+  const source = isRow ? null : reader.findReference(path)
+  if (source !== null) return { kind: 'variable', source }
+  const column = isRow ? null : (path.pop() as string)
+  const name = path.pop()
+  if (name === undefined) throw invalidProgram(`invalid type name "${column}%TYPE"`)
+  return { kind: 'relation', name: { namespace: path.pop() ?? '', name, at }, column }
+}
+
+function mayHaveFields(type: PlType): boolean {
+  if (type.kind === 'named') return !type.syntax.isArray && builtinNamed(type.syntax) === null
+  if (type.kind === 'variable') return type.source.variable.mayHaveFields
+  return type.kind === 'record' || type.column === null
+}
+
+/** A field, or the texts within consecutive brackets. */
+type Selector = string | readonly string[]
+
+const SELECTORS_MAX = 32
+
+export function parseAssignment(reader: ProgramReader): PlAction[] {
+  const { at } = reader
+  const path = reader.path()
+  const [variable, fields = []] = reader.findVariable(path) ?? []
+  checkAssignable(variable, path)
+  const text = reader.between(at, reader.at - 1 - 2 * fields.length)
+  const selectors: Selector[] = [...fields]
+  while (reader.is('[')) {
+    const subscripts: string[] = []
+    for (; reader.take('['); reader.expect(']')) subscripts.push(reader.textUntil(']'))
+    selectors.push(subscripts)
+    while (reader.take('.')) selectors.push(reader.anyName('a field name').text)
+  }
+  if (selectors.length > SELECTORS_MAX) throw new SqlFailure('TOO_DEEP', [`${SELECTORS_MAX}`])
+  reader.expectOne([':=', '='])
+  return assignmentOf(reader, variable, text, selectors, reader.textUntil(';'))
+}
+
+/** `text` names the variable. A part of a part is changed in a hidden variable, which is then assigned back. */
+function assignmentOf(
+  reader: ProgramReader,
+  variable: PlVariable,
+  text: string,
+  [first, ...rest]: readonly Selector[],
+  value: string,
+): PlAction[] {
+  if (first === undefined || rest.length === 0) {
+    const target = { variable, field: typeof first === 'string' ? first : null }
+    const operand =
+      typeof first === 'object'
+        ? reader.embed(`SELECT ${partText(text, first)}, ${value}`, asElementAssignment)
+        : reader.embed(`SELECT ${value}`)
+    return [{ kind: 'assign', target, operand }]
+  }
+  const actions: PlAction[] = []
+  const keep = (expression: string): PlVariable => {
+    const hidden = reader.declareHidden()
+    actions.push({
+      kind: 'declare',
+      variable: hidden,
+      type: null,
+      operand: reader.embed(`SELECT ${expression}`),
+    })
+    return hidden
+  }
+  // A subscript is used twice, but must be evaluated once.
+  const selector = typeof first === 'string' ? first : first.map((subscript) => keep(subscript).name)
+  const part = keep(partText(text, selector))
+  return [
+    ...actions,
+    ...assignmentOf(reader, part, part.name, rest, value),
+    ...assignmentOf(reader, variable, text, [selector], part.name),
+  ]
+}
+
+function partText(whole: string, selector: Selector): string {
+  return typeof selector === 'string'
+    ? `(${whole}).${quoteName(selector)}`
+    : `(${whole})[${selector.join('][')}]`
+}

@@ -1,0 +1,214 @@
+/**
+ * ProgramReader: the state that the grammar of PL/pgSQL shares. It resolves variables and labels. As in PostgreSQL, it
+ * only finds where an expression or SQL statement ends, and leaves that text to the SQL parser.
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { PARAMETER, QUOTED_NAME, SqlTokens, WORD } from '../parser/lexer.ts'
+import { parse } from '../parser/parse.ts'
+import type { ExpressionSyntax, VariableConflict } from '../parser/query-syntax.ts'
+import { grammar } from '../parser/statements.ts'
+import type { ParsedStatement } from '../parser/syntax.ts'
+import { TokenReader } from '../parser/token-reader.ts'
+import { walkSyntax } from '../parser/walk.ts'
+import { onlyExpressionOf, type ResolveVariable, replaceVariables } from './embedded-sql.ts'
+import type {
+  EmbeddedSql,
+  PlAction,
+  PlHeader,
+  PlLabel,
+  PlReference,
+  PlStatement,
+  PlVariable,
+} from './syntax.ts'
+
+interface VariableScope {
+  readonly label: PlLabel
+  readonly variables: Map<string, PlVariable>
+}
+
+export function invalidProgram(message: string): SqlFailure {
+  return new SqlFailure('ROUTINE_SYNTAX', [message])
+}
+
+export function statementAt(position: string, action: PlAction): PlStatement {
+  return { kind: action.kind, operand: action.operand ?? null, action, position }
+}
+
+function tokensOf(text: string): SqlTokens {
+  const tokens = new SqlTokens()
+  tokens.read(text, 'postgres')
+  return tokens
+}
+
+export class ProgramReader extends TokenReader {
+  readonly header: PlHeader
+  conflict: VariableConflict = 'error'
+  slots = 0
+  nesting = 0
+  hasQueries = false
+  readonly calledNames = new Set<string>()
+  readonly usedVariables = new Set<PlVariable>()
+  readonly #scopes: VariableScope[] = []
+  /** The line of the text at `#lineOffset`. */
+  #line = 1
+  #lineOffset = 0
+
+  constructor(body: string, header: PlHeader) {
+    super(tokensOf(body), grammar, 'postgres')
+    this.header = header
+  }
+
+  get line(): number {
+    const { tokens, at } = this
+    for (; this.#lineOffset < (tokens.starts[at] as number); this.#lineOffset++)
+      if (tokens.text[this.#lineOffset] === '\n') this.#line++
+    return this.#line
+  }
+
+  inScope<T>(label: PlLabel, read: () => T): T {
+    this.#scopes.push({ label, variables: new Map() })
+    const found = read()
+    this.#scopes.pop()
+    return found
+  }
+
+  /** Without a name, it is that of the innermost loop. */
+  findLabel(name: string): PlLabel | undefined {
+    return this.#scopes.findLast(({ label }) => (name === '' ? label.isLoop : label.name === name))?.label
+  }
+
+  declare(name: string, traits: Partial<PlVariable> = {}): PlVariable {
+    const variable = {
+      name,
+      slot: this.slots++,
+      isConstant: false,
+      isRequired: false,
+      mayHaveFields: false,
+      ...traits,
+    }
+    this.addName(name, variable)
+    return variable
+  }
+
+  /** A variable for an intermediate result. Its name needs no quotes. */
+  declareHidden(): PlVariable {
+    return this.declare(`__hidden_${this.slots}__`, { mayHaveFields: true })
+  }
+
+  addName(name: string, variable: PlVariable): void {
+    const { variables } = this.#scopes.at(-1) as VariableScope
+    // FOUND hides a parameter of that name.
+    if (variables.has(name) && this.#scopes.length > 1)
+      throw invalidProgram(`duplicate declaration of "${name}"`)
+    variables.set(name, variable)
+  }
+
+  /** The variable that a dotted name starts with, after an optional label, and the rest of the name. */
+  findVariable(path: readonly string[]): readonly [variable: PlVariable, fields: readonly string[]] | null {
+    for (let depth = this.#scopes.length - 1; depth >= 0; depth--) {
+      const { label, variables } = this.#scopes[depth] as VariableScope
+      for (const index of label.name === path[0] ? [0, 1] : [0]) {
+        const variable = variables.get(path[index] as string)
+        if (variable === undefined || (path.length > index + 1 && !variable.mayHaveFields)) continue
+        this.usedVariables.add(variable)
+        return [variable, path.slice(index + 1)]
+      }
+    }
+    return null
+  }
+
+  /** Null unless the whole name is that of a variable or of one of its fields. */
+  findReference(path: readonly string[]): PlReference | null {
+    const [variable, fields = []] = this.findVariable(path) ?? []
+    return variable === undefined || fields.length > 1 ? null : { variable, field: fields[0] ?? null }
+  }
+
+  isPathNext(): boolean {
+    return this.kind === WORD || this.kind === QUOTED_NAME || this.kind === PARAMETER
+  }
+
+  /** a.b.c, where a may be `$1`. */
+  path(): string[] {
+    if (!this.isPathNext()) this.fail('a variable is expected')
+    const path = [this.text(this.at)]
+    this.advance()
+    while (this.take('.')) path.push(this.anyName().text)
+    return path
+  }
+
+  target(): PlReference {
+    const path = this.path()
+    const target = this.findReference(path)
+    checkAssignable(target?.variable, path)
+    return target as PlReference
+  }
+
+  targets(): PlReference[] {
+    const targets = [this.target()]
+    while (this.take(',')) targets.push(this.target())
+    return targets
+  }
+
+  /** The text up to the first of `ends` that is outside parentheses. It is not empty. */
+  textUntil(...ends: string[]): string {
+    const { at } = this
+    for (let depth = 0; depth > 0 || !this.#isOneOf(ends); this.advance()) {
+      if (this.isEnd()) this.fail(`${depth > 0 ? ')' : ends[0]?.toUpperCase()} is expected`)
+      if (this.is('(') || this.is('[')) depth++
+      if (this.is(')') || this.is(']')) depth--
+    }
+    if (this.at === at) this.fail()
+    return this.between(at, this.at - 1)
+  }
+
+  #isOneOf(ends: readonly string[]): boolean {
+    // The SQL lexer has no token for the two dots between the bounds of a loop.
+    if (ends.includes('..') && this.tokens.text.startsWith('..', this.tokens.starts[this.at])) return true
+    return ends.includes(this.word) && (this.kind !== WORD || this.peek(-1) !== '.')
+  }
+
+  valueUntil(...ends: string[]): EmbeddedSql {
+    return this.embed(`SELECT ${this.textUntil(...ends)}`)
+  }
+
+  embed(text: string, rewrite = (parsed: ParsedStatement) => parsed): EmbeddedSql {
+    const references: PlReference[] = []
+    const numbers = new Map<string, number>()
+    const resolve: ResolveVariable = (path, isRow) => {
+      const found = this.findReference(isRow ? [...path, '*'] : path)
+      if (found === null) return null
+      const reference = isRow ? { ...found, field: null } : found
+      const key = `${reference.variable.slot} ${reference.field ?? ''}`
+      const number = numbers.get(key) ?? references.push(reference)
+      numbers.set(key, number)
+      return number
+    }
+    try {
+      const parsed = rewrite(
+        replaceVariables(parse(text, 'postgres')[0] as ParsedStatement, resolve, this.conflict),
+      )
+      const expression = onlyExpressionOf(parsed)
+      if (expression === null) this.hasQueries = true
+      else this.#noteCalls(expression)
+      return { parsed, references, expression }
+    } catch (error) {
+      // PostgreSQL finds any other error only when it runs the statement.
+      if (!(error instanceof SqlFailure) || error.form.state === '42601') throw error
+      return { parsed: error, references: [], expression: null }
+    }
+  }
+
+  #noteCalls(expression: ExpressionSyntax): void {
+    walkSyntax(expression, null, (node) => {
+      const part = node as ExpressionSyntax
+      if (part.kind === 'call') this.calledNames.add(part.name)
+      return null
+    })
+  }
+}
+
+export function checkAssignable(variable: PlVariable | undefined, path: readonly string[]): asserts variable {
+  if (variable === undefined) throw invalidProgram(`"${path.join('.')}" is not a known variable`)
+  if (variable.isConstant) throw new SqlFailure('CONSTANT_ASSIGNED', [variable.name])
+}

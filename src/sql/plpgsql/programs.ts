@@ -1,0 +1,70 @@
+/** Program cache (F5): the parsed bodies of stored routines. A program lives at most as long as its definition. */
+
+import type { RoutineDefinition } from '../schema/objects.ts'
+import { isPolymorphic, PSEUDO_TYPES } from '../schema/routine-signature.ts'
+import { isOutput } from '../schema/routines.ts'
+import { typeOfOid } from '../types/postgres/builtin-types.ts'
+import { parseProgram } from './parse-program.ts'
+import type { EmbeddedSql, PlHeader, PlProgram } from './syntax.ts'
+
+/** The memory of a syntax tree for each character of its text. */
+export const SYNTAX_BYTES = 48
+const CACHE_BYTES = 32 * 1024 * 1024
+const PROGRAM_BYTES = 2_048
+
+export const INLINE_HEADER: PlHeader = {
+  name: 'inline_code_block',
+  parameters: [],
+  returns: 'void',
+  returnsSet: false,
+  isProcedure: false,
+  hasPolymorphicResult: false,
+}
+
+let programs = new WeakMap<RoutineDefinition, PlProgram>()
+let cachedBytes = 0
+
+/** Throws SqlFailure. */
+export function programOf(routine: RoutineDefinition): PlProgram {
+  let program = programs.get(routine)
+  if (program !== undefined) return program
+  program = parseProgram(routine.body, headerOf(routine))
+  const bytes = PROGRAM_BYTES + SYNTAX_BYTES * routine.body.length
+  if (cachedBytes + bytes > CACHE_BYTES) {
+    programs = new WeakMap()
+    cachedBytes = 0
+  }
+  cachedBytes += bytes
+  programs.set(routine, program)
+  return program
+}
+
+function headerOf({ name, parameters, typeOid, returnsSet, isProcedure }: RoutineDefinition): PlHeader {
+  const plain =
+    typeOid === PSEUDO_TYPES.trigger ? 'trigger' : typeOfOid(typeOid)?.kind === 'void' ? 'void' : 'value'
+  return {
+    name,
+    parameters: parameters.map((parameter) => ({
+      name: parameter.name,
+      mayHaveFields: (typeOfOid(parameter.typeOid)?.kind ?? 'record') === 'record',
+    })),
+    returns: parameters.some(isOutput) ? 'outputs' : plain,
+    returnsSet,
+    isProcedure,
+    hasPolymorphicResult: isPolymorphic(typeOid),
+  }
+}
+
+/** F9: the field c and the expression e, if the body of a trigger function is just `NEW.c := e; RETURN NEW`. */
+export function timestampAssignment({
+  body,
+  triggerVariables,
+}: PlProgram): { readonly column: string; readonly value: EmbeddedSql } | null {
+  const [first, second] = body
+  if (body.length !== 2 || first?.action.kind !== 'assign' || second?.kind !== 'return') return null
+  const row = triggerVariables.find(({ name }) => name === 'new')
+  const { variable, field } = first.action.target
+  const returned = second.operand?.expression?.kind === 'parameter' ? second.operand.references[0] : undefined
+  if (variable !== row || field === null || returned?.variable !== row || returned.field !== null) return null
+  return first.operand?.expression ? { column: field, value: first.operand } : null
+}
