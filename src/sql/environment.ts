@@ -22,6 +22,8 @@ export interface SqlEnvironment {
   /** The session's TimeZone setting. */
   readonly timeZone: string
   readonly intervalStyle: IntervalStyle
+  /** Within a SECURITY DEFINER routine, current_user may differ from session_user. */
+  readonly hasOtherUser?: true
   /** Within a view: the zone of its creator, in which its literals are read. */
   readonly literalZone?: string
   /** Within a view: what it uses. Newer objects on the search path do not hide these. */
@@ -48,6 +50,7 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.clusterVersion === b.clusterVersion &&
       a.database === b.database &&
       a.temporaryRoutines === b.temporaryRoutines &&
+      a.hasOtherUser === b.hasOtherUser &&
       a.timeZone === b.timeZone &&
       a.intervalStyle === b.intervalStyle &&
       a.searchPath.length === b.searchPath.length &&

@@ -92,7 +92,7 @@ function csvField(text: string | null): string {
 
 /** Formats an error with its source line and a caret under the position. */
 function describeError(error: SqlApiError, chunk: SqlChunk): string {
-  const { code, message, hint, line, column } = error
+  const { code, message, hint, context, line, column } = error
   const lines = [`ERROR ${code}: ${visibleText(message)}`]
   const source = line === undefined ? undefined : chunk.text.split(/\r\n|\r|\n/)[line - 1]
   if (line !== undefined && column !== undefined && source !== undefined) {
@@ -101,6 +101,7 @@ function describeError(error: SqlApiError, chunk: SqlChunk): string {
     lines.push(`${head}${before}${after}`, `${' '.repeat(head.length + textWidth(before))}^`)
   }
   if (hint !== undefined) lines.push(`HINT: ${visibleText(hint)}`)
+  for (const routine of context?.split('\n') ?? []) lines.push(`CONTEXT: ${visibleText(routine)}`)
   const outcome = outcomeOf(error, chunk.text)
   if (outcome !== 'none') lines.push(`OUTCOME: ${OUTCOME_TEXTS[outcome]}`)
   return lines.join('\n')

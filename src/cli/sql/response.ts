@@ -23,6 +23,7 @@ export interface SqlApiError {
   readonly code: string
   readonly message: string
   readonly hint?: string
+  readonly context?: string
   readonly sqlstate?: string
   /** Read it with causeOf(), because older nodes leave it out. */
   readonly cause?: { readonly number: number; readonly feature?: string | undefined }

@@ -1,7 +1,9 @@
 /**
  * A SQL session of the command line: one request at a time, its timeouts, and the namespace that USE has chosen. A
- * statement has no idempotency key, so it fails over only if it was never sent. Cancelling also ends it on the node.
+ * statement fails over only if it was never sent. Cancelling also ends it on the node.
  */
+import { randomUUID } from 'node:crypto'
+import { needsKey } from '../../client/sql/query.ts'
 import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
 import { readJson } from '../../lib/exact-json.ts'
@@ -90,9 +92,10 @@ export class SqlSession {
     return transaction !== null
   }
 
-  async #askAlone(sql: string, isOpening: boolean): Promise<SessionResponse> {
-    const response = await this.#send(SQL_PATH, this.#bodyOf(sql, isOpening ? 'new' : undefined))
-    const answer = this.#answerIn(response, sql)
+  async #askAlone(sql: string, isOpening: boolean, key?: string): Promise<SessionResponse> {
+    const response = await this.#send(SQL_PATH, this.#bodyOf(sql, isOpening ? 'new' : undefined), 0, key)
+    const answer = this.#answerIn(response, sql, key !== undefined)
+    if (key === undefined && needsKey(answer.error)) return this.#askAlone(sql, isOpening, randomUUID())
     const server = this.#pool.failover.current
     if (answer.transaction) {
       this.transaction = new ShellTransaction(answer.transaction.id, server, this.#language, (text, id) => {
@@ -200,7 +203,7 @@ export class SqlSession {
     this.#pool.close()
   }
 
-  #answerIn({ text, status }: TextResponse, sql: string): SqlApiResponse {
+  #answerIn({ text, status }: TextResponse, sql: string, isWrite = false): SqlApiResponse {
     try {
       const answer = readJson(text) as unknown as SqlApiResponse
       if (Array.isArray(answer.results)) return answer
@@ -209,17 +212,17 @@ export class SqlSession {
     }
     const problem = `${this.host} returned status ${status} without a SQL response. Is it Kvorum's HTTP port?`
     // A proxy may have passed the request on.
-    if (outcomeOf(null, sql) === 'none') throw new CliError(exitCodes.failed, problem)
+    if (!isWrite && outcomeOf(null, sql) === 'none') throw new CliError(exitCodes.failed, problem)
     throw new CliError(exitCodes.unknownOutcome, `${problem} The request may or may not have been applied`)
   }
 
   /** Tries each node once, until one accepts the connection. */
-  #send(path: string, body?: string, waitMs = 0): Promise<TextResponse> {
+  #send(path: string, body?: string, waitMs = 0, key?: string): Promise<TextResponse> {
     const failures = new Failures()
     let first: KvorumError | undefined
     return this.#pool.failover.send<TextResponse>(failures, {
       kind: 'risky',
-      attempt: (server) => this.#attempt(server, path, body, waitMs),
+      attempt: (server) => this.#attempt(server, path, body, waitMs, key),
       beforeRetry: (failure) => {
         first ??= failure
         if (failures.count < this.#pool.failover.all.length) return
@@ -233,10 +236,11 @@ export class SqlSession {
     path: string,
     body?: string,
     waitMs = 0,
+    key?: string,
   ): Promise<TextResponse | KvorumError> {
     const { answerMs, silenceMs } = this.timeouts
     const startMs = performance.now()
-    const exchange = this.#start(server, path, body)
+    const exchange = this.#start(server, path, body, key)
     const expire = (ms: number): void => exchange.abort(this.#timeoutError(ms, exchange.isSent))
     if (answerMs > 0) exchange.after(answerMs + waitMs, () => expire(answerMs))
     if (silenceMs > 0) exchange.afterIdle(silenceMs + waitMs, () => expire(silenceMs))
@@ -252,9 +256,10 @@ export class SqlSession {
     return retryableFailure(server, reason, false)
   }
 
-  #start(server: SqlServer, path: string, body?: string): HttpExchange {
+  #start(server: SqlServer, path: string, body?: string, key?: string): HttpExchange {
+    const headers = key === undefined ? {} : { 'idempotency-key': key }
     const authorization = this.authorization || server.authorization
-    const exchange = this.#pool.start({ ...server, authorization }, path, { body })
+    const exchange = this.#pool.start({ ...server, authorization }, path, { body, headers })
     this.#running = exchange
     const { connectMs } = this.timeouts
     if (connectMs > 0) {

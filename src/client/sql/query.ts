@@ -34,6 +34,7 @@ export interface ResultJson {
 /** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
 const TYPE_MISMATCH = '42804'
+const WRITE_NEEDS_KEY = 2181
 const CHANGED = /^(Inserted|Updated|Deleted) /
 /** Matches a single read-only statement: there is no semicolon, except at the end. */
 const ONLY_READS = /^[\s(]*(select|with|values|table|show|describe|check)\b[^;]*(;\s*)?$/i
@@ -48,6 +49,11 @@ const UNKNOWN_FIELD =
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
   return ONLY_READS.test(text) && !WRITES_AFTER_WITH.test(text)
+}
+
+/** Whether a request that seemed only to read has failed, without effect, because one of its functions writes. */
+export function needsKey(error: { readonly cause?: unknown } | null | undefined): boolean {
+  return (error?.cause as { readonly number?: unknown } | undefined)?.number === WRITE_NEEDS_KEY
 }
 
 export async function query<Row>(link: Link, given: Query, options: QueryOptions): Promise<Rows<Row>> {
@@ -141,8 +147,12 @@ async function send(
   options: QueryOptions,
 ): Promise<readonly ResultJson[]> {
   const request = requestOf(members, kind, options)
-  return (await link.ask<{ results: readonly ResultJson[] }>(request, options).catch(explainOlderNode))
-    .results
+  try {
+    return (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results
+  } catch (error) {
+    const isWrite = kind === 'read' && error instanceof KvorumError && needsKey(error.details)
+    return isWrite ? send(link, members, 'once', options) : explainOlderNode(error)
+  }
 }
 
 /** `members` are the JSON members of the body that hold the statements. */

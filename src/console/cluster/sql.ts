@@ -1,4 +1,5 @@
 /** SQL for the console: returns the result of every statement, and every cell at full precision. */
+import { needsKey } from '../../client/sql/query.ts'
 import { KvorumError } from '../../client/link/error.ts'
 import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts'
 import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
@@ -41,16 +42,17 @@ export async function runSql(
   sql: string,
   { signal, dialect, database, params }: SqlSettings = {},
 ): Promise<ConsoleSqlResponse> {
-  const kind = onlyReads(sql) ? 'read' : 'once'
   const request = {
     path: '/v1/api/sql',
     body: JSON.stringify({ sql, params, ...contextOf({ dialect, database }) }),
-    kind,
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
   } as const
-  const ask = (): Promise<AnswerJson> => linkTo().ask<AnswerJson>(request, { signal })
-  const { took, results } = await (kind === 'read' ? ask() : trackChange(ask))
+  const ask = (kind: 'read' | 'once'): Promise<AnswerJson> => linkTo().ask<AnswerJson>({ ...request, kind }, { signal })
+  const write = (): Promise<AnswerJson> => trackChange(() => ask('once'))
+  const writeIfAsked = (error: unknown): Promise<AnswerJson> =>
+    error instanceof KvorumError && needsKey(error.details) ? write() : Promise.reject(error)
+  const { took, results } = await (onlyReads(sql) ? ask('read').catch(writeIfAsked) : write())
   return {
     tookMs: Number(writeJson(took)),
     hasPlan: statementsOf(sql).some(([keyword]) => keyword === 'explain'),

@@ -3,6 +3,7 @@
  * messages. The next step starts only when the client has taken the results of the last.
  */
 
+import { RoutineCommits } from './routine-commits.ts'
 import { actorOf } from '../../api/actor.ts'
 import {
   clusterError,
@@ -83,6 +84,7 @@ export class ConnectionRun implements StatementRun {
   #ahead: Lookahead | null = null
   /** The route of the next statement has asked for the transaction. */
   #opensTransaction = false
+  #commits: RoutineCommits | null = null
   #workMs = 0
 
   constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
@@ -94,6 +96,7 @@ export class ConnectionRun implements StatementRun {
   }
 
   get hasUnresolvedWrite(): boolean {
+    if (this.#commits?.isCommitting) return true
     // A write that waits for a lock has not been applied.
     return this.#isChange && !this.#isEnded && this.#control.onCancel === null
   }
@@ -193,7 +196,7 @@ export class ConnectionRun implements StatementRun {
     const { session, block } = this.#state
     // A statement that may have changes or locks to undo must stop before its transaction is rolled back.
     const mayUndo = session.transaction !== null || session.holder !== null || this.#control.hasCalledRoutine
-    if (this.#running > 0 && mayUndo) return
+    if (this.#running > 0 && (mayUndo || this.#commits !== null)) return
     // The error may wait for long, and the memory of an evicted run is no longer counted.
     if (this.#running === 0) this.#statements.length = 0
     if (!this.#output.isFull) this.#finish()
@@ -284,6 +287,7 @@ export class ConnectionRun implements StatementRun {
       throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
     if (!isInBlock && statement.kind === 'set parameter') this.#warnIfLocal(statement.changes[0])
     if (spec.transaction !== 'ignored' && !this.#group(parsed, isInBlock)) return
+    if (spec.changes === 'nested' && !isInBlock) this.#commits = new RoutineCommits(state)
     if (spec.isConnectionAction) this.#perform(parsed, isInBlock)
     else this.#run([parsed], 1)
   }
@@ -467,6 +471,7 @@ export class ConnectionRun implements StatementRun {
     this.#control.output = isStreamed ? this.#output : null
     this.#revision = actorOf(options.principal)?.revision
     const executor = this.#state.executor(this.#control, this.#openSink)
+    executor.endTransaction = this.#commits?.end ?? null
     executor.execute(statements, (outcome) => this.#onOutcome(outcome, executor.workMs))
   }
 
@@ -490,6 +495,7 @@ export class ConnectionRun implements StatementRun {
     this.#running = 0
     this.#at += count
     this.#workMs += workMs
+    this.#error = this.#commits?.fatal ?? this.#error
     if (this.#isEnded || this.#error !== null) return this.#steps.next()
     if (outcome.kind === 'error' && outcome.needsTransaction) {
       this.#at = first

@@ -177,9 +177,11 @@ export class ConnectionState {
   commit(control: RunControl, done: (error: ErrorReport | null) => void): void {
     this.listener.beforeCommit()
     this.executor(control).execute([COMMIT], (outcome) => {
-      if (this.isClosed) return
+      // A routine must always run to its end, which releases its memory.
+      if (this.isClosed && control.outer === null) return
       const error = outcome.kind === 'error' ? outcome.error : null
-      this.block.end(error === null)
+      if (control.outer === null) this.block.end(error === null)
+      else this.block.endInRoutine(error === null)
       done(error && reportOfWrite(reportOf(error), effectOfError(error)))
     })
   }

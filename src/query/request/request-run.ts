@@ -39,11 +39,13 @@ import { StatementExecutor } from '../statements/executor.ts'
 import { needsTransaction, needsWriteSet } from '../statements/grouping.ts'
 import { Lookahead } from '../statements/lookahead.ts'
 import type { StatementServices } from '../statements/services.ts'
-import { endsTransaction, isRefusedIn } from '../statements/table.ts'
+import { endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import { RequestTransaction } from './request-transaction.ts'
 import { StepRecord } from './step-record.ts'
 
 export type AnswerCallback = (answer: SqlRunResult) => void
+
+const UNDEFINED_FUNCTION = '42883'
 
 export class RequestRun {
   readonly #host: QueryHost
@@ -158,7 +160,7 @@ export class RequestRun {
     this.#executor.beginStep(step, record)
     if (record === null) return this.#execute(this.#finish)
     this.#changesSchema ??= this.#statements.some(
-      (parsed) => isSchemaChange(parsed) || parsed.statement.kind === 'do',
+      (parsed) => isSchemaChange(parsed) || specOf(parsed.statement).changes === 'nested',
     )
     record.begin(this.#changesSchema, (earlier) => {
       if (earlier !== null) this.#finish(earlier)
@@ -171,9 +173,13 @@ export class RequestRun {
     const executor = this.#executor
     if (needsWriteSet(this.#host, executor.step)) return this.#runOnWriteSet(done)
     executor.runStep((outcome) => {
-      if (outcome.kind !== 'error' || !outcome.needsTransaction) return done(outcome)
-      const { idempotency } = this.#request
-      if (this.#idempotency === idempotency || !this.#mayHideChanges()) return this.#runOnWriteSet(done)
+      if (outcome.kind !== 'error') return done(outcome)
+      const { idempotency, dialect } = this.#request
+      const { error, needsTransaction: needsOne } = outcome
+      // The function may have been dropped since an earlier copy of the request called it.
+      const isMissing = dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
+      const needsKey = this.#idempotency !== idempotency && (needsOne ? this.#mayHideChanges() : isMissing)
+      if (!needsKey) return needsOne ? this.#runOnWriteSet(done) : done(outcome)
       // The request seemed only to read, but it notifies or calls a routine. The step starts again with the key.
       this.#idempotency = idempotency
       executor.endStep()
@@ -195,7 +201,7 @@ export class RequestRun {
     const { step } = this.#executor
     if (step.at(-1)?.statement.kind === 'rollback') return false
     return (
-      step.some(({ statement }) => statement.kind === 'notify') ||
+      step.some(({ statement }) => statement.kind === 'notify' || (statement.kind === 'explain' && statement.isAnalyze)) ||
       new Lookahead(this.#executor).mayUse(step, 'notifications', 'volatileRoutines', 'triggers')
     )
   }
@@ -299,9 +305,11 @@ function usesKey(parsed: ParsedStatement): boolean {
   )
 }
 
-/** F3: clients send a lone query, or a batch of queries, again after a failure even if it has no key. */
+/** F3: clients send a request that seems only to read again after a failure, even if it has no key. */
 function looksLikeRead({ batch }: SqlRequest, statements: readonly ParsedStatement[]): boolean {
-  if (batch === undefined && statements.length > 1) return false
-  const own = batch === undefined ? statements : statements.slice(1, -1)
-  return own.every((parsed) => parsed.statement.kind === 'select' && !hasUncountedWrites(parsed))
+  return (batch === undefined ? statements : statements.slice(1, -1)).every((parsed) => {
+    const { statement } = parsed
+    if (statement.kind === 'explain') return !statement.isAnalyze
+    return /^(select$|show|describe|use )/.test(statement.kind) && !hasUncountedWrites(parsed)
+  })
 }

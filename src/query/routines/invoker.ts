@@ -47,6 +47,8 @@ export class RoutineInvoker implements RoutineAccess {
     const shared = executor.routine?.snapshot ?? (isVolatile ? null : executor.snapshot)
     const own = isVolatile || shared !== null ? null : new SharedSnapshot()
     const frame = this.#frameOf(routine, trigger, own ?? shared)
+    // The arguments of CALL have been evaluated, and the procedure may run for hours.
+    if (isProcedure) executor.snapshot?.release()
     let outcome = undefined as Value | RoutineError | undefined
     let paused: PausedQuery | null = null
     const end = (result: Value | RoutineError): void => {

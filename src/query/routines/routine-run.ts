@@ -262,7 +262,7 @@ export class RoutineRun {
     }
     yield* this.pause()
     const report = yield* awaited<ErrorReport | null>(this, (done) =>
-      endTransaction(kind === 'commit', isChained, done),
+      endTransaction(this.executor.control.nested(), kind === 'commit', isChained, done),
     )
     this.#context = null
     if (report !== null)
@@ -291,7 +291,7 @@ export class RoutineRun {
       return { add }
     }
     const { kind } = statement.statement
-    const mayCommit = kind === 'do' && this.executor.endTransaction !== null
+    const mayCommit = (kind === 'do' || kind === 'call') && this.executor.endTransaction !== null
     const [result] = yield* this.#nested(open, (nested, done) => {
       if (mayCommit) nested.endTransaction = this.executor.endTransaction
       nested.execute([statement], done)

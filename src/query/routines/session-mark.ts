@@ -3,10 +3,13 @@
  * returns to it, so its routines seem to have run once. The write set is restored by whoever runs the statement.
  */
 
-import type { SqlFailure } from '../../sql/errors/failure.ts'
+import type { LockRequest } from '../../engine/locks/lock-request.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import type { SavedSettings, SessionState } from '../session/session-state.ts'
+
+const NO_LOCKS: ReadonlyMap<string, number> = new Map()
 
 export class SessionMark {
   readonly #session: SessionState
@@ -14,6 +17,9 @@ export class SessionMark {
   readonly #settings: SavedSettings
   /** The number of notices that enclosing statements hold back; null if none of them does. */
   readonly #notices: number | null
+  readonly #locks: ReadonlyMap<string, number>
+  /** The session locks of abandoned attempts. They stay granted until end(), because the next may want them. */
+  readonly #undone: string[] = []
   /** Null if the statement is itself part of a routine. */
   readonly #memory: RoutineMemory | null = null
 
@@ -22,6 +28,7 @@ export class SessionMark {
     this.#control = control
     this.#settings = session.saveSettings()
     this.#notices = session.heldNotices?.length ?? null
+    this.#locks = session.holder?.sessionLocks.size ? new Map(session.holder.sessionLocks) : NO_LOCKS
     control.hasCalledRoutine = true
     if (control.routines === null) {
       this.#memory = {
@@ -39,20 +46,43 @@ export class SessionMark {
   /** Returns null, or why the statement cannot start again. */
   restart(): SqlFailure | null {
     if (this.#control.mayPause) return null
+    const held = this.#session.holder?.sessionLocks ?? new Map<string, number>()
+    for (const [lock, count] of this.#locks) if ((held.get(lock) ?? 0) < count) return new SqlFailure('CANNOT_RESTART')
+    for (const lock of held.keys()) {
+      const count = this.#locks.get(lock)
+      if (count !== undefined) held.set(lock, count)
+      else {
+        held.delete(lock)
+        this.#undone.push(lock)
+      }
+    }
     this.#session.restoreSettings(this.#settings)
     this.#session.heldNotices?.splice(this.#notices ?? 0)
     return null
   }
 
-  end(): void {
-    const session = this.#session
+  end(done: () => void): void {
+    const { holder } = this.#session
     if (this.#memory !== null) {
       this.#memory.memory.release()
       this.#control.routines = null
     }
-    if (this.#notices !== null || this.#control.mayPause) return
+    if (this.#notices === null && !this.#control.mayPause) this.#sendNotices()
+    const surplus = this.#undone.filter((lock) => !holder?.sessionLocks.has(lock))
+    if (holder === null || surplus.length === 0) done()
+    else holder.unlock(surplus.map(requestOf), done)
+  }
+
+  #sendNotices(): void {
+    const session = this.#session
     const notices = session.heldNotices ?? []
     session.heldNotices = null
     for (const notice of notices) session.connection.sendNotice(notice)
   }
+}
+
+/** A session lock is counted under its mode and its name. */
+function requestOf(lock: string): LockRequest {
+  const space = lock.indexOf(' ')
+  return { mode: lock.slice(0, space) as LockRequest['mode'], name: lock.slice(space + 1) }
 }

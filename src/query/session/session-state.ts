@@ -68,6 +68,7 @@ interface NodeDefaults {
 export interface SavedSettings {
   readonly values: SettingValues
   readonly afterCommit: SettingValues
+  readonly afterRollback: SettingValues
 }
 
 /** The settings that every statement asks for, and the maps that they were read from. */
@@ -252,6 +253,7 @@ export class SessionState implements GatewaySession {
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
       environment = { ...environment, searchPath, timeZone: this.timeZone, intervalStyle: this.intervalStyle }
     }
+    if (currentUser !== undefined) environment = { ...environment, hasOtherUser: true }
     this.#cached = { namespace, user: currentUser, values, environment }
     return environment
   }
@@ -335,7 +337,7 @@ export class SessionState implements GatewaySession {
   }
 
   saveSettings(): SavedSettings {
-    return { values: this.#values, afterCommit: this.#afterCommit }
+    return { values: this.#values, afterCommit: this.#afterCommit, afterRollback: this.#afterRollback }
   }
 
   restoreSettings({ values, afterCommit }: SavedSettings): void {
@@ -353,7 +355,9 @@ export class SessionState implements GatewaySession {
   }
 
   /** F26: stored code cannot change what the names of its caller mean. */
-  restoreSearchPath({ values, afterCommit }: SavedSettings): void {
+  restoreSearchPath({ values, afterCommit, afterRollback }: SavedSettings): void {
+    // A procedure may have committed its own path.
+    this.#afterRollback = withValue(this.#afterRollback, 'search_path', afterRollback.get('search_path'))
     this.#values = withValue(this.#values, 'search_path', values.get('search_path'))
     this.#afterCommit = withValue(this.#afterCommit, 'search_path', afterCommit.get('search_path'))
   }

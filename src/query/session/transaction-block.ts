@@ -165,8 +165,13 @@ export class TransactionBlock {
 
   /** With `isCommitted`, an open `session.transaction` must have been committed. */
   end(isCommitted: boolean): void {
-    const { session, listener } = this.#deps
     this.portals.endTransaction(isCommitted)
+    this.endInRoutine(isCommitted)
+  }
+
+  /** Like end(), but the portal of the running CALL or DO stays open. */
+  endInRoutine(isCommitted: boolean): void {
+    const { session, listener } = this.#deps
     this.closeTransaction(isCommitted)
     if (this.#savepoints.length > 0) this.#keepSavepoints(0)
     session.endTransaction(isCommitted)

@@ -117,8 +117,9 @@ export class Describer {
         return null
       }
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
+      const write = statement.kind === 'call' ? null : writePlanOrNull(statement, context)
       const returned =
-        writePlanOrNull(statement, context)?.returning.map(({ shown }) => shown) ??
+        write?.returning.map(({ shown }) => shown) ??
         bindStatement(queryOf(statement), context).query.columns
       return returned.length === 0 ? null : returned
     }

@@ -241,6 +241,8 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   #noteCatalogStatement(): void {
+    // A procedure may commit before its step ends.
+    if (this.#outer?.endTransaction && this.transaction !== null) this.transaction.hasCatalogStatement = true
     if (this.#outer === null) this.#hasCatalogStatement = true
     else this.#outer.#noteCatalogStatement()
   }
@@ -332,6 +334,7 @@ export class StatementExecutor implements SessionExecutor {
       knowsHome &&
       propertyOf(specOf(statement).takesSnapshot, statement)
     ) {
+      if (this.#outer?.endTransaction) session.hasQueried = true
       return transaction.start(this.isRequest ? 'serializable' : session.isolation, this.options, (error) =>
         error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
       )
@@ -391,10 +394,11 @@ export class StatementExecutor implements SessionExecutor {
   ): void {
     const host = this.#host
     const end: StepCallback = (outcome) => {
-      this.#mark?.end()
+      const mark = this.#mark
       this.#mark = null
       this.control.endQuery()
-      done(outcome)
+      if (mark === null) done(outcome)
+      else mark.end(() => done(outcome))
     }
     let plans = 0
     let isConfirmed = this.options.consistency === 'stale' || this.control.outer?.isFresh === true

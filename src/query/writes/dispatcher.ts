@@ -116,7 +116,7 @@ export class SqlDispatcher {
 
   /** Binds a query or write without running it. The plan is cached for its execution. Throws SqlFailure. */
   usesOf(call: PlannedCall, meter: Meter): StatementUses {
-    const write = call.parsed.statement.kind === 'select' ? null : this.#plans.get(call, meter)
+    const write = writeOf(call.parsed) === null ? null : this.#plans.get(call, meter)
     return (write ?? this.#deps.selects.get(call, meter).plan).plan.uses
   }
 

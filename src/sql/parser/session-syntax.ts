@@ -57,6 +57,8 @@ export interface FunctionSource {
 /** The statements about PL/pgSQL. The functions are those in pg_temp. */
 export type RoutineAction =
   | { readonly kind: 'do'; readonly body: string }
+  /** The query selects the outputs of the procedure. */
+  | { readonly kind: 'call'; readonly query: QuerySyntax }
   | (FunctionSource & {
       readonly kind: 'create function'
       readonly name: string

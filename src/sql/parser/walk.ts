@@ -104,7 +104,7 @@ function isInScope(
 export function queryOf(statement: StatementSyntax): QuerySyntax | WriteSyntax {
   const { kind } = statement
   if (kind === 'insert' || kind === 'update' || kind === 'delete') return statement
-  assert(kind === 'select', () => `Expected a query, got ${kind}`)
+  assert(kind === 'select' || kind === 'call', () => `Expected a query, got ${kind}`)
   return statement.query
 }
 

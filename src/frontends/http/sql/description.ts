@@ -31,6 +31,7 @@ const problem: JsonSchema = {
       message: text,
       details: text,
       hint: text,
+      context: text,
       cause: object({ number: count, feature: text }, ['number']),
       sqlstate: text,
       line: count,

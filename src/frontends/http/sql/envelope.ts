@@ -17,6 +17,8 @@ export interface EnvelopeError {
   /** The SQL text. */
   readonly details?: string | undefined
   readonly hint?: string | undefined
+  /** The routines that were running, each on a line, the innermost one first. */
+  readonly context?: string | undefined
   /** The number of the error, or of the one that it reports. `feature` is what is not supported. */
   readonly cause?: { readonly number: number; readonly feature?: string | undefined }
   /** PostgreSQL's five-character SQLSTATE. */

@@ -101,7 +101,7 @@ export function statementFailure(
   effect: RequestEffect,
 ): SqlHttpFailure {
   const prefix = failed < 0 ? '' : `Statement ${failed + 1} failed: `
-  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect, error.report?.code)
+  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect, error.report)
   const { status, isRetryable, error: own } = failureOf(error.code, error.detail)
   return {
     status,
@@ -137,7 +137,7 @@ function sqlFailure(
   prefix: string,
   text: string,
   effect: RequestEffect,
-  sqlstate = failure.form.state,
+  report?: StatementError['report'],
 ): SqlHttpFailure {
   const { message, hint, form, at, cause = failure } = failure
   const isDenied = form.state === DENIED_STATE
@@ -151,7 +151,8 @@ function sqlFailure(
       details: text,
       hint: hint === '' ? undefined : hint,
       cause: { number: cause.form.number, feature: cause.feature },
-      sqlstate,
+      sqlstate: report?.code ?? form.state,
+      context: report?.context,
       line: position?.line,
       column: position?.column,
       effect,

@@ -1,5 +1,6 @@
 /** The rows of the statement table for queries, writes, and the statements that contain them. */
 
+import { callProcedure } from '../../routines/call-procedure.ts'
 import { assert } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { doBlock } from '../../routines/do-block.ts'
@@ -63,6 +64,16 @@ export const DATA_ROWS = {
     mayPause: true,
     countsAsWrite: true,
     run: doBlock,
+  },
+  call: {
+    ...QUERY,
+    changes: 'nested',
+    transaction: 'required',
+    refusedIn: ['execute'],
+    fitsCommand: false,
+    mayPause: true,
+    countsAsWrite: true,
+    run: callProcedure,
   },
   // Its runner authorizes the equivalent SELECT.
   subscribe: {

@@ -47,6 +47,9 @@ const currentSetting: Evaluation = ({ session }, [name, isOptional = false]) => 
 /** current_setting() after a set_config() in the same statement, where it cannot be computed in advance. */
 export const CHANGED_SETTING = 1940
 
+/** session_user where it differs from current_user. Elsewhere the two are one function, which replicas have. */
+export const SESSION_USER = 1941
+
 const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
   if (name === null) throw new SqlFailure('SETTING_NEEDS_NAME')
   session.set(name as string, value as string | null, isLocal === true)
@@ -95,6 +98,7 @@ export const sessionSet: FunctionSet = {
         stability: 'statement',
       },
     ),
+    onGateway(SESSION_USER, 'session_user', '-> name', 'statement', ({ session }) => session.setting('session_authorization')),
     onGateway(1905, 'current_setting', 'text [boolean] -> text', 'statement', currentSetting),
     onGateway(CHANGED_SETTING, 'current_setting', 'text [boolean] -> text', 'never', currentSetting),
     onGateway(1906, 'set_config', 'text text boolean -> text', 'never', setConfig),
