@@ -1,0 +1,203 @@
+/** Calls of stored routines: keys, privileges, restarts and limits. postgres-scripts/ has PostgreSQL's answers. */
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { setImmediate as tick } from 'node:timers/promises'
+import type { SqlRequest } from '../../api/sql.ts'
+import type { AccountRole } from '../../engine/accounts/account.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { limits } from '../../protocol/limits.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
+import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
+import { TestAccount } from '../../testing/queries/accounts.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { reportOf } from '../runtime/reports.ts'
+
+function plpgsql(head: string, body: string): string {
+  return `CREATE ${head} AS $$ BEGIN ${body} END $$ LANGUAGE plpgsql;`
+}
+
+/** A function that runs any statement. */
+function runner(name: string, options = ''): string {
+  return plpgsql(`FUNCTION ${name}(text) RETURNS text ${options}`, 'EXECUTE $1; RETURN current_user;')
+}
+
+/** The cells of the result, or the SQLSTATE of the error. */
+async function ask(session: LocalSession, text: string): Promise<string> {
+  const answer = await session.query(text)
+  return 'error' in answer ? `${answer.error.C}` : answer.rows.flat().join(' ')
+}
+
+async function until(session: LocalSession, condition: string): Promise<void> {
+  while ((await ask(session, `SELECT ${condition}`)) !== 't') await tick()
+}
+
+const IS_WAITING = 'EXISTS (SELECT FROM pg_locks WHERE NOT granted)'
+
+async function start(t: TestContext, schema = '') {
+  const node = new SqlNode({ clock: realClock })
+  const connect = (role?: AccountRole): LocalSession => {
+    const session = new LocalSession(node, role ? { principal: new TestAccount(`a_${role}`, role).principal } : {})
+    t.after(async () => (await session.connection()).close())
+    return session
+  }
+  const root = connect()
+  const common = `CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0); ${runner('run')}
+    CREATE FUNCTION bump() RETURNS int AS 'UPDATE t SET n = n + 1 RETURNING n' LANGUAGE sql;`
+  assert.equal(await ask(root, common + schema), '')
+  /** The SQLSTATE, the effect, and the committed counter. */
+  const request = async (text: string, more: Partial<SqlRequest> = {}): Promise<string> => {
+    const { error, effect } = await node.answer(text, [], {}, { dialect: 'postgres', ...more })
+    return `${error === null ? 'ok' : reportOf(error).code} ${effect} ${await ask(root, 'SELECT n FROM t')}`
+  }
+  return { node, root, connect, request }
+}
+
+function keyed(key: string): Partial<SqlRequest> {
+  return { idempotency: { key: Buffer.from(key), fingerprint: Buffer.alloc(32) } }
+}
+
+test('F3: a request that looks like a read writes only with a key, and then once', async (t) => {
+  const hiding = plpgsql('FUNCTION hiding() RETURNS int', 'RETURN bump(); EXCEPTION WHEN OTHERS THEN RETURN 0;')
+  const procedure = plpgsql('PROCEDURE p(c bool)', 'PERFORM bump(); IF c THEN COMMIT; END IF;')
+  const { node, root, request } = await start(t, `${hiding} ${procedure} CREATE VIEW v AS SELECT bump()`)
+  for (const text of ['SELECT bump()', 'SELECT hiding()', 'SELECT 1; TABLE v', "SELECT run('NOTIFY c')"])
+    assert.equal(await request(text), '25006 none 0', text)
+  assert.equal(await request('', { batch: [{ text: 'SELECT bump()', parameters: [] }] }), '25006 none 0')
+  assert.equal(await request("SELECT run('SELECT FROM t FOR UPDATE')"), 'ok none 0')
+  for (const _attempt of [1, 2]) assert.equal(await request('SELECT hiding()', keyed('a')), 'ok applied 1')
+  await root.query('DROP FUNCTION hiding')
+  assert.equal(await request('SELECT hiding()', keyed('a')), 'ok applied 1')
+  for (const _attempt of [1, 2])
+    assert.equal(await request('SELECT * FROM v', { ...keyed('b'), dialect: 'classic' }), 'ok applied 2')
+  for (const _attempt of [1, 2]) assert.equal(await request('CALL p(false)', keyed('c')), 'ok applied 3')
+  assert.equal(await request('CALL p(true)'), '2D000 none 3')
+  assert.equal(await request('BEGIN; SELECT bump(); COMMIT; SELECT 1 / 0'), '22012 partial 4')
+  assert.equal(node.executor.sql.countedBytes, 0)
+})
+
+test('F1: stored code runs in postgres and in its own database', async (t) => {
+  const { node, root } = await start(t)
+  await root.query('CREATE DATABASE shop')
+  const schema = `CREATE TABLE t (a text); CREATE TABLE log (a text);
+    ${plpgsql('FUNCTION f() RETURNS trigger', 'INSERT INTO log VALUES (current_database() || NEW.a); RETURN NULL;')}
+    CREATE TRIGGER g AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()`
+  assert.equal(await ask(new LocalSession(node, { database: 'shop' }), schema), '')
+  assert.deepEqual(await node.rows(`USE "shop.public"; INSERT INTO t VALUES ('!'); SELECT a FROM log`), [['shop!']])
+})
+
+test('F26: code never has more privileges than its author or its caller', async (t) => {
+  const { node, root, connect } = await start(t, runner('as_root', 'SECURITY DEFINER'))
+  await node.rows(`CREATE TABLE secret (a INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'DBA');
+    CREATE USER TABLE own (a INT PRIMARY KEY)`)
+  const [service, user] = [connect('service'), connect('user')]
+  const code = `${runner('lure')} ${runner('as_service', 'SECURITY DEFINER')}
+    CREATE VIEW v AS SELECT run('TABLE secret');
+    CREATE FUNCTION d(a text DEFAULT run('TABLE secret')) RETURNS text RETURN a`
+  assert.equal(await ask(service, code), '')
+  const denied = ['TABLE secret', 'TABLE own', 'DROP TABLE t', "SELECT run('TABLE secret')", "SELECT as_root('')"]
+  for (const text of [...denied, 'SET log_min_duration_statement = 0'])
+    assert.equal(await ask(root, `SELECT lure($$${text}$$)`), '42501', text)
+  for (const text of ['TABLE v', 'SELECT d()', "SELECT as_service('TABLE own')"])
+    assert.equal(await ask(root, text), '42501', text)
+  assert.equal(await ask(root, "SELECT run('CREATE USER x')"), '0A000')
+  assert.equal(await ask(root, "SELECT lure('SET search_path = x'); SHOW search_path"), '"$user", public')
+  assert.equal(await ask(service, "SELECT lure('TABLE own'), as_service('TABLE t')"), 'a_service kvorum_service')
+  assert.equal(await ask(service, "SELECT as_root('')"), '42501')
+  for (const text of ['SELECT bump()', "SELECT as_service('')"]) assert.equal(await ask(user, text), '42501')
+  assert.equal(await ask(user, `${runner('pg_temp.f', 'SECURITY DEFINER')} SELECT pg_temp.f('TABLE t')`), '42501')
+})
+
+test('F26: a SECURITY DEFINER trigger has the privileges of its author, and the rows of its caller', async (t) => {
+  const body = 'INSERT INTO log VALUES (current_user, session_user, (SELECT count(*) FROM own)); RETURN NULL;'
+  const { node, root, connect } = await start(t, 'CREATE TABLE log (a text, b text, n int)')
+  await node.rows('CREATE USER TABLE own (a INT PRIMARY KEY); INSERT INTO own VALUES (7), (8), (9)')
+  const trigger = 'CREATE TRIGGER g AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION f()'
+  assert.equal(await ask(root, plpgsql('FUNCTION f() RETURNS trigger SECURITY DEFINER', body) + trigger), '')
+  const user = connect('user')
+  // A wait for a lock must not take the account for one that was demoted.
+  await root.query('BEGIN; LOCK TABLE log')
+  const insert = ask(user, 'INSERT INTO own VALUES (1)')
+  await until(root, IS_WAITING)
+  await root.query('COMMIT')
+  assert.equal(await insert, '')
+  assert.equal(await ask(root, 'TABLE log'), 'root a_user 1')
+  await node.rows("EXECUTE AS USER 'a_user' (INSERT INTO own VALUES (2))")
+  assert.equal(await ask(root, 'SELECT max(n) FROM log'), '2')
+})
+
+test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
+  const read = (name: string): string =>
+    plpgsql(`FUNCTION ${name}_read() RETURNS text ${name}`, 'RETURN (SELECT count(*) FROM t) || (SELECT n::text FROM t WHERE id = 1);')
+  const { root, connect } = await start(t, read('stable') + read('volatile'))
+  await root.query('BEGIN; UPDATE t SET n = 5; INSERT INTO t VALUES (2, 0)')
+  const seen = ask(connect(), "SELECT run('SELECT FROM t FOR SHARE'), stable_read(), volatile_read()")
+  await until(root, IS_WAITING)
+  await root.query('COMMIT')
+  assert.equal(await seen, 'root 10 25')
+})
+
+test('F2: a snapshot does not keep the old body of a routine', async (t) => {
+  const define = (value: number): string => plpgsql('OR REPLACE FUNCTION f() RETURNS int', `RETURN ${value};`)
+  const { root, connect } = await start(t, define(1))
+  assert.equal(await ask(root, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT f() FROM t'), '1')
+  await connect().query(define(2))
+  assert.equal(await ask(root, 'SELECT f()'), '2')
+})
+
+test('F6: a statement that starts again leaves the effects of one run', async (t) => {
+  const body = `IF $1 = 1 THEN RAISE NOTICE 'once'; PERFORM bump(), pg_advisory_lock(1), pg_advisory_lock(nextval('s'));
+    PERFORM set_config('app.runs', current_setting('app.runs') || 'x', false); END IF; RETURN $1;`
+  const schema = `CREATE TABLE large (a int); CREATE SEQUENCE s START 10; SET app.runs = ''`
+  const { root } = await start(t, plpgsql('FUNCTION f(int) RETURNS int', body) + schema)
+  const { sqlChangedRows } = limits
+  Object.assign(limits, { sqlChangedRows: 50 })
+  t.after(() => Object.assign(limits, { sqlChangedRows }))
+  const connection = await root.connection()
+  const output = new RecordedOutput(connection)
+  connection.query('INSERT INTO large SELECT f(i) FROM generate_series(1, 120) i', output)
+  assert.deepEqual([await output.ended, output.notices.length], [null, 1])
+  assert.equal(await ask(root, "SELECT n, current_setting('app.runs'), pg_advisory_unlock(1) FROM t"), '1 x t')
+  assert.equal(await ask(root, "SELECT objid FROM pg_locks WHERE locktype = 'advisory'"), '11')
+})
+
+test('P20: a procedure whose commit has an unknown outcome ends its connection, even if it is canceled', async (t) => {
+  const { node, root } = await start(t, plpgsql('PROCEDURE p()', 'PERFORM bump(); COMMIT; PERFORM bump();'))
+  const connection = await root.connection()
+  const execute = node.executor.execute.bind(node.executor)
+  t.mock.method(node.executor, 'execute', (...[command, options, done]: Parameters<typeof execute>) =>
+    execute(command, options, (result) => {
+      if (command.spec !== internalCommands.held) return done(result)
+      assert.ok(connection.hasUnresolvedWrite)
+      connection.cancel()
+      done({ ...result, error: 'UNKNOWN_OUTCOME' })
+    }),
+  )
+  assert.equal(await ask(root, 'CALL p()'), '08007')
+  assert.deepEqual(await node.rows('SELECT n FROM t'), [[1]])
+})
+
+test('a routine can be canceled wherever it is, and leaves nothing behind', async (t) => {
+  const { node, root, connect } = await start(t, runner('stable_run', "STABLE SET app.a = 'inner'"))
+  await root.query(plpgsql('FUNCTION spin() RETURNS int', 'LOOP BEGIN NULL; EXCEPTION WHEN OTHERS THEN END; END LOOP;'))
+  await root.query(plpgsql('FUNCTION tree(int) RETURNS int', 'RETURN CASE $1 WHEN 0 THEN 1 ELSE tree($1 - 1) + tree($1 - 1) END;'))
+  await connect().query('SELECT pg_advisory_lock(1)')
+  for (const call of ['spin()', 'tree(50)', 'pg_sleep(100)', 'pg_advisory_lock(1)']) {
+    for (const text of [`stable_run('SELECT ${call}')`, `bump(), run('SELECT ${call} FROM t')`]) {
+      await root.query("SET statement_timeout = 30; SET app.a = 'outer'")
+      assert.equal(await ask(root, `SELECT ${text}`), '57014', text)
+      assert.equal(await ask(root, "RESET statement_timeout; SELECT n, current_setting('app.a') FROM t"), '0 outer')
+      assert.equal(node.executor.sql.countedBytes, 0, text)
+    }
+  }
+})
+
+test('F5: recursion through deep expressions and queries does not overflow the stack', async (t) => {
+  const { node, root } = await start(t)
+  const deep = (open: string, close: string, depth: number): string => `${open.repeat(depth)}f($1 + 1)${close.repeat(depth)}`
+  for (const expression of [deep('abs(', ')', 450), deep('(SELECT ', ' FROM t)', 30), deep('(SELECT ', ')', 1)]) {
+    assert.equal(await ask(root, plpgsql('OR REPLACE FUNCTION f(int) RETURNS int', `RETURN ${expression};`)), '')
+    const answer = await root.query('SELECT f(1)')
+    assert.match('error' in answer ? `${answer.error.M}` : '', /sqlStatementDepth/)
+  }
+  assert.equal(node.executor.sql.countedBytes, 0)
+})
