@@ -77,6 +77,7 @@ const EXAMPLES: Readonly<
   vacuum: 'VACUUM',
   analyze: 'ANALYZE',
   do: "DO ''",
+  call: 'CALL p(1)',
   'copy from': 'COPY t FROM STDIN',
   'copy to': 'COPY t TO STDOUT',
   'create routine': 'CREATE FUNCTION f(a int) RETURNS int RETURN a',

@@ -138,7 +138,8 @@ export interface RoutineFrame {
 }
 
 /** F6: ends the session's transaction, and opens the next. `done` gets null on success. */
-export type EndTransaction = (control: RunControl, 
+export type EndTransaction = (
+  control: RunControl,
   isCommit: boolean,
   isChained: boolean,
   done: (error: ErrorReport | null) => void,

@@ -3,9 +3,9 @@
  * statement fails over only if it was never sent. Cancelling also ends it on the node.
  */
 import { randomUUID } from 'node:crypto'
-import { needsKey } from '../../client/sql/query.ts'
 import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
+import { needsKey } from '../../client/sql/query.ts'
 import { readJson } from '../../lib/exact-json.ts'
 import { DEFAULT_DATABASE, type Dialect } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'

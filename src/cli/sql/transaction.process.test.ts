@@ -36,3 +36,11 @@ test('a script that ends in a transaction rolls it back, and fails', async () =>
   assert.deepEqual([status, stderr], [1, 'The open transaction was rolled back.\n'])
   assert.equal((await script('SELECT id FROM t FOR UPDATE NOWAIT')).stdout, 'id\n1\n')
 })
+
+test('F3: a query may call a function that writes, and its error names the line', async () => {
+  const input = `CREATE FUNCTION f() RETURNS int AS 'BEGIN INSERT INTO t VALUES (2); RETURN 7; END' LANGUAGE plpgsql;
+    SELECT f();\nSELECT f();`
+  const { stdout, stderr } = await runCli([...args, '--dialect', 'postgres'], { ...OPTIONS, input })
+  assert.equal(stdout, 'f\n7\n')
+  assert.match(stderr, /CONTEXT: PL\/pgSQL function f\(\) line 1/)
+})

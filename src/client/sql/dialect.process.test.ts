@@ -99,3 +99,10 @@ test('P1: a node that does not know the dialect fails the call', async (t) => {
     /does not support the dialect/,
   )
 })
+
+test('F3: a query or batch whose function writes is sent again with a key', async () => {
+  await db.query(`CREATE TABLE calls (id serial);
+    CREATE FUNCTION f() RETURNS int AS 'INSERT INTO calls DEFAULT VALUES RETURNING id' LANGUAGE sql`)
+  assert.deepEqual(await db.query('SELECT f()'), [{ f: 1 }])
+  assert.deepEqual(await db.batch(['SELECT f()', 'SELECT f()']), [[{ f: 2 }], [{ f: 3 }]])
+})

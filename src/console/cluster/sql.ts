@@ -1,8 +1,9 @@
 /** SQL for the console: returns the result of every statement, and every cell at full precision. */
-import { needsKey } from '../../client/sql/query.ts'
+
 import { KvorumError } from '../../client/link/error.ts'
 import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts'
 import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
+import { needsKey } from '../../client/sql/query.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
 import type { BoundSql, CellValue, RunText } from '../model/catalog.ts'
 import type { ResultSet } from '../model/result-file.ts'
@@ -48,7 +49,8 @@ export async function runSql(
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
   } as const
-  const ask = (kind: 'read' | 'once'): Promise<AnswerJson> => linkTo().ask<AnswerJson>({ ...request, kind }, { signal })
+  const ask = (kind: 'read' | 'once'): Promise<AnswerJson> =>
+    linkTo().ask<AnswerJson>({ ...request, kind }, { signal })
   const write = (): Promise<AnswerJson> => trackChange(() => ask('once'))
   const writeIfAsked = (error: unknown): Promise<AnswerJson> =>
     error instanceof KvorumError && needsKey(error.details) ? write() : Promise.reject(error)

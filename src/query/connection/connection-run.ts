@@ -3,7 +3,6 @@
  * messages. The next step starts only when the client has taken the results of the last.
  */
 
-import { RoutineCommits } from './routine-commits.ts'
 import { actorOf } from '../../api/actor.ts'
 import {
   clusterError,
@@ -40,6 +39,7 @@ import { performAction } from './connection-actions.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 import { HeldResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'
+import { RoutineCommits } from './routine-commits.ts'
 
 /**
  * query: a Query message, which ends an implicit transaction. sync: Execute messages that Sync follows. open: the

@@ -205,7 +205,9 @@ function readTables(
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
     return run.over((table) => must(sources.get(table), 'source of a table'), ready, writer)
   }
-  if (stored.length > 0 || (own !== null && !transaction?.snapshot)) {
+  // M14: with shards, a transaction takes its snapshot only for its first table.
+  const isStarted = transaction?.isStarted !== false
+  if (stored.length > 0 || (own !== null && isStarted && !transaction?.snapshot)) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
       const sourceOf = (table: TableDefinition): RowSource => {
         const pinned = { state: stateOf(table), ready }
@@ -219,7 +221,7 @@ function readTables(
     // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
     return reads.pinnedTables(call, transaction?.snapshot ? stored : tables, begin, end, own ?? inherited)
   }
-  own?.fix(call.tables, transaction?.state.writeSet)
+  if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
   const begin = (): void =>
     reads.run(
       call,

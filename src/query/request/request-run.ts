@@ -177,7 +177,8 @@ export class RequestRun {
       const { idempotency, dialect } = this.#request
       const { error, needsTransaction: needsOne } = outcome
       // The function may have been dropped since an earlier copy of the request called it.
-      const isMissing = dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
+      const isMissing =
+        dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
       const needsKey = this.#idempotency !== idempotency && (needsOne ? this.#mayHideChanges() : isMissing)
       if (!needsKey) return needsOne ? this.#runOnWriteSet(done) : done(outcome)
       // The request seemed only to read, but it notifies or calls a routine. The step starts again with the key.
@@ -201,8 +202,10 @@ export class RequestRun {
     const { step } = this.#executor
     if (step.at(-1)?.statement.kind === 'rollback') return false
     return (
-      step.some(({ statement }) => statement.kind === 'notify' || (statement.kind === 'explain' && statement.isAnalyze)) ||
-      new Lookahead(this.#executor).mayUse(step, 'notifications', 'volatileRoutines', 'triggers')
+      step.some(
+        ({ statement }) =>
+          statement.kind === 'notify' || (statement.kind === 'explain' && statement.isAnalyze),
+      ) || new Lookahead(this.#executor).mayUse(step, 'notifications', 'volatileRoutines', 'triggers')
     )
   }
 

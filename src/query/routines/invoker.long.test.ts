@@ -36,7 +36,10 @@ const IS_WAITING = 'EXISTS (SELECT FROM pg_locks WHERE NOT granted)'
 async function start(t: TestContext, schema = '') {
   const node = new SqlNode({ clock: realClock })
   const connect = (role?: AccountRole): LocalSession => {
-    const session = new LocalSession(node, role ? { principal: new TestAccount(`a_${role}`, role).principal } : {})
+    const session = new LocalSession(
+      node,
+      role ? { principal: new TestAccount(`a_${role}`, role).principal } : {},
+    )
     t.after(async () => (await session.connection()).close())
     return session
   }
@@ -57,7 +60,10 @@ function keyed(key: string): Partial<SqlRequest> {
 }
 
 test('F3: a request that looks like a read writes only with a key, and then once', async (t) => {
-  const hiding = plpgsql('FUNCTION hiding() RETURNS int', 'RETURN bump(); EXCEPTION WHEN OTHERS THEN RETURN 0;')
+  const hiding = plpgsql(
+    'FUNCTION hiding() RETURNS int',
+    'RETURN bump(); EXCEPTION WHEN OTHERS THEN RETURN 0;',
+  )
   const procedure = plpgsql('PROCEDURE p(c bool)', 'PERFORM bump(); IF c THEN COMMIT; END IF;')
   const { node, root, request } = await start(t, `${hiding} ${procedure} CREATE VIEW v AS SELECT bump()`)
   for (const text of ['SELECT bump()', 'SELECT hiding()', 'SELECT 1; TABLE v', "SELECT run('NOTIFY c')"])
@@ -82,7 +88,9 @@ test('F1: stored code runs in postgres and in its own database', async (t) => {
     ${plpgsql('FUNCTION f() RETURNS trigger', 'INSERT INTO log VALUES (current_database() || NEW.a); RETURN NULL;')}
     CREATE TRIGGER g AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()`
   assert.equal(await ask(new LocalSession(node, { database: 'shop' }), schema), '')
-  assert.deepEqual(await node.rows(`USE "shop.public"; INSERT INTO t VALUES ('!'); SELECT a FROM log`), [['shop!']])
+  assert.deepEqual(await node.rows(`USE "shop.public"; INSERT INTO t VALUES ('!'); SELECT a FROM log`), [
+    ['shop!'],
+  ])
 })
 
 test('F26: code never has more privileges than its author or its caller', async (t) => {
@@ -94,17 +102,29 @@ test('F26: code never has more privileges than its author or its caller', async 
     CREATE VIEW v AS SELECT run('TABLE secret');
     CREATE FUNCTION d(a text DEFAULT run('TABLE secret')) RETURNS text RETURN a`
   assert.equal(await ask(service, code), '')
-  const denied = ['TABLE secret', 'TABLE own', 'DROP TABLE t', "SELECT run('TABLE secret')", "SELECT as_root('')"]
+  const denied = [
+    'TABLE secret',
+    'TABLE own',
+    'DROP TABLE t',
+    "SELECT run('TABLE secret')",
+    "SELECT as_root('')",
+  ]
   for (const text of [...denied, 'SET log_min_duration_statement = 0'])
     assert.equal(await ask(root, `SELECT lure($$${text}$$)`), '42501', text)
   for (const text of ['TABLE v', 'SELECT d()', "SELECT as_service('TABLE own')"])
     assert.equal(await ask(root, text), '42501', text)
   assert.equal(await ask(root, "SELECT run('CREATE USER x')"), '0A000')
   assert.equal(await ask(root, "SELECT lure('SET search_path = x'); SHOW search_path"), '"$user", public')
-  assert.equal(await ask(service, "SELECT lure('TABLE own'), as_service('TABLE t')"), 'a_service kvorum_service')
+  assert.equal(
+    await ask(service, "SELECT lure('TABLE own'), as_service('TABLE t')"),
+    'a_service kvorum_service',
+  )
   assert.equal(await ask(service, "SELECT as_root('')"), '42501')
   for (const text of ['SELECT bump()', "SELECT as_service('')"]) assert.equal(await ask(user, text), '42501')
-  assert.equal(await ask(user, `${runner('pg_temp.f', 'SECURITY DEFINER')} SELECT pg_temp.f('TABLE t')`), '42501')
+  assert.equal(
+    await ask(user, `${runner('pg_temp.f', 'SECURITY DEFINER')} SELECT pg_temp.f('TABLE t')`),
+    '42501',
+  )
 })
 
 test('F26: a SECURITY DEFINER trigger has the privileges of its author, and the rows of its caller', async (t) => {
@@ -127,7 +147,10 @@ test('F26: a SECURITY DEFINER trigger has the privileges of its author, and the 
 
 test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
   const read = (name: string): string =>
-    plpgsql(`FUNCTION ${name}_read() RETURNS text ${name}`, 'RETURN (SELECT count(*) FROM t) || (SELECT n::text FROM t WHERE id = 1);')
+    plpgsql(
+      `FUNCTION ${name}_read() RETURNS text ${name}`,
+      'RETURN (SELECT count(*) FROM t) || (SELECT n::text FROM t WHERE id = 1);',
+    )
   const { root, connect } = await start(t, read('stable') + read('volatile'))
   await root.query('BEGIN; UPDATE t SET n = 5; INSERT INTO t VALUES (2, 0)')
   const seen = ask(connect(), "SELECT run('SELECT FROM t FOR SHARE'), stable_read(), volatile_read()")
@@ -156,7 +179,10 @@ test('F6: a statement that starts again leaves the effects of one run', async (t
   const output = new RecordedOutput(connection)
   connection.query('INSERT INTO large SELECT f(i) FROM generate_series(1, 120) i', output)
   assert.deepEqual([await output.ended, output.notices.length], [null, 1])
-  assert.equal(await ask(root, "SELECT n, current_setting('app.runs'), pg_advisory_unlock(1) FROM t"), '1 x t')
+  assert.equal(
+    await ask(root, "SELECT n, current_setting('app.runs'), pg_advisory_unlock(1) FROM t"),
+    '1 x t',
+  )
   assert.equal(await ask(root, "SELECT objid FROM pg_locks WHERE locktype = 'advisory'"), '11')
 })
 
@@ -178,14 +204,24 @@ test('P20: a procedure whose commit has an unknown outcome ends its connection, 
 
 test('a routine can be canceled wherever it is, and leaves nothing behind', async (t) => {
   const { node, root, connect } = await start(t, runner('stable_run', "STABLE SET app.a = 'inner'"))
-  await root.query(plpgsql('FUNCTION spin() RETURNS int', 'LOOP BEGIN NULL; EXCEPTION WHEN OTHERS THEN END; END LOOP;'))
-  await root.query(plpgsql('FUNCTION tree(int) RETURNS int', 'RETURN CASE $1 WHEN 0 THEN 1 ELSE tree($1 - 1) + tree($1 - 1) END;'))
+  await root.query(
+    plpgsql('FUNCTION spin() RETURNS int', 'LOOP BEGIN NULL; EXCEPTION WHEN OTHERS THEN END; END LOOP;'),
+  )
+  await root.query(
+    plpgsql(
+      'FUNCTION tree(int) RETURNS int',
+      'RETURN CASE $1 WHEN 0 THEN 1 ELSE tree($1 - 1) + tree($1 - 1) END;',
+    ),
+  )
   await connect().query('SELECT pg_advisory_lock(1)')
   for (const call of ['spin()', 'tree(50)', 'pg_sleep(100)', 'pg_advisory_lock(1)']) {
     for (const text of [`stable_run('SELECT ${call}')`, `bump(), run('SELECT ${call} FROM t')`]) {
       await root.query("SET statement_timeout = 30; SET app.a = 'outer'")
       assert.equal(await ask(root, `SELECT ${text}`), '57014', text)
-      assert.equal(await ask(root, "RESET statement_timeout; SELECT n, current_setting('app.a') FROM t"), '0 outer')
+      assert.equal(
+        await ask(root, "RESET statement_timeout; SELECT n, current_setting('app.a') FROM t"),
+        '0 outer',
+      )
       assert.equal(node.executor.sql.countedBytes, 0, text)
     }
   }
@@ -193,9 +229,17 @@ test('a routine can be canceled wherever it is, and leaves nothing behind', asyn
 
 test('F5: recursion through deep expressions and queries does not overflow the stack', async (t) => {
   const { node, root } = await start(t)
-  const deep = (open: string, close: string, depth: number): string => `${open.repeat(depth)}f($1 + 1)${close.repeat(depth)}`
-  for (const expression of [deep('abs(', ')', 450), deep('(SELECT ', ' FROM t)', 30), deep('(SELECT ', ')', 1)]) {
-    assert.equal(await ask(root, plpgsql('OR REPLACE FUNCTION f(int) RETURNS int', `RETURN ${expression};`)), '')
+  const deep = (open: string, close: string, depth: number): string =>
+    `${open.repeat(depth)}f($1 + 1)${close.repeat(depth)}`
+  for (const expression of [
+    deep('abs(', ')', 450),
+    deep('(SELECT ', ' FROM t)', 30),
+    deep('(SELECT ', ')', 1),
+  ]) {
+    assert.equal(
+      await ask(root, plpgsql('OR REPLACE FUNCTION f(int) RETURNS int', `RETURN ${expression};`)),
+      '',
+    )
     const answer = await root.query('SELECT f(1)')
     assert.match('error' in answer ? `${answer.error.M}` : '', /sqlStatementDepth/)
   }

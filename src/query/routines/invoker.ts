@@ -123,6 +123,8 @@ export class RoutineInvoker implements RoutineAccess {
     const { session, environment } = this.#call
     const { definition } = routine
     const saved = session.saveSettings()
+    const { isConfined } = session
+    session.isConfined = run.executor.routine?.actor.isConfined === true
     try {
       if (environment.dialect === 'postgres' && environment.database !== run.executor.routine?.database)
         session.set('search_path', DEFAULT_PATH, true)
@@ -130,6 +132,7 @@ export class RoutineInvoker implements RoutineAccess {
       const result = yield* must(LANGUAGES[definition.language], 'language')(run, routine, args, trigger)
       return () => end(result)
     } finally {
+      session.isConfined = isConfined
       for (const { name } of definition.settings) session.restoreSetting(name, saved)
       if (!isTemporary(definition)) session.restoreSearchPath(saved)
     }

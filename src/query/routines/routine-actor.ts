@@ -5,7 +5,7 @@ import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../../sql/schema/objects.ts'
-import { limitedByAuthor } from '../authorization.ts'
+import { limitedByAuthor, mayExecute } from '../authorization.ts'
 
 export function isTemporary({ namespace }: RoutineDefinition): boolean {
   return namespace === 'pg_temp'
@@ -26,7 +26,7 @@ export function actorInRoutine(
   const [user, role] =
     author === ROOT_AUTHOR ? (['root', 'dba'] as const) : (['kvorum_service', 'service'] as const)
   // The function of a trigger was authorized when the trigger was created.
-  if (trigger === undefined && !isAtLeast(caller.role, role))
+  if (trigger === undefined && !mayExecute(caller.role, definition))
     throw new SqlFailure('NOT_PERMITTED', [
       `execute the SECURITY DEFINER ${isProcedure ? 'procedure' : 'function'} '${name}'`,
     ])

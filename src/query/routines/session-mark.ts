@@ -47,7 +47,8 @@ export class SessionMark {
   restart(): SqlFailure | null {
     if (this.#control.mayPause) return null
     const held = this.#session.holder?.sessionLocks ?? new Map<string, number>()
-    for (const [lock, count] of this.#locks) if ((held.get(lock) ?? 0) < count) return new SqlFailure('CANNOT_RESTART')
+    for (const [lock, count] of this.#locks)
+      if ((held.get(lock) ?? 0) < count) return new SqlFailure('CANNOT_RESTART')
     for (const lock of held.keys()) {
       const count = this.#locks.get(lock)
       if (count !== undefined) held.set(lock, count)

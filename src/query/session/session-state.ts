@@ -125,6 +125,8 @@ export class SessionState implements GatewaySession {
   isInCommand = false
   /** F3: it is a request that its client may send again without an idempotency key, so its routines must not write. */
   isRepeatable = false
+  /** F26: it is running the code of a service, which must not change the settings of administrators. */
+  isConfined = false
   /** F6: set while a statement that may start again runs routines. */
   heldNotices: ErrorReport[] | null = null
   readonly principal: Principal
@@ -419,7 +421,7 @@ export class SessionState implements GatewaySession {
     if (key === 'max_connections' && socket !== undefined) return `${socket.maxConnections()}`
     if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
     if (key === 'is_superuser')
-      return isAtLeast(actorOf(this.principal)?.role ?? 'user', 'dba') ? 'on' : 'off'
+      return !this.isConfined && isAtLeast(actorOf(this.principal)?.role ?? 'user', 'dba') ? 'on' : 'off'
     const namespace = this.#cached?.namespace ?? 'default'
     return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
   }

@@ -119,8 +119,7 @@ export class Describer {
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
       const write = statement.kind === 'call' ? null : writePlanOrNull(statement, context)
       const returned =
-        write?.returning.map(({ shown }) => shown) ??
-        bindStatement(queryOf(statement), context).query.columns
+        write?.returning.map(({ shown }) => shown) ?? bindStatement(queryOf(statement), context).query.columns
       return returned.length === 0 ? null : returned
     }
     const declared = declaredTypes(call, oids)

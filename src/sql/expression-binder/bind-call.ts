@@ -9,7 +9,7 @@ import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
-import { CHANGED_SETTING } from '../functions/postgres/session.ts'
+import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -115,7 +115,13 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
-  if (name === 'current_setting' && inputs.uses.changesSettings === true && call.kind === 'call')
+  if (name === 'session_user' && inputs.environment.hasOtherUser && call.kind === 'call')
+    return { ...call, function: SESSION_USER }
+  if (
+    name === 'current_setting' &&
+    (inputs.uses.changesSettings ?? inputs.uses.volatileRoutines) &&
+    call.kind === 'call'
+  )
     return { ...call, function: CHANGED_SETTING }
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call

@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { TEXT } from './lexer.ts'
+import { parseProcedureCall } from './queries.ts'
 import type { OutParameter, SessionAction } from './session-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -15,6 +16,7 @@ export function misplacedFunction(at: number): SqlFailure {
 
 /** Returns null, and consumes nothing, if the next statement is not one of these. */
 export function parseRoutineAction(reader: TokenReader): SessionAction | null {
+  if (reader.take('call')) return { kind: 'call', query: parseProcedureCall(reader) }
   if (reader.take('do')) return { kind: 'do', body: parseBody(reader, true) }
   if (!reader.is('create') && !reader.is('drop')) return null
   const isReplace = reader.takeAll('create or replace function pg_temp .')

@@ -81,7 +81,7 @@ const STATEMENTS: Hints = {
   'set session authorization': ACCOUNTS,
   'reset session authorization': ACCOUNTS,
   refresh: VIEWS,
-  call: CODE,
+  call: 'use the dialect postgres',
   do: CODE,
   'show consumer': 'query system.topic_offsets',
   listen: CHANNELS,

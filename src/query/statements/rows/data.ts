@@ -1,8 +1,8 @@
 /** The rows of the statement table for queries, writes, and the statements that contain them. */
 
-import { callProcedure } from '../../routines/call-procedure.ts'
 import { assert } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { callProcedure } from '../../routines/call-procedure.ts'
 import { doBlock } from '../../routines/do-block.ts'
 import { subscribe } from '../../schema/subscribe.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'

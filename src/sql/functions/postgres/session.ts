@@ -98,7 +98,9 @@ export const sessionSet: FunctionSet = {
         stability: 'statement',
       },
     ),
-    onGateway(SESSION_USER, 'session_user', '-> name', 'statement', ({ session }) => session.setting('session_authorization')),
+    onGateway(SESSION_USER, 'session_user', '-> name', 'statement', ({ session }) =>
+      session.setting('session_authorization'),
+    ),
     onGateway(1905, 'current_setting', 'text [boolean] -> text', 'statement', currentSetting),
     onGateway(CHANGED_SETTING, 'current_setting', 'text [boolean] -> text', 'never', currentSetting),
     onGateway(1906, 'set_config', 'text text boolean -> text', 'never', setConfig),
