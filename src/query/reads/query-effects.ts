@@ -37,7 +37,7 @@ export class QueryEffects {
     const { host, reads } = deps
     this.#call = call
     this.#context = context
-    this.#requests = new QueryRequests(host.clock, reads.paused, call, this.#query)
+    this.#requests = new QueryRequests(reads.paused, call, this.#query)
     this.#sequences = new QuerySequences(host, call, this.#requests, !hasEffects)
     this.#locks = uses.advisoryLocks && advisoryCalls(deps, call, this.#requests)
   }
@@ -55,8 +55,10 @@ export class QueryEffects {
       requests.close(() =>
         this.#sequences.returnUnused(() => {
           const outcome = requests.failure ?? own
-          if (isContended(outcome) && attempt < SETVAL_ATTEMPTS) this.run(query, done, attempt + 1)
-          else this.#end(outcome, done)
+          if (!isContended(outcome) || attempt >= SETVAL_ATTEMPTS) this.#end(outcome, done)
+          // F6: only the statement as a whole can undo what its routines have done.
+          else if (this.#call.control.hasCalledRoutine) this.#end({ kind: 'again' }, done)
+          else this.run(query, done, attempt + 1)
         }),
       ),
     )

@@ -179,18 +179,8 @@ function readTables(
   const { call } = run
   const { executor, transaction, control } = call
   const { routines } = run.plan.uses
-  const inherited = executor.routine?.snapshot ?? null
-  const isShared = routines !== undefined && [...routines].some(({ volatility }) => volatility !== 'volatile')
-  const own = isShared && inherited === null ? new SharedSnapshot() : null
-  executor.snapshot = own
-  const end: typeof done =
-    own === null
-      ? done
-      : (outcome) => {
-          own.release()
-          executor.snapshot = null
-          done(outcome)
-        }
+  const end = routines === undefined ? done : shareSnapshot(run, done)
+  const own = executor.snapshot
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || storedSystemTable(table, call.actor))
   const { meta } = host.hosts
@@ -219,7 +209,13 @@ function readTables(
       return over(sourceOf, ready, transaction?.snapshot ? null : releaseSnapshot)
     }
     // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
-    return reads.pinnedTables(call, transaction?.snapshot ? stored : tables, begin, end, own ?? inherited)
+    return reads.pinnedTables(
+      call,
+      transaction?.snapshot ? stored : tables,
+      begin,
+      end,
+      own ?? executor.routine?.snapshot,
+    )
   }
   if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
   const begin = (): void =>
@@ -237,6 +233,22 @@ function readTables(
     control.isFresh ||= call.options.consistency === 'linearizable'
     begin()
   })
+}
+
+/** F5: opens the snapshot of the query's stable routines, if it needs one. The result closes that and calls `done`. */
+function shareSnapshot(
+  { call: { executor }, plan }: SelectRun,
+  done: (outcome: SqlReadOutcome) => void,
+): typeof done {
+  const areVolatile = [...(plan.uses.routines ?? [])].every(({ volatility }) => volatility === 'volatile')
+  if (areVolatile || executor.routine?.snapshot) return done
+  const snapshot = new SharedSnapshot()
+  executor.snapshot = snapshot
+  return (outcome) => {
+    snapshot.release()
+    executor.snapshot = null
+    done(outcome)
+  }
 }
 
 /** A count, or a few rows by key, needs no pinned state. */

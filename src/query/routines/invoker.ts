@@ -11,7 +11,6 @@ import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expr
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
-import type { PausedQuery } from '../runtime/paused-queries.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
@@ -50,15 +49,12 @@ export class RoutineInvoker implements RoutineAccess {
     // The arguments of CALL have been evaluated, and the procedure may run for hours.
     if (isProcedure) executor.snapshot?.release()
     let outcome = undefined as Value | RoutineError | undefined
-    let paused: PausedQuery | null = null
+    let resume: (() => void) | null = null
     const end = (result: Value | RoutineError): void => {
       outcome = result
       own?.release()
       control.isInRoutine = isInRoutine
       control.relations = relations
-      if (paused === null) return
-      this.#deps.reads.paused.delete(paused)
-      const resume = ready ?? control.ready
       resume?.()
     }
     const body = (run: RoutineRun) => this.#body(run, routine, args, trigger, end)
@@ -69,7 +65,7 @@ export class RoutineInvoker implements RoutineAccess {
       control.relations = [...relations, { relation: trigger.table, use: 'write to', at: -1 }]
     if (control.hasLargePlan || (control.routines?.onStack ?? 0) >= MAX_ON_STACK) run.schedule()
     else run.wake()
-    if (outcome === undefined) paused = this.#offerSnapshot(own?.release ?? control.releaseSnapshot)
+    if (outcome === undefined) resume = this.#suspend(own?.release ?? control.releaseSnapshot, ready)
     while (outcome === undefined) yield 'waiting'
     if (!(outcome instanceof RoutineError)) return outcome
     // Nothing has been committed, whatever became of the last command.
@@ -138,20 +134,15 @@ export class RoutineInvoker implements RoutineAccess {
     }
   }
 
-  /** P17: the routine may sleep, or wait for the lock of a query that needs the room of this snapshot. */
-  #offerSnapshot(release: (() => void) | null): PausedQuery {
-    const { host, reads } = this.#deps
-    const sinceMs = host.clock.monotonicMs()
-    const paused: PausedQuery = {
-      hasSnapshot: true,
-      heldBytes: 0,
-      pausedMs: (nowMs) => nowMs - sinceMs,
-      evict: () => {
-        reads.paused.delete(paused)
-        release?.()
-      },
+  /** Returns what wakes the caller. P17: the routine may wait for the lock of a query that needs this snapshot's room. */
+  #suspend(releaseSnapshot: (() => void) | null, ready: (() => void) | undefined): () => void {
+    const { control, options } = this.#call
+    const withdraw =
+      releaseSnapshot && this.#deps.reads.paused.offerSnapshot(releaseSnapshot, options.principal)
+    return () => {
+      const wake = ready ?? control.ready
+      withdraw?.()
+      wake?.()
     }
-    if (release !== null) reads.paused.add(paused, this.#call.options.principal)
-    return paused
   }
 }

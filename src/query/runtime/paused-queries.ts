@@ -44,6 +44,23 @@ export class PausedQueries {
     if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.#endFirst(this.#ofLargestAccount())
   }
 
+  /** Adds a query that waits for others, and gives up only its snapshot. Returns what to call when it continues. */
+  offerSnapshot(release: () => void, principal: Principal): () => void {
+    const sinceMs = this.#clock.monotonicMs()
+    const evict = (): void => {
+      this.delete(query)
+      release()
+    }
+    const query: PausedQuery = {
+      hasSnapshot: true,
+      heldBytes: 0,
+      pausedMs: (nowMs) => nowMs - sinceMs,
+      evict,
+    }
+    this.add(query, principal)
+    return () => this.delete(query)
+  }
+
   delete(query: PausedQuery): void {
     this.#all.delete(query)
     this.#withSnapshot.delete(query)

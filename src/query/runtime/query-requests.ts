@@ -1,7 +1,6 @@
 /** QueryRequests: how a running query waits for a lock or for the log, one request at a time. */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { Clock } from '../../lib/clock.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementOutcome } from './outcome.ts'
 import type { PausedQueries } from './paused-queries.ts'
@@ -25,15 +24,13 @@ interface Requester {
 export class QueryRequests {
   /** It replaces the outcome of the query, which only learns that it must stop. */
   failure: RequestFailure | null = null
-  readonly #clock: Clock
   readonly #paused: PausedQueries
   readonly #call: Requester
   readonly #query: WaitingQuery
   /** Set while a request is unanswered: what to call after it. */
   #afterRequest: (() => void) | null = null
 
-  constructor(clock: Clock, paused: PausedQueries, call: Requester, query: WaitingQuery) {
-    this.#clock = clock
+  constructor(paused: PausedQueries, call: Requester, query: WaitingQuery) {
     this.#paused = paused
     this.#call = call
     this.#query = query
@@ -46,16 +43,7 @@ export class QueryRequests {
   ): Generator<'waiting', Answer, void> {
     const { control, options } = this.#call
     const { ready, releaseSnapshot } = this.#query
-    const sentMs = this.#clock.monotonicMs()
-    const paused = {
-      hasSnapshot: true,
-      heldBytes: 0,
-      pausedMs: (nowMs: number) => nowMs - sentMs,
-      evict: () => {
-        this.#paused.delete(paused)
-        releaseSnapshot?.()
-      },
-    }
+    let withdraw: (() => void) | null = null
     const heldBytes = this.#query.heldBytes() + ownBytes
     control.heldBytes += heldBytes
     const answers: Answer[] = []
@@ -64,12 +52,12 @@ export class QueryRequests {
       answers.push(answer)
       control.heldBytes -= heldBytes
       this.#afterRequest = null
-      this.#paused.delete(paused)
+      withdraw?.()
       then?.()
     })
     if (answers.length === 0) {
       this.#afterRequest = ready
-      if (releaseSnapshot !== null) this.#paused.add(paused, options.principal)
+      if (releaseSnapshot !== null) withdraw = this.#paused.offerSnapshot(releaseSnapshot, options.principal)
     }
     while (answers.length === 0) yield 'waiting'
     return answers[0] as Answer

@@ -134,7 +134,7 @@ export class TransactionWriter {
     this.#deps = deps
     this.#call = call
     this.#context = context
-    this.requests = new QueryRequests(deps.host.clock, deps.reads.paused, call, query)
+    this.requests = new QueryRequests(deps.reads.paused, call, query)
     this.#memory = deps.reads.memory.open(call.options.principal)
   }
 
