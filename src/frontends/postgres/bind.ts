@@ -1,10 +1,12 @@
 /** The Bind message: decodes the parameters of a prepared statement and the formats of its result. */
+
 import type { BoundPrepared, PreparedStatement } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
 import { splitArrayText } from '../../sql/types/postgres/array-text.ts'
 import { readPostgresBinary, splitBinaryArray } from '../../sql/types/postgres/binary-form.ts'
+import { withFittedFields } from '../../sql/types/postgres/cast-value.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
 import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -124,9 +126,11 @@ export class BindReader {
     if (encoded === null) return null
     if (type.kind !== 'text' && type.kind !== 'bytes')
       checkLength(encoded.length, limits.postgresParsedLength)
-    return typeof encoded === 'string'
-      ? readPostgresText(encoded, type, this.#settings.timeZone, this.#settings)
-      : readPostgresBinary(encoded, type)
+    const value =
+      typeof encoded === 'string'
+        ? readPostgresText(encoded, type, this.#settings.timeZone, this.#settings)
+        : readPostgresBinary(encoded, type)
+    return type.kind === 'record' ? withFittedFields(value, type, this.#settings.timeZone) : value
   }
 }
 

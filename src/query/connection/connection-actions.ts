@@ -6,7 +6,7 @@ import { assert, must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
-import type { SqlType } from '../../sql/types/sql-type.ts'
+import { identityOf, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
 import { hasUncountedWrites } from '../effect.ts'
@@ -130,7 +130,8 @@ function execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): void 
 
 /** The name of a type without a length, since a cast would cut the value to it. */
 function unlimitedName(type: SqlType): string {
-  if (type.kind === 'enum') return `"${type.name.replaceAll('"', '""')}"`
+  if (type.kind === 'enum' || identityOf(type) !== undefined)
+    return `"${postgresTypeText(type).replaceAll('"', '""')}"`
   if (type.kind === 'vector') return type.kind
   if (type.kind !== 'array') return `pg_catalog."${must(builtinOf(type), 'built-in type').name}"`
   return type.variant === undefined ? `${unlimitedName(type.element)}[]` : postgresTypeText(type)

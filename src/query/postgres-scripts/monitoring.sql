@@ -30,8 +30,6 @@ SELECT 'public.point'::regtype;
 SELECT * FROM "pg_catalog".generate_series(1, 1);
 --> generate_series integer
 --> 1
-SELECT NULL::part;
---> refused
 
 SELECT datname, numbackends >= 0 AS counted, conflicts, confl_lock FROM pg_stat_database JOIN pg_stat_database_conflicts USING (datid, datname) WHERE datname = current_database();
 --> datname name | counted boolean | conflicts bigint | confl_lock bigint
@@ -122,8 +120,6 @@ SELECT x'abc';
 SELECT regconfig('simple');
 --> refused
 SELECT 'pg_statistic'::regclass;
---> refused
-SELECT 'cheap'::regtype;
 --> refused
 CREATE USER clerk WITH LOGIN PASSWORD 'a-long-password';
 --> refused

@@ -9,6 +9,7 @@ import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
+import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
@@ -56,6 +57,7 @@ export function changeSchema(
   try {
     const committed = transaction && host.group.state.tables.definitions
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
+    checkTypeUsers(call, change)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

@@ -1,13 +1,13 @@
 /** CREATE and DROP EXTENSION. Only `vector` is stored; the functions of the others are always there (P26). */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { checkTypeNameFree } from '../../sql/ddl/type-names.ts'
 import { VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { VECTOR_EXTENSION, vectorExtension } from '../../sql/schema/extensions.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import { checkTypeNameFree } from './enums.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
 export const createExtension: RunnerOf<'create extension'> = (host, call, statement, done) => {

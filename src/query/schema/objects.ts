@@ -1,14 +1,15 @@
-/** DROP SEQUENCE and DROP TYPE, and what all statements about sequences and enums share. */
+/** DROP SEQUENCE and DROP TYPE, and what all statements about sequences and types share. */
 
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
-import type { EnumDefinition, SequenceDefinition } from '../../sql/schema/objects.ts'
-import { lookUp, lookUpRelation } from '../../sql/schema/resolver.ts'
+import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -51,13 +52,6 @@ export function checkNotIdentity(
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }
 
-/** Throws SqlFailure unless the name is that of an enum. */
-export function enumNamed(call: StatementCall, name: QualifiedName): EnumDefinition {
-  const found = lookUp(call, name, ({ kind }) => kind === 'enum')
-  if (found?.kind === 'enum') return found
-  throw new SqlFailure('UNKNOWN_OBJECT', ['type', name.name], name.at)
-}
-
 export function dropObjects(
   host: QueryHost,
   call: StatementCall,
@@ -68,8 +62,7 @@ export function dropObjects(
   const oids = new Set<number>()
   for (const name of names) {
     if (kind === 'drop type') {
-      if (!ifExists || lookUp(call, name, (member) => member.kind === 'enum') !== null)
-        oids.add(enumNamed(call, name).oid)
+      if (!ifExists || lookUpType(name, call) !== null) oids.add(userTypeNamed(call, name, true).oid)
     } else if (!ifExists || lookUpRelation(call, name) !== null) {
       const found = findRelation(call, name)
       if (found.kind !== 'sequence')

@@ -3,12 +3,15 @@
 import { limits } from '../../protocol/limits.ts'
 import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
 import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
-import { type SqlEnvironment, VIEW_ROWS_LEVEL } from '../environment.ts'
+import { type SqlEnvironment, USER_TYPES_LEVEL, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
+import { lookUpType } from '../expression-binder/named-type.ts'
 import { localName } from '../names/name-match.ts'
 import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
+import type { QuerySyntax } from '../parser/query-syntax.ts'
+import { typesNamedIn } from '../parser/walk.ts'
 import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type {
@@ -19,7 +22,10 @@ import type {
   ViewReference,
   ViewSource,
 } from '../schema/objects.ts'
+import { isTypeOwner, type TypeOwner, typeReference } from '../schema/user-types.ts'
 import type { SessionClock } from '../types/postgres/text-settings.ts'
+import { builtinNamed } from '../types/postgres/type-names.ts'
+import { elementOf, hasPart, isComposite } from '../types/sql-type.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
 import { qualifiedRelation, relationInLiteral } from './relation-literals.ts'
@@ -34,6 +40,7 @@ export type ViewQuery = Pick<
   | 'searchPath'
   | 'timeZone'
   | 'expandsStars'
+  | 'hasComposites'
   | 'columns'
   | 'sources'
   | 'references'
@@ -54,7 +61,7 @@ export function defineView(
   clock?: SessionClock,
 ): ViewQuery {
   const { text, textAt } = statement
-  const { dialect, searchPath, timeZone, intervalStyle } = context.environment
+  const { dialect, searchPath, timeZone, intervalStyle, clusterVersion } = context.environment
   if (text.length > limits.sqlViewLength)
     throw new SqlFailure(
       'SCHEMA_LIMIT',
@@ -67,7 +74,7 @@ export function defineView(
   // A view may name itself in a constant.
   const isSource = sources.some(({ oid }) => oid === replaced?.oid)
   const dependsOn = final.dependsOn.filter(({ oid }) => isSource || oid !== replaced?.oid)
-  refuseTableRows(bound)
+  const hasComposites = bound.hasRecords && dialect === 'postgres' && clusterVersion >= USER_TYPES_LEVEL
   const named = withNames(columns, statement, context.environment)
   checkNesting(context.definitions, dependsOn, replaced, statement.view.at)
   return {
@@ -77,7 +84,8 @@ export function defineView(
     ...(timeZone !== (replaced?.timeZone ?? 'UTC') && { timeZone }),
     ...(expandsStars(statement, context.environment) && { expandsStars: true }),
     columns: replaced === null ? named : inPlaceOf(replaced.columns, named),
-    sources,
+    sources: hasComposites ? sources.map((source) => ({ ...source, hasRowType: true })) : sources,
+    ...(hasComposites && { hasComposites }),
     ...((references.length > 0 || replaced?.references !== undefined) && { references }),
     dependsOn,
   }
@@ -152,7 +160,7 @@ function bindText(
       depend(oid, 0)
     },
     expression: (expression) => {
-      hasRecords ||= expression.type.kind === 'record'
+      hasRecords ||= hasPart(expression.type, ({ kind }) => kind === 'record')
       depend(typeDependency(expression.type), 0)
       if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
         depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
@@ -179,12 +187,14 @@ function bindText(
     }
     const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, observer }
     const bound = bindStatement(query, context)
+    const types = namedTypeOwners(query, inputs)
+    for (const { oid = 0 } of types) depend(oid, 0)
     return {
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
       sources: [...sources.values()].sort((a, b) => a.at - b.at),
       references: [...references.values()],
       dependsOn: [...dependencies.values()],
-      hasRecords,
+      hasRecords: hasRecords || types.some(({ kind }) => kind !== 'enum'),
       typed,
     }
   } catch (error) {
@@ -193,13 +203,11 @@ function bindText(
   }
 }
 
-/** PostgreSQL allows such a column, because there it has the type of its table instead of `record`. */
-function refuseTableRows({ columns, sources }: BoundViewText): void {
-  const namesOf = (list: readonly { readonly name: string }[]): string =>
-    list.map(({ name }) => name).join('\0')
-  const { type } = columns.find((column) => column.type.kind === 'record') ?? {}
-  if (type?.kind === 'record' && sources.some((source) => namesOf(source.columns) === namesOf(type.fields)))
-    throw new SqlFailure('NOT_SUPPORTED', ['a whole row as a column of a view', 'convert it with to_jsonb()'])
+/** A cast or a column definition can name a type that no bound expression has. */
+function namedTypeOwners(query: QuerySyntax, inputs: StatementInputs): readonly TypeOwner[] {
+  return (inputs.environment.dialect === 'postgres' ? typesNamedIn(query) : [])
+    .flatMap((name) => (builtinNamed(name) === null && lookUpType(name, inputs)?.member) || [])
+    .filter(isTypeOwner)
 }
 
 function storedOid({ oid, namespace }: RoutineDefinition, at: number): number {
@@ -220,10 +228,10 @@ function withNames(
   return columns.map(({ name: own, type }, position) => {
     const name = names[position]?.text ?? own
     if (taken.has(localName(name, dialect))) throw new SqlFailure('DUPLICATE_COLUMN', [name])
-    if (type.kind === 'record' || type.kind === 'void')
+    if ((type.kind === 'record' && !isComposite(type)) || type.kind === 'void')
       throw new SqlFailure('INVALID_VIEW', [`column "${name}" has pseudo-type ${type.kind}`])
     taken.add(localName(name, dialect))
-    return { name, type }
+    return { name, type: isComposite(elementOf(type)) ? typeReference(type) : type }
   })
 }
 

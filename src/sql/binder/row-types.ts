@@ -3,12 +3,12 @@
  * row, as in to_jsonb(item), is one value of its table's type, and so it has the columns of today.
  */
 
-import { OPAQUE_FIELD } from '../expression-binder/bind-containers.ts'
 import type { RelationRowType, WholeRow } from '../expression-binder/scope.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import { liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { rowIdentityIn } from '../schema/user-types.ts'
+import { OPAQUE_FIELD } from '../types/sql-type.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { NamedColumn } from './source-names.ts'
 import type { Environment } from './statement.ts'
@@ -34,7 +34,9 @@ export function rowTypeOf(
   current: () => Fields,
   { statement, viewSource }: Environment,
 ): RelationRowType {
-  const own = { name: written.name, named: rowIdentityIn(statement.context.inputs.environment, owner) }
+  const isNamed = viewSource === undefined || viewSource(written).hasRowType === true
+  const named = isNamed ? rowIdentityIn(statement.context.inputs.environment, owner) : undefined
+  const own = { name: written.name, named }
   if (statement.context.observer?.hasOpaqueRows === true) {
     const expression = columnAt({ kind: 'bigint' }, columnNumber(relation, SEQ_COLUMN))
     return { ...own, fields: [{ name: OPAQUE_FIELD, expression }] }

@@ -11,8 +11,9 @@ import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax } from '../parser/syntax.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
-import { isJsonPath, type SqlType, type TypeKind } from '../types/sql-type.ts'
+import { elementOf, isComposite, isJsonPath, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import { checkColumnName } from './names.ts'
 import { type DdlContext, storedDefault } from './stored-expression.ts'
 
@@ -31,6 +32,10 @@ const SERIAL_TYPES: ReadonlyMap<string, SqlType> = new Map([
   ['serial8', { kind: 'bigint' }],
 ])
 const PSEUDO_TYPES: readonly TypeKind[] = ['void', 'record', 'unknown']
+
+export function isPseudoType(type: SqlType): boolean {
+  return PSEUDO_TYPES.includes(elementOf(type).kind) && !isComposite(elementOf(type))
+}
 
 /** `others` are the table's existing columns, including dropped ones. */
 export function newColumn(
@@ -153,7 +158,13 @@ export function declaredType(
   const refuse = (why: string): never => {
     throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, type.kind.toUpperCase(), why], syntax.at)
   }
-  if (PSEUDO_TYPES.includes((type.kind === 'array' ? type.element : type).kind)) refuse('it is a pseudo-type')
+  if (isPseudoType(type)) refuse('it is a pseudo-type')
+  if (isComposite(elementOf(type)))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`a column of the composite type ${postgresTypeText(type)}`, 'use jsonb, or a column for each field'],
+      syntax.at,
+    )
   if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }
   if (type.kind === 'interval') refuse('store durations in a BIGINT column')
   return { type, maxLength: textLength(syntax) }

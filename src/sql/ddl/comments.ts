@@ -17,12 +17,13 @@ import {
   type TableDefinition,
 } from '../schema/definition.ts'
 import { hasDatabase } from '../schema/namespace-names.ts'
-import type { SchemaObject } from '../schema/objects.ts'
+import { isUserType, type SchemaObject } from '../schema/objects.ts'
 import {
   lookUp,
   lookUpIndex,
   lookUpNamespace,
   lookUpPrimaryKey,
+  lookUpRelation,
   type NameResolution,
 } from '../schema/resolver.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
@@ -50,8 +51,12 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
       return noted(findRoutine(resolution, target), 'comment', text)
     case 'index':
       return withIndexComment(resolution, target.name, text)
-    case 'column':
-      return withColumnComment(resolution, relationNamed(resolution, target.name), target.part, text)
+    case 'column': {
+      const type = lookUpRelation(resolution, target.name)
+        ? null
+        : lookUp(resolution, target.name, ({ kind }) => kind === 'composite')
+      return withColumnComment(resolution, type ?? relationNamed(resolution, target.name), target.part, text)
+    }
     case 'trigger': {
       const table = relationNamed(resolution, target.name)
       if (!isTable(table))
@@ -62,7 +67,7 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
     case 'constraint':
       return withConstraintComment(resolution, relationNamed(resolution, target.name), target.part, text)
     case 'type': {
-      const type = lookUp(resolution, target.name, ({ kind }) => kind === 'enum')
+      const type = lookUp(resolution, target.name, isUserType)
       if (type === null) throw new SqlFailure('TYPE_NOT_FOUND', [target.name.name], target.name.at)
       return noted(type, 'comment', text)
     }
@@ -112,6 +117,9 @@ function withColumnComment(
   if (isTable(owner)) {
     const column = matchName(liveColumns(owner), name.text, environment.dialect)
     if (column !== null) return { ...owner, columns: notedIn(owner.columns, column, 'comment', text) }
+  } else if (owner.kind === 'composite') {
+    const column = owner.columns.find((each) => each.name === name.text)
+    if (column !== undefined) return { ...owner, columns: notedIn(owner.columns, column, 'comment', text) }
   } else if (owner.kind === 'view') {
     const column =
       owner.columns[(matchName(sourceColumns(owner), name.text, environment.dialect)?.id ?? 0) - 1]

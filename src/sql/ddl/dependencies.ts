@@ -25,12 +25,19 @@ import {
   typeDependency,
 } from '../schema/needed-objects.ts'
 import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../schema/object-users.ts'
-import type { Dependency, SchemaObject, TopicDefinition, ViewDefinition } from '../schema/objects.ts'
+import {
+  type CompositeDefinition,
+  type Dependency,
+  isUserType,
+  type SchemaObject,
+  type TopicDefinition,
+  type ViewDefinition,
+} from '../schema/objects.ts'
 import { busyFailure } from '../schema/pending-change.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
 import { topicName } from '../schema/topics.ts'
-import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { declaredOid, VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
+import { identityOf, type SqlType } from '../types/sql-type.ts'
 import { writeType } from '../types/type-codec.ts'
 import { withoutColumn, withoutIndex } from './alter-table.ts'
 import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
@@ -155,9 +162,17 @@ class Cascade {
     const current = replacement === undefined ? object : replacement.after
     if (current === null || !uses(current, gone)) return
     if (current.kind === 'topic') return this.#dropSources(current, gone)
+    if (current.kind === 'composite') return this.#dropAttributes(current, gone)
     if (current.kind !== 'sequence') this.#blame(describe(this.#definitions, { oid, column: 0 }), gone)
     this.#objects.set(oid, { oid, after: null })
     this.dropped.push({ oid, column: 0 })
+  }
+
+  #dropAttributes(type: CompositeDefinition, gone: Dependency): void {
+    const lost = type.columns.filter((column) => typeDependency(column.type) === gone.oid)
+    for (const { name } of lost) this.#blame(`column ${name} of composite type ${type.name}`, gone)
+    const columns = type.columns.filter((column) => !lost.includes(column))
+    this.#objects.set(type.oid, { oid: type.oid, after: { ...type, columns } })
   }
 
   /** The topic and its messages stay. Sources go with their table, but need CASCADE for what only a filter uses. */
@@ -250,9 +265,9 @@ export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): bo
   )
 }
 
-/** A text that is equal for equal types. An enum is the same type whatever its name and labels are. */
+/** A text that is equal for equal types. A user-defined type stays the same when it is altered. */
 export function declaredType(type: SqlType): string {
-  if (type.kind === 'enum') return `${type.oid}`
+  if (type.kind === 'enum' || identityOf(type) !== undefined) return `${declaredOid(type)}`
   if (type.kind === 'array') return `${declaredType(type.element)}[]`
   const writer = new ByteWriter()
   writeType(writer, type)
@@ -266,7 +281,7 @@ function describe(definitions: Definitions, { oid, column }: Dependency): string
   const found = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
   if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
   if (found.kind === 'routine') return `function ${routineLabel(definitions, found)}`
-  if (!isTable(found)) return `${found.kind === 'enum' ? 'type' : found.kind} ${found.name}`
+  if (!isTable(found)) return `${isUserType(found) ? 'type' : found.kind} ${found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name
   return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`
 }

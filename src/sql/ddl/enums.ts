@@ -25,10 +25,7 @@ export function newLabels(labels: readonly string[]): Labels {
 }
 
 /** The labels after the change. Their values never change, so neither does any row or index entry. */
-export function changedLabels(
-  { name, labels }: EnumDefinition,
-  change: Extract<EnumChange, { readonly kind: 'add value' | 'rename value' }>,
-): Labels {
+export function changedLabels({ name, labels }: EnumDefinition, change: EnumChange): Labels {
   const positionOf = (wanted: string): number => {
     const position = labels.findIndex(({ label }) => label === wanted)
     if (position < 0) throw new SqlFailure('INVALID_OPTION', [`"${wanted}" is not an existing enum label`])
@@ -72,7 +69,7 @@ export function typeWithEnum(type: SqlType, changed: EnumType): SqlType {
       ...type,
       fields: type.fields.map((field) => ({ ...field, type: typeWithEnum(field.type, changed) })),
     }
-  return type.kind === 'enum' && type.oid === changed.oid ? changed : type
+  return type.kind === 'enum' && type.oid === changed.oid ? { ...type, ...changed } : type
 }
 
 function storedWithEnum(stored: StoredExpression, changed: EnumType): StoredExpression {

@@ -255,7 +255,12 @@ export class SchemaDraft {
 
 /** The schema as it would be with one table replaced. Null if its new name is taken. */
 export function withTable(definitions: Definitions, replacement: TableReplacement): Definitions | null {
-  return schemaOf(definitions).overlaid({ namespaces: [], tables: [replacement] }, definitions.nextOid)
+  return withChange(definitions, { tables: [replacement] })
+}
+
+/** The same for any change that creates no table. */
+export function withChange(definitions: Definitions, change: Partial<SchemaChange>): Definitions | null {
+  return schemaOf(definitions).overlaid({ namespaces: [], tables: [], ...change }, definitions.nextOid)
 }
 
 function schemaOf(definitions: Definitions): Schema {

@@ -15,6 +15,7 @@ import {
 } from '../expression-binder/hoist.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { inIntervalStyle } from '../expression-binder/interval-style.ts'
+import { namedType } from '../expression-binder/named-type.ts'
 import {
   type Binder,
   emptyScope,
@@ -29,12 +30,13 @@ import { STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
+import { typesNamedIn } from '../parser/walk.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from '../schema/definition.ts'
 import { enumOf, typeDependency } from '../schema/needed-objects.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
 import { isTemporal } from '../types/postgres/time-values.ts'
-import { hasKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
+import { hasKind, hasPart, isComposite, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { sourceOf } from './source-text.ts'
 
@@ -142,6 +144,10 @@ export function rowScope(table: TableDefinition, inputs: StatementInputs, clause
   return {
     ...scope,
     subquery: refuseSubquery(clause),
+    refuseRow: (name) => {
+      if (name === table.name)
+        throw new SqlFailure('NOT_SUPPORTED', [`a whole row in ${clause}`, 'name its columns'])
+    },
     column: (...name) => {
       const found = scope.column(...name)
       return found?.kind === 'column' && found.column >= SEQ_COLUMN ? null : found
@@ -188,6 +194,12 @@ function keep(
   { inputs, context }: DdlContext,
   what: string,
 ): StoredExpression {
+  // The stored form would keep the fields that the type has today.
+  const composite = typesNamedIn(written.expression).find(
+    (name) => inputs.environment.dialect === 'postgres' && hasPart(namedType(name, inputs), isComposite),
+  )
+  if (composite !== undefined)
+    throw new SqlFailure('NOT_SUPPORTED', [`a composite type in ${what}`, ''], composite.at)
   const taken: Expression[] = []
   // A session with other settings converts a default when it plans its write.
   const kept = inSessionZone(

@@ -12,7 +12,15 @@ import { multidimensional } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { BOOLEAN, type RowType, type SqlType, TEXT, type TypeIdentity } from '../types/sql-type.ts'
+import {
+  BOOLEAN,
+  OPAQUE_FIELD,
+  type RowType,
+  type SqlType,
+  TEXT,
+  type TypeIdentity,
+  withoutDomain,
+} from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import { checkWeight, weightOf } from '../types/type-weight.ts'
 import { unifyTypes } from './call.ts'
@@ -84,6 +92,7 @@ export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fi
 /** The row of a table or alias. The scope of a write has the columns of one table, which has _seq. */
 export function rowNamed(scope: NameScope, table: string): WholeRow | null {
   if (scope.row !== undefined) return scope.row(table)
+  scope.refuseRow?.(table)
   if (scope.column(table, '_seq') === null) return null
   const fields = Array.from(scope.columnNames(), (name) => ({
     name,
@@ -170,9 +179,6 @@ function rowOfName(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
   return row?.isScalar ? null : row
 }
 
-/** The only field of a record that must not be taken apart. No column has this name. */
-export const OPAQUE_FIELD = '\0'
-
 function fieldsOf({ type }: Expression, name: string, at: number): RowType['fields'] {
   if (type.kind === 'record' && type.fields[0]?.name !== OPAQUE_FIELD) return type.fields
   throw new SqlFailure('NOT_A_RECORD', [name, postgresTypeText(type)], at)
@@ -193,7 +199,7 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   const given = binder.bind(syntax.operand)
   const isVector = given.type.kind === 'embedding'
   const operand = isVector ? coerce(given, asPostgresType(given.type), 'implicit', at) : given
-  const { type } = operand
+  const type = withoutDomain(operand.type)
   if (type.kind === 'jsonb') return bindJsonbSubscript(binder, operand, syntax)
   const [first, second] = subscripts
   const isOneIndex = first?.isSlice === false && second === undefined && assigned === null
@@ -236,7 +242,7 @@ function bindJsonbSubscript(
   operand: Expression,
   { subscripts, assigned, at }: Of<'subscript'>,
 ): Expression {
-  const { type } = operand
+  const type = withoutDomain(operand.type)
   const steps = subscripts.map(({ from, isSlice }) => {
     const step = from === null || isSlice ? null : binder.bind(from)
     if (step !== null && ['unknown', 'text', 'smallint', 'int'].includes(step.type.kind)) return step

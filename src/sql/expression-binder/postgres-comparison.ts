@@ -4,7 +4,13 @@ import type { Expression } from '../expression/expression.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { decimalText } from '../types/decimal.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { canCast, isComparable, postgresCommonType, withoutModifiers } from '../types/postgres/cast-rules.ts'
+import {
+  canCast,
+  hasSameFields,
+  isComparable,
+  postgresCommonType,
+  withoutModifiers,
+} from '../types/postgres/cast-rules.ts'
 import { type SqlType, TEXT } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { coerce, type DecimalType } from './coerce.ts'
@@ -68,7 +74,10 @@ export function operandType(types: readonly SqlType[]): SqlType | null {
     .filter(({ kind }) => kind !== 'unknown')
     .map((each) => withoutModifiers(asPostgresType(each)))
   const isUniform = known.every((each) => isSameType(each, type))
-  if (type.kind === 'array') return isUniform ? type : null
+  if (type.kind === 'array')
+    return isUniform || (type.element.kind === 'record' && known.every((each) => hasSameFields(each, type)))
+      ? type
+      : null
   if (type.kind === 'real') return isUniform ? type : { kind: 'double' }
   if (type.kind !== 'text') return type
   const variants = known.map((each) => ('variant' in each ? each.variant : 'text'))
@@ -85,6 +94,7 @@ const INTEGERS = ['smallint', 'int', 'bigint']
 
 function isComparedAsIs(from: SqlType, to: SqlType, { environment }: StatementInputs): boolean {
   if (from.kind === 'text' && to.kind === 'text') return to.variant !== 'bpchar' || from.variant === 'bpchar'
+  if (from.kind === 'record') return hasSameFields(from, to)
   if (from.kind === 'timestamp' && to.kind === 'datetime') return environment.timeZone === 'UTC'
   if (from.kind === 'float' || from.kind === 'decimal') return asPostgresType(from).kind === to.kind
   return from.kind === to.kind || (INTEGERS.includes(from.kind) && INTEGERS.includes(to.kind))

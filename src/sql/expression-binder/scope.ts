@@ -52,6 +52,8 @@ export interface NameScope {
   readonly resultItems?: readonly SelectItem[] | undefined
   /** Resolves the name of a table or alias. Absent where whole rows are not allowed. */
   row?(name: string): WholeRow | null
+  /** Throws SqlFailure if the name is that of a row which cannot be used as a whole. */
+  refuseRow?(name: string): void
   /** In the scope of one table: the type of its rows. */
   readonly rowType?: (() => RelationRowType) | undefined
 }

@@ -1,4 +1,4 @@
-/** Syntax tree of the statements about sequences, enums and index names, which the `postgres` dialect adds. */
+/** Syntax tree of the statements about sequences, types and index names, which the `postgres` dialect adds. */
 
 import type { QualifiedName } from '../names/object-name.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
@@ -35,9 +35,27 @@ export type EnumChange =
       readonly neighbor: { readonly label: string; readonly isBefore: boolean } | null
     }
   | { readonly kind: 'rename value'; readonly label: string; readonly to: string }
-  | { readonly kind: 'rename'; readonly to: Name }
+
+export interface AttributeSyntax {
+  readonly name: Name
+  readonly type: TypeSyntax
+}
+
+export type AttributeChange =
+  | (AttributeSyntax & { readonly kind: 'add' | 'retype' })
+  | { readonly kind: 'drop'; readonly name: Name; readonly ifExists: boolean }
+  | { readonly kind: 'rename'; readonly name: Name; readonly to: Name }
+
+/** What can be done to any user-defined type. */
+export type TypeNameChange =
+  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
   /** OWNER TO. */
   | { readonly kind: 'no effect' }
+
+export type UserTypeChange =
+  | TypeNameChange
+  | EnumChange
+  | { readonly kind: 'attributes'; readonly changes: readonly AttributeChange[] }
 
 interface Named extends Positioned {
   readonly name: QualifiedName
@@ -57,7 +75,10 @@ export type ObjectStatementSyntax =
     })
   | (Named & { readonly kind: 'alter sequence'; readonly ifExists: boolean; readonly change: SequenceChange })
   | (Dropping & { readonly kind: 'drop sequence' })
-  | (Named & { readonly kind: 'create type'; readonly labels: readonly string[] })
-  | (Named & { readonly kind: 'alter type'; readonly change: EnumChange })
+  | (Named & { readonly kind: 'create type' } & (
+        | { readonly labels: readonly string[] }
+        | { readonly attributes: readonly AttributeSyntax[] }
+      ))
+  | (Named & { readonly kind: 'alter type'; readonly change: UserTypeChange })
   | (Dropping & { readonly kind: 'drop type' })
   | (Named & { readonly kind: 'alter index'; readonly ifExists: boolean; readonly to: Name })

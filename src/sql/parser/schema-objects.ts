@@ -1,6 +1,6 @@
-/** Grammar of the statements about sequences, enums and index names. */
+/** Grammar of the statements about sequences and index names, and of DROP TYPE. */
 
-import type { EnumChange, SequenceChange } from './object-syntax.ts'
+import type { SequenceChange } from './object-syntax.ts'
 import { parseValue } from './options.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax } from './syntax.ts'
@@ -21,10 +21,6 @@ export function parseObjectStatement(reader: TokenReader): StatementSyntax | nul
     const name = reader.qualified('a sequence name')
     return { kind: 'alter sequence', name, ifExists, change: parseSequenceChange(reader), at }
   }
-  if (reader.takeAll('create type'))
-    return { kind: 'create type', name: reader.qualified('a type name'), labels: parseLabels(reader), at }
-  if (reader.takeAll('alter type'))
-    return { kind: 'alter type', name: reader.qualified('a type name'), change: parseEnumChange(reader), at }
   if (reader.takeAll('alter index')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.qualified('an index name')
@@ -63,32 +59,4 @@ export function takeOwner(reader: TokenReader): boolean {
   if (!reader.takeAll('owner to')) return false
   reader.anyName('a role name')
   return true
-}
-
-function parseLabels(reader: TokenReader): readonly string[] {
-  if (!reader.takeAll('as enum')) reader.unsupported('CREATE TYPE other than AS ENUM')
-  const labels: string[] = []
-  reader.expect('(')
-  if (reader.take(')')) return labels
-  do labels.push(reader.quoted('a label'))
-  while (reader.take(','))
-  reader.expect(')')
-  return labels
-}
-
-function parseEnumChange(reader: TokenReader): EnumChange {
-  if (takeOwner(reader)) return { kind: 'no effect' }
-  if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
-  if (reader.takeAll('rename value')) {
-    const label = reader.quoted('a label')
-    reader.expect('to')
-    return { kind: 'rename value', label, to: reader.quoted('a label') }
-  }
-  if (!reader.takeAll('add value'))
-    reader.unsupported(`ALTER TYPE … ${reader.word.toUpperCase()} ${reader.peek().toUpperCase()}`)
-  const ifNotExists = reader.takeAll('if not exists')
-  const label = reader.quoted('a label')
-  const isBefore = reader.take('before')
-  const neighbor = isBefore || reader.take('after') ? { label: reader.quoted('a label'), isBefore } : null
-  return { kind: 'add value', label, ifNotExists, neighbor }
 }

@@ -33,6 +33,7 @@ import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseTopicStatement } from './topics.ts'
 import { parseTriggerStatement } from './triggers.ts'
 import { parseUnsupported } from './unsupported.ts'
+import { parseTypeStatement } from './user-types.ts'
 import { parseViewStatement } from './views.ts'
 import { depthOfSyntax } from './walk.ts'
 
@@ -99,7 +100,10 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
     reader.unsupported('ALL IN TABLESPACE')
   const session =
     reader.dialect === 'postgres'
-      ? (parseSessionStatement(reader) ?? parseRoutineStatement(reader) ?? parseObjectStatement(reader))
+      ? (parseSessionStatement(reader) ??
+        parseRoutineStatement(reader) ??
+        parseObjectStatement(reader) ??
+        parseTypeStatement(reader))
       : parseSavepoint(reader)
   const statement =
     session ??

@@ -9,7 +9,8 @@ import { printName } from '../names/print-name.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
 import { vectorExtension } from '../schema/extensions.ts'
 import { schemaName } from '../schema/namespace-names.ts'
-import { postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { typeOwnerOf } from '../schema/user-types.ts'
+import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { postgresText } from '../types/postgres/text-form.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -38,8 +39,8 @@ export class DdlPrinter {
   }
 
   type(type: SqlType): string {
-    if (type.kind === 'array') return `${this.type(type.element)}[]`
-    const named = type.kind === 'enum' ? this.#definitions.objectByOid(type.oid) : null
+    if (type.kind === 'array' && type.domain === undefined) return `${this.type(type.element)}[]`
+    const named = typeOwnerOf(this.#definitions, declaredOid(type))
     if (named !== null) return this.qualified(named)
     const extension = type.kind === 'vector' ? vectorExtension(this.#definitions, this.#database) : null
     if (extension !== null)

@@ -70,6 +70,7 @@ const VIEW_SOURCE = recordOf<ViewSource>({
   name: [4, STRING],
   columns: [5, listOf(recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] }))],
   hasCurrentRow: [6, BOOLEAN],
+  hasRowType: [7, BOOLEAN],
 })
 const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
 const DOMAIN_CHECK = recordOf<DomainCheck>({
@@ -130,6 +131,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     sources: [21, listOf(VIEW_SOURCE)],
     timeZone: [22, STRING],
     expandsStars: [23, BOOLEAN],
+    hasComposites: [30, BOOLEAN],
     references: [24, listOf(recordOf<ViewReference>({ at: [1, U32], oid: [2, U32] }))],
     author: [25, U32],
   }),

@@ -47,6 +47,8 @@ export interface ViewSource {
   readonly columns: readonly SourceColumn[]
   /** Its whole row has the columns that it has now, instead of `columns`. */
   readonly hasCurrentRow?: boolean
+  /** F10: its whole row has its row type, and is no anonymous record. */
+  readonly hasRowType?: boolean
 }
 
 export interface ViewReference {
@@ -71,6 +73,8 @@ export interface ViewDefinition extends ObjectBase {
   readonly timeZone?: string
   /** Without it, t.* in VALUES is one record (binder/view-stars.ts). */
   readonly expandsStars?: boolean
+  /** F10: it has values of composite or row types, so it is bound again when one of those changes. */
+  readonly hasComposites?: boolean
   /** What the text names apart from its sources. From cluster version 17 on. */
   readonly references?: readonly ViewReference[]
   /** F26: its routines can do only what this role may. It is present if the view uses a routine. */

@@ -13,6 +13,7 @@ export const typeErrors = {
     text: 'cannot cast type record to {0}',
     fields: { detail: '{1}' },
   },
+  INVALID_TYPE_DEFINITION: { number: 3603, state: '42P16', text: '{0}' },
   DOMAIN_NOT_NULL: { number: 3601, state: '23502', text: 'domain {0} does not allow null values' },
   DOMAIN_CHECK: {
     number: 3602,

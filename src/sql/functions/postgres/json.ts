@@ -15,6 +15,7 @@ import type { ValueList } from './container-forms.ts'
 import { CONTAINER } from './container-numbers.ts'
 import type { FunctionSet } from './function-set.ts'
 import { jsonAggregates, jsonBuilderFunctions } from './json-builders.ts'
+import { jsonRecordSets, populateRecord } from './json-records.ts'
 import { jsonSetFunctions } from './json-sets.ts'
 import {
   invalidArgument,
@@ -185,6 +186,8 @@ function underOwnNames(hidden: number, number: number): SqlFunction {
 export const jsonSet: FunctionSet = {
   title: 'JSON',
   functions: [
+    populateRecord(3601, 'json'),
+    populateRecord(3602, 'jsonb'),
     ...readers('json', 1300),
     ...readers('jsonb', 1320),
     ...jsonbReaders,
@@ -199,5 +202,11 @@ export const jsonSet: FunctionSet = {
     .map(({ number }) => number)
     .filter((number) => number !== 302 && (number < 306 || number > 310)),
   aggregates: jsonAggregates,
-  setFunctions: [...jsonSetFunctions('json'), ...jsonSetFunctions('jsonb'), pathQuery],
+  setFunctions: [
+    ...jsonSetFunctions('json'),
+    ...jsonSetFunctions('jsonb'),
+    ...jsonRecordSets('json'),
+    ...jsonRecordSets('jsonb'),
+    pathQuery,
+  ],
 }

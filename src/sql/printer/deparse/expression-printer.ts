@@ -10,7 +10,7 @@ import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../../parser/query-syntax.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
-import { type ArrayType, BOOLEAN, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
+import { type ArrayType, BOOLEAN, isComposite, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
 import { callTerm, type TermPrinter } from './calls.ts'
 import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'
@@ -145,6 +145,7 @@ export class ExpressionPrinter implements TermPrinter {
           kind: 'atom',
           type: this.source.find(syntax)?.type ?? { kind: 'record', fields: [] },
           text: ['ROW(', list(this.fields(syntax.items)), ')'],
+          isRow: true,
         }
       case 'subscript':
       case 'field':
@@ -361,7 +362,13 @@ export class ExpressionPrinter implements TermPrinter {
     const { operand } = syntax
     const type = this.typeOf(syntax)
     if (syntax.isTry) return unprintable()
-    if (type.kind === 'record') return this.term(operand)
+    if (type.kind === 'record' && !isComposite(type)) return this.term(operand)
+    if (type.kind === 'record' && operand.kind === 'row') {
+      const fields = this.fields(operand.items).map((field, at) =>
+        build.cast(field, type.fields[at]?.type ?? TEXT),
+      )
+      return { kind: 'atom', type, text: ['ROW(', list(fields), ')::', build.style.type(type)] }
+    }
     // In PostgreSQL, a string in ROW(…) has no type until the field is cast.
     if (operand.kind === 'field' && type.kind === 'text')
       return build.cast({ ...this.term(operand), type: UNKNOWN }, type)

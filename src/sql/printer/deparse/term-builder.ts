@@ -7,7 +7,16 @@ import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText, readPostgresText } from '../../types/postgres/text-form.ts'
-import { BOOLEAN, elementOf, hasKind, isJsonPath, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
+import {
+  BOOLEAN,
+  elementOf,
+  hasKind,
+  isComposite,
+  isJsonPath,
+  type SqlType,
+  TEXT,
+  UNKNOWN,
+} from '../../types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { isConversion, operatorTypes } from './operand-types.ts'
 import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'
@@ -73,8 +82,10 @@ export class TermBuilder {
     const { literal } = term
     if (literal === undefined || type.kind === 'unknown') return term
     // A row has the type of its table in PostgreSQL, which NULL::record would not match.
-    if (literal === null && elementOf(type).kind === 'record') return { kind: 'constant', type, text: 'NULL' }
-    if (literal !== null && hasKind(type, 'oid')) return this.constant(this.#objectNames(literal, type), type)
+    if (literal === null && elementOf(type).kind === 'record' && !isComposite(elementOf(type)))
+      return { kind: 'constant', type, text: 'NULL' }
+    if (literal !== null && elementOf(type).kind === 'oid')
+      return this.constant(this.#objectNames(literal, type), type)
     const isVerbatim = (type.kind === 'text' && type.variant !== 'jsonpath') || type.kind === 'enum'
     if (literal === null || isVerbatim) return this.constant(literal, type)
     const { timeZone, literalZone = timeZone } = this.#inputs.environment
@@ -97,6 +108,7 @@ export class TermBuilder {
   /** An implicit cast. */
   coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
     const typed = this.typed(term, type)
+    if (typed.isRow && isComposite(type)) return this.cast(typed, type)
     if (elementOf(typed.type).kind === 'record' || isSameType(baseOf(typed.type), baseOf(type))) return typed
     // Replicas cannot cast text to a path, so a check with that cast could not be restored here.
     const isInView = this.#inputs.environment.dependsOn !== undefined
@@ -112,6 +124,8 @@ export class TermBuilder {
   cast(term: PrintedTerm, type: SqlType): PrintedTerm {
     const operand = this.typed(term, type)
     if (isSameType(asPostgresType(operand.type), type)) return operand
+    if (operand.isRow && isComposite(type))
+      return { kind: 'atom', type, text: [operand.text, '::', this.style.type(type)] }
     const kind = isConversion(operand.type, type) ? 'conversion' : 'relabeling'
     const bare = isSameType(operand.type, baseOf(type)) ? operand.bare : undefined
     const text = [bare ?? this.enclosed(this.operand(operand, { kind })), '::', this.style.type(type)]

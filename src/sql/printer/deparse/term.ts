@@ -37,6 +37,8 @@ export interface PrintedTerm {
   readonly rowType?: string
   /** It is a scalar subquery. */
   readonly isSubquery?: boolean
+  /** It is ROW(…), which a cast follows without parentheses. */
+  readonly isRow?: boolean
   /** Of a cast. */
   readonly operand?: PrintedTerm
   readonly isImplicit?: boolean

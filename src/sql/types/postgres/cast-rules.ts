@@ -1,8 +1,16 @@
 /** PostgreSQL's cast table: which types convert to which, and in what context. */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import { isComposite, isJsonPath, type SqlType, type TypeKind, withoutDomain } from '../sql-type.ts'
-import { asPostgresType, builtinOf } from './builtin-types.ts'
+import {
+  elementOf,
+  hasDomain,
+  isComposite,
+  isJsonPath,
+  type SqlType,
+  type TypeKind,
+  withoutDomain,
+} from '../sql-type.ts'
+import { asPostgresType, builtinOf, declaredOid } from './builtin-types.ts'
 
 /** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
 export type CastContext = 'implicit' | 'assignment' | 'explicit'
@@ -83,7 +91,7 @@ export function isAnyRecord(type: SqlType): boolean {
 }
 
 /** A record does not carry its type, so it fits only a type whose fields are represented alike. */
-function hasSameFields(from: SqlType, to: SqlType | undefined): boolean {
+export function hasSameFields(from: SqlType, to: SqlType | undefined): boolean {
   if (to === undefined) return false
   if (from.kind === 'array' && to.kind === 'array') return hasSameFields(from.element, to.element)
   if (from.kind !== 'record' || to.kind !== 'record')
@@ -115,9 +123,9 @@ export function isPreferred(type: SqlType): boolean {
   return PREFERRED.has(type.kind) && !('variant' in type)
 }
 
-/** The modifiers of a domain's base type are part of the domain, and stay. */
-export function withoutModifiers(type: SqlType): SqlType {
-  if (type.domain !== undefined) return type
+/** The type as operators take it, which for a domain is its base type. */
+export function withoutModifiers(given: SqlType): SqlType {
+  const type = withoutDomain(given)
   if (type.kind === 'array') return { ...type, element: withoutModifiers(type.element) }
   if (!('modifiers' in type)) return type
   return type.variant === undefined ? { kind: type.kind } : { kind: type.kind, variant: type.variant }
@@ -125,6 +133,7 @@ export function withoutModifiers(type: SqlType): SqlType {
 
 /** The type in which a function returns its argument. A `character` keeps its length, which says how it is padded. */
 export function returnedType(type: SqlType): SqlType {
+  if (type.domain !== undefined) return type
   const element = type.kind === 'array' ? type.element : type
   return element.kind === 'text' && element.variant === 'bpchar' ? type : withoutModifiers(type)
 }
@@ -154,25 +163,39 @@ export function postgresCommonType(
 ): SqlType | null {
   const [first] = types
   if (first !== undefined && first.kind !== 'unknown' && types.every((type) => isSame(type, first)))
-    return types.every(({ domain }) => domain?.oid === first.domain?.oid) ? first : withoutDomain(first)
+    return types.every((type) => !hasDomain(first) || declaredOid(type) === declaredOid(first))
+      ? first
+      : withoutModifiers(first)
   // The functions of embeddings take a literal or an array as their other argument.
   const embedding = types.find(({ kind }) => kind === 'embedding')
   const isVector = (type: SqlType): boolean =>
     type.kind !== 'embedding' && canCast(type, NUMBER_LIST, 'implicit')
   if (embedding && types.every((type) => isSame(type, embedding) || isVector(type))) return embedding
+  const composite = onlyComposite(types)
+  if (composite !== null) return composite
   let found: SqlType | null = null
   for (const given of types) {
     if (given.kind === 'unknown') continue
-    const type = asPostgresType(withoutDomain(given))
-    found ??= type
+    const type = asPostgresType(given)
+    found ??= anonymous(type)
     if (categoryOf(type) !== categoryOf(found)) return null
-    if (isComposite(type) && !isComposite(found)) found = type
-    if (type.kind === 'record' && !isComposite(found) && !hasSameFields(type, found))
+    if (type.kind === 'record' && !hasSameFields(type, found))
       throw new SqlFailure('NOT_SUPPORTED', ['mixing records whose fields differ in type', 'cast the fields'])
     if (!isPreferred(found) && canCast(found, type, 'implicit') && !canCast(type, found, 'implicit'))
       found = type
   }
   return withoutModifiers(found ?? { kind: 'text' })
+}
+
+/** Anonymous records take the composite type that they are mixed with. Null unless there is exactly one. */
+function onlyComposite(types: readonly SqlType[]): SqlType | null {
+  const found = types.find((type) => isComposite(elementOf(type)))
+  return found && types.every((type) => canCast(type, found, 'implicit')) ? withoutModifiers(found) : null
+}
+
+function anonymous(type: SqlType): SqlType {
+  if (type.kind === 'array') return { ...type, element: anonymous(type.element) }
+  return type.kind === 'record' ? { kind: 'record', fields: type.fields } : type
 }
 
 /** Whether the type has equality and ordering operators. */

@@ -1,0 +1,88 @@
+/** CREATE and ALTER TYPE. */
+
+import { withAttributes } from '../../sql/ddl/composite-types.ts'
+import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
+import {
+  changedLabels,
+  enumTypeOf,
+  newLabels,
+  tableWithEnum,
+  topicWithEnum,
+  typeWithEnum,
+} from '../../sql/ddl/enums.ts'
+import { newTypeName, userTypeNamed, withTypeName } from '../../sql/ddl/type-names.ts'
+import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { UserTypeChange } from '../../sql/parser/object-syntax.ts'
+import { usersOf } from '../../sql/schema/object-users.ts'
+import type { EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { nextVersion, replaced } from './change-schema.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
+
+export const createType: RunnerOf<'create type'> = (host, call, statement, done) => {
+  if ('attributes' in statement && call.environment.clusterVersion < USER_TYPES_LEVEL)
+    return done(refusedWith('UPGRADING'))
+  const named = newTypeName(call, statement.name)
+  const after: UserTypeDefinition =
+    'labels' in statement
+      ? { kind: 'enum', ...named, labels: newLabels(statement.labels) }
+      : withAttributes(
+          { kind: 'composite', ...named, columns: [] },
+          statement.attributes.map((attribute) => ({ kind: 'add', ...attribute })),
+          call,
+        )
+  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${after.name} created`, done)
+}
+
+export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }, done) => {
+  const old = userTypeNamed(call, name)
+  const after = alteredType(call, old, change)
+  if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
+  if (after.kind === 'enum') return replaceEnum(host, call, old, after, done)
+  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${old.name} altered`, done)
+}
+
+function alteredType(
+  call: StatementCall,
+  type: UserTypeDefinition,
+  change: UserTypeChange,
+): UserTypeDefinition {
+  if (change.kind === 'attributes') {
+    if (type.kind === 'composite') return withAttributes(type, change.changes, call)
+    throw new SqlFailure('NO_SUCH_RELATION', [type.name])
+  }
+  if (change.kind !== 'add value' && change.kind !== 'rename value') return withTypeName(type, change, call)
+  if (type.kind !== 'enum') throw new SqlFailure('WRONG_OBJECT_KIND', [type.name, 'an enum', ''])
+  const labels = changedLabels(type, change)
+  return labels === type.labels ? type : { ...type, labels }
+}
+
+/** P4: the types of columns and expressions carry the labels, so their definitions change in the same step. */
+function replaceEnum(
+  host: QueryHost,
+  call: StatementCall,
+  old: UserTypeDefinition,
+  after: EnumDefinition,
+  done: StatementCallback,
+): void {
+  const { definitions } = call
+  const users = tablesUsing(definitions, old.oid)
+  const busy = users.find(isBeingChanged)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  const type = enumTypeOf(after)
+  const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
+  const views = viewsUsing(definitions, old.oid).map((view) => ({
+    ...view,
+    columns: view.columns.map((column) => ({ ...column, type: typeWithEnum(column.type, type) })),
+  }))
+  const topics = usersOf(definitions, old.oid).flatMap((user) =>
+    user.kind === 'topic' ? topicWithEnum(user, type) : [],
+  )
+  const objects = [after, ...views, ...topics].map((object) => ({ oid: object.oid, after: object }))
+  changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
+}

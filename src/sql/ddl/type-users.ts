@@ -1,0 +1,78 @@
+/**
+ * The users of composite and row types (F10). They refer to a type by OID and see its current fields, so a change of
+ * the type must leave each of them valid. A view names types and fields in its text, and is bound again to test that.
+ */
+
+import { bindStoredView } from '../binder/stored-view.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { QueryMeter } from '../expression-binder/query-meter.ts'
+import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { usersOf } from '../schema/object-users.ts'
+import { isUserType, type SchemaObject, type ViewColumn, type ViewDefinition } from '../schema/objects.ts'
+import type { NameResolution } from '../schema/resolver.ts'
+import type { SchemaChange } from '../schema/schema-change.ts'
+import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
+import { isSameType } from '../types/compatibility.ts'
+import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
+import { withChange } from './schema-draft.ts'
+
+/** Throws SqlFailure if `change` makes a type too large or recursive, or breaks or alters a view. */
+export function checkTypeUsers(
+  { definitions, environment }: NameResolution,
+  change: Partial<SchemaChange>,
+): void {
+  const tables = (change.tables ?? [])
+    .filter(({ id }) => id !== 0)
+    .map((table) => ({ ...table, after: table.after?.pending ?? table.after }))
+  const reached = new Set<number>()
+  const note = (before: Definition | null, after: Definition | null): void => {
+    if (before?.oid !== undefined && after !== null && shapeText(before) !== shapeText(after))
+      reached.add(before.oid)
+  }
+  for (const { id, after } of tables) note(definitions.tableById(id), after)
+  for (const { oid, after } of change.objects ?? []) note(definitions.objectByOid(oid), after)
+  for (const oid of reached) for (const user of usersOf(definitions, oid)) reached.add(user.oid)
+  const users = [...reached].flatMap((oid) => definitions.objectByOid(oid) ?? [])
+  const isAffected = (user: SchemaObject): boolean =>
+    isUserType(user) || (user.kind === 'view' && mayHaveComposites(definitions, user))
+  const changed = users.some(isAffected) ? withChange(definitions, { ...change, tables }) : null
+  if (changed === null) return
+  const meter = new QueryMeter()
+  const columnsIn = (schema: Definitions, view: ViewDefinition): string | null => {
+    const bound = bindStoredView(view, schema, environment, meter)
+    if (bound instanceof SqlFailure) return null
+    const columns = bound.columns.slice(0, view.columns.length)
+    const isCurrent = columns.every(({ type }) => isSameType(type, currentType(type, schema)))
+    return isCurrent ? columnsText(columns) : null
+  }
+  for (const before of users.filter(isAffected)) {
+    const after = changed.objectByOid(before.oid)
+    if (after !== null && isTypeOwner(after)) definedType(after, changed)
+    if (before.kind !== 'view' || after?.kind !== 'view' || before.text !== after.text) continue
+    const columns = columnsIn(definitions, before)
+    if (columns === null || columns === columnsIn(changed, after)) continue
+    const hint = `drop the view ${before.name} first, and create it again`
+    throw new SqlFailure('NOT_SUPPORTED', [
+      'this change of a row type or composite type that a view uses',
+      hint,
+    ])
+  }
+}
+
+type Definition = TableDefinition | SchemaObject
+
+/** A routine in FROM supplies the fields of its result as plain columns. */
+function mayHaveComposites(definitions: Definitions, { hasComposites, dependsOn }: ViewDefinition): boolean {
+  return hasComposites ?? dependsOn.some(({ oid }) => definitions.objectByOid(oid)?.kind === 'routine')
+}
+
+/** A text that changes with the name or the fields of the definition's type. */
+function shapeText(definition: Definition): string {
+  if (!('columns' in definition)) return ''
+  const columns = isTable(definition) ? liveColumns(definition) : definition.columns
+  return `${definition.namespace}\0${definition.name}\0${columnsText(columns)}`
+}
+
+function columnsText(columns: readonly ViewColumn[]): string {
+  return columns.map(({ name, type }) => `${name}\0${declaredOid(type)} ${modifierOf(type)}`).join('\0')
+}

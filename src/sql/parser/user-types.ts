@@ -1,0 +1,94 @@
+/** Grammar of the statements that create and alter user-defined types. */
+
+import type {
+  AttributeChange,
+  AttributeSyntax,
+  EnumChange,
+  TypeNameChange,
+  UserTypeChange,
+} from './object-syntax.ts'
+import type { Name } from './query-syntax.ts'
+import { takeOwner } from './schema-objects.ts'
+import type { StatementSyntax } from './syntax.ts'
+import { parseCascade } from './tables.ts'
+import type { TokenReader } from './token-reader.ts'
+import { parseCollation, parseType } from './types.ts'
+
+/** Returns null if another statement follows. */
+export function parseTypeStatement(reader: TokenReader): StatementSyntax | null {
+  const { at } = reader
+  if (reader.dialect !== 'postgres') return null
+  if (reader.takeAll('alter type'))
+    return { kind: 'alter type', name: reader.qualified('a type name'), change: parseTypeChange(reader), at }
+  if (!reader.takeAll('create type')) return null
+  const head = { kind: 'create type', name: reader.qualified('a type name'), at } as const
+  if (reader.takeAll('as enum'))
+    return { ...head, labels: parseItems(reader, () => reader.quoted('a label')) }
+  if (!reader.take('as') || reader.is('range')) reader.unsupported('a base type or range type', '', at)
+  return { ...head, attributes: parseItems(reader, () => withType(reader, reader.name())) }
+}
+
+/** A list in parentheses, which may be empty. */
+function parseItems<Item>(reader: TokenReader, parseItem: () => Item): Item[] {
+  const items: Item[] = []
+  reader.expect('(')
+  if (reader.take(')')) return items
+  do items.push(parseItem())
+  while (reader.take(','))
+  reader.expect(')')
+  return items
+}
+
+function withType(reader: TokenReader, name: Name): AttributeSyntax {
+  const type = parseType(reader)
+  if (reader.is('collate')) parseCollation(reader)
+  return { name, type }
+}
+
+function parseNameChange(reader: TokenReader): TypeNameChange | null {
+  if (takeOwner(reader)) return { kind: 'no effect' }
+  if (reader.takeAll('set schema')) return { kind: 'set schema', to: reader.namespace() }
+  return reader.takeAll('rename to') ? { kind: 'rename', to: reader.name() } : null
+}
+
+function parseTypeChange(reader: TokenReader): UserTypeChange {
+  if (reader.peek() !== 'attribute') return parseNameChange(reader) ?? parseEnumChange(reader)
+  const changes: AttributeChange[] = []
+  do {
+    changes.push(parseAttributeChange(reader))
+    // It concerns typed tables, which do not exist here.
+    parseCascade(reader)
+  } while (reader.take(','))
+  return { kind: 'attributes', changes }
+}
+
+function parseAttributeChange(reader: TokenReader): AttributeChange {
+  const action = reader.expectOne(['add', 'drop', 'alter', 'rename'])
+  reader.expect('attribute')
+  const ifExists = action === 'drop' && reader.takeAll('if exists')
+  const name = reader.name()
+  if (action === 'add') return { kind: 'add', ...withType(reader, name) }
+  if (action === 'drop') return { kind: 'drop', name, ifExists }
+  if (action === 'rename') {
+    reader.expect('to')
+    return { kind: 'rename', name, to: reader.name() }
+  }
+  reader.takeAll('set data')
+  reader.expect('type')
+  return { kind: 'retype', ...withType(reader, name) }
+}
+
+function parseEnumChange(reader: TokenReader): EnumChange {
+  if (reader.takeAll('rename value')) {
+    const label = reader.quoted('a label')
+    reader.expect('to')
+    return { kind: 'rename value', label, to: reader.quoted('a label') }
+  }
+  if (!reader.takeAll('add value'))
+    reader.unsupported(`ALTER TYPE … ${reader.word.toUpperCase()} ${reader.peek().toUpperCase()}`)
+  const ifNotExists = reader.takeAll('if not exists')
+  const label = reader.quoted('a label')
+  const isBefore = reader.take('before')
+  const neighbor = isBefore || reader.take('after') ? { label: reader.quoted('a label'), isBefore } : null
+  return { kind: 'add value', label, ifNotExists, neighbor }
+}
