@@ -77,6 +77,12 @@ const PROGRAMS_FROM_DEBIAN = [
 
 /** For src/testing/programs/apps/. */
 const GITEA = { package: 'gitea=1.25.5', folder: join(ROOT, '.tmp', 'gitea'), program: 'gitea' }
+const MLFLOW = {
+  package:
+    'python=3.12 mlflow-skinny=3.10 sqlalchemy=2.0 alembic psycopg2 numpy pandas flask flask-cors cryptography',
+  folder: join(ROOT, '.tmp', 'mlflow'),
+  program: 'mlflow',
+}
 const NODE_22 = { package: 'nodejs=22', folder: join(ROOT, '.tmp', 'node-22'), program: 'node' }
 const APPS_FROM_DEBIAN = [
   // Without this package, installing Redmine would create a database in the machine's own PostgreSQL.
@@ -89,7 +95,7 @@ const APPS_FROM_DEBIAN = [
 /** For each argument: the Debian packages, the conda-forge packages, and the directories that list npm packages. */
 const SETS = {
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
-  apps: { debian: [...APPS_FROM_DEBIAN, POSTGRES], conda: [GITEA, NODE_22], npm: ['programs/apps'] },
+  apps: { debian: [...APPS_FROM_DEBIAN, POSTGRES], conda: [GITEA, MLFLOW, NODE_22], npm: ['programs/apps'] },
   programs: {
     debian: PROGRAMS_FROM_DEBIAN,
     conda: [PYTHON_QUEUES, PSYCOPG, PYTHON_ORMS],

@@ -15,6 +15,7 @@
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
  *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
+ *   npm run bench -- --routines         triggers and a PL/pgSQL loop, compared with PostgreSQL (routines-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
@@ -32,7 +33,7 @@
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
- * --shards takes --rounds N, and --turns OTHER to add another build without shards.
+ * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  */
 
 import assert from 'node:assert/strict'
@@ -55,6 +56,7 @@ import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
 import { pgbenchBench } from './bench/pgbench-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
+import { routinesBench } from './bench/routines-bench.ts'
 import { shardsBench } from './bench/shards-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
 import { tpcbBench } from './bench/tpcb-bench.ts'
@@ -85,6 +87,7 @@ const { values } = parseArgs({
     files: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
+    routines: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
     tpcb: { type: 'boolean', default: false },
@@ -113,9 +116,11 @@ function bench(): Promise<readonly object[]> {
   const { quick, turns, growth, folder, caches, collections, waiting, http, sql, live, backup, restore } =
     values
   const print = console.log
+  const seconds = quick ? 1 : 3
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
+  if (values.routines) return routinesBench({ other: turns[0], rounds, seconds }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)
@@ -137,9 +142,9 @@ function bench(): Promise<readonly object[]> {
   if (sql) return sqlBench(sqlOptions, print)
   if (values.tpcb) {
     const scale = Number(values.scale ?? (quick ? 1 : 10))
-    return tpcbBench({ rounds, seconds: quick ? 1 : 3, scale, protocol: values.protocol }, print)
+    return tpcbBench({ rounds, seconds, scale, protocol: values.protocol }, print)
   }
-  if (values.pgbench) return pgbenchBench({ rounds, seconds: quick ? 1 : 3 }, print)
+  if (values.pgbench) return pgbenchBench({ rounds, seconds }, print)
   if (values.copy) return copyBench({ rounds, rows: 5 * MILLION * share }, print)
   if (values.vectors) return vectorBench({ rounds, rows: 100_000 * share }, print)
   if (values.scans) return scanBench(sqlOptions, print)

@@ -19,15 +19,22 @@ export interface PortTarget {
 }
 
 /** The targets are PostgreSQL, one Kvorum node and the leader of three. */
-export async function withPortTargets<T>(
+export function withPortTargets<T>(
   use: (targets: readonly PortTarget[], postgres: PostgresServer) => Promise<T>,
+): Promise<T> {
+  return withPostgresTarget((peer, postgres) =>
+    withKvorum(1, (one) => withKvorum(3, (three) => use([peer, one, three], postgres))),
+  )
+}
+
+export async function withPostgresTarget<T>(
+  use: (target: PortTarget, postgres: PostgresServer) => Promise<T>,
 ): Promise<T> {
   const postgres = await startPostgres([])
   assert.ok(postgres !== null, 'PostgreSQL is not installed')
   try {
     const { port, cpuUs } = postgres
-    const peer = { name: 'PostgreSQL', port, user: 'postgres', cpuUs, peakBytes: null }
-    return await withKvorum(1, (one) => withKvorum(3, (three) => use([peer, one, three], postgres)))
+    return await use({ name: 'PostgreSQL', port, user: 'postgres', cpuUs, peakBytes: null }, postgres)
   } finally {
     postgres.stop()
   }
@@ -49,10 +56,11 @@ export async function withKvorum<T>(
   size: number,
   use: (target: PortTarget) => Promise<T>,
   flags: Readonly<Record<string, string>> = {},
+  entry?: string,
 ): Promise<T> {
   const first = await freePorts(size)
   const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
-  return withCluster({ size, flags, nodeFlags }, async (cluster) => {
+  return withCluster({ size, flags, nodeFlags, ...(entry && { entry }) }, async (cluster) => {
     const port = first + cluster.nodes.indexOf(await cluster.leader())
     const pids = cluster.nodes.map(({ pid }) => pid)
     return use({

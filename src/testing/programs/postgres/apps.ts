@@ -20,6 +20,7 @@ const NODE_22 = `${ROOT}.tmp/node-22/bin/node`
 export const APPS: readonly Application[] = [
   app('redmine', '/usr/share/redmine'),
   app('gitea', `${ROOT}.tmp/gitea/bin/gitea`),
+  app('mlflow', `${ROOT}.tmp/mlflow/bin/mlflow`),
   app('powerdns', '/usr/share/pdns-backend-pgsql'),
   app('postgres-exporter', '/usr/bin/prometheus-postgres-exporter'),
   app('pgcli', '/usr/bin/pgcli'),
