@@ -222,6 +222,19 @@ test('F4: a query that is planned again does not have its session lock twice', a
   assert.equal(stats().holders, 0)
 })
 
+test('F6: a query that is planned again for its sequence keeps the writes of its routine once', async (t) => {
+  const { a, b, waiters } = await setUp(t)
+  await a(
+    `CREATE SEQUENCE s; CREATE FUNCTION f() RETURNS void LANGUAGE plpgsql AS 'BEGIN ${increment(1)}; END'`,
+  )
+  await a('BEGIN; ALTER SEQUENCE s RESTART 50')
+  const drawn = b("BEGIN; SELECT f(), nextval('s')")
+  await waiters(1)
+  await a('COMMIT')
+  assert.equal(await drawn, ',50')
+  assert.equal(await b('COMMIT; SELECT n FROM t WHERE id = 1'), '1')
+})
+
 test('P13: a session that exceeds its limit keeps the locks that it has', async (t) => {
   const { a, stats } = await setUp(t)
   const { sqlHolderLocks } = limits

@@ -112,6 +112,10 @@ SELECT currval('short');
 --> currval bigint
 --> 5
 
+DROP SEQUENCE short;
+
+SELECT lastval();
+
 BEGIN;
 
 DECLARE c CURSOR FOR SELECT nextval('s') FROM t;
@@ -132,3 +136,36 @@ SELECT count(*) FROM pg_locks WHERE locktype = 'advisory';
 --> 1
 
 COMMIT;
+
+-- Routines. These two wait for the log in each call.
+CREATE SEQUENCE calls;
+
+CREATE FUNCTION counted(n int) RETURNS int STABLE LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('calls'); RETURN n; END $$;
+
+CREATE TABLE trace (id serial, what text);
+
+CREATE FUNCTION traced(label text, n int) RETURNS int LANGUAGE plpgsql AS $$
+BEGIN INSERT INTO trace (what) VALUES (label || n); RETURN n; END $$;
+
+SELECT traced('s', g) FROM generate_series(1, 9) g WHERE traced('w', g) % 2 = 0 LIMIT 2;
+
+SELECT sum(traced('a', g)) FILTER (WHERE traced('f', g) > 1) FROM generate_series(1, 2) g;
+
+SELECT CASE traced('c', 2) WHEN 1 THEN 0 WHEN 2 THEN nullif(traced('n', 1), 2) END, traced('i', 3) IN (1, 2, 3);
+
+SELECT EXISTS (SELECT FROM generate_series(1, 9) g WHERE traced('e', g) = 2);
+
+SELECT x FROM generate_series(1, 9) g, traced('l', g) x WHERE x > 1 LIMIT 1;
+
+SELECT string_agg(what, ' ' ORDER BY id) FROM trace;
+
+-- A join calls a stable routine for each row, and not for each pair of rows.
+CREATE TABLE many AS SELECT generate_series(1, 20) id;
+
+SELECT count(*), setval('calls', 1) FROM many;
+
+SELECT count(*), currval('calls') < 100 FROM many a JOIN many b ON counted(a.id) = counted(b.id) + 1;
+
+SELECT count(b.id), currval('calls') < 200 FROM many a LEFT JOIN many b ON a.id = counted(b.id) + 1;
+
+SELECT a.id FROM t a, many b WHERE counted(b.id) > 1 AND a.id = counted(4 / (b.id - 1)) ORDER BY a.id LIMIT 3;

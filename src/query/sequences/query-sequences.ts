@@ -56,10 +56,6 @@ export class QuerySequences implements WaitingSequences {
     this.#mayRetry = mayRetry
   }
 
-  get drawn(): Map<number, Integer> {
-    return this.#call.session.sequenceValues
-  }
-
   *next(oid: number): Pauses<Integer> {
     let block = this.#blocks.get(oid)
     if (block === undefined || block.left === 0) {
@@ -73,7 +69,7 @@ export class QuerySequences implements WaitingSequences {
     block.counter = counter
     block.left--
     const value = integerOf(counter.value)
-    noteDrawn(this.drawn, oid, value)
+    noteDrawn(this.#call.session.sequenceValues, oid, value)
     return value
   }
 
@@ -86,7 +82,7 @@ export class QuerySequences implements WaitingSequences {
     const block = this.#blocks.get(oid)
     const expected = block?.isObserved && this.#mayRetry ? block.end : null
     yield* this.#draw(sequence, { expected, replacement: counter })
-    if (counter.isCalled) noteDrawn(this.drawn, oid, integerOf(counter.value))
+    if (counter.isCalled) noteDrawn(this.#call.session.sequenceValues, oid, integerOf(counter.value))
   }
 
   *read(oid: number): Pauses<SequenceCounter> {

@@ -159,7 +159,7 @@ export function hasSubquery(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).waits)
 }
 
-function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {
+export function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {
   if (expression.kind !== 'call') return false
   return holds(expression) || expression.args.some((arg) => hasCall(arg, holds))
 }

@@ -16,8 +16,8 @@ export interface SequenceAccess {
   readonly drawn: ReadonlyMap<number, Integer>
 }
 
-/** What queries can do with them (F4). `drawn` has the values of the whole session. */
-export interface WaitingSequences extends Pick<SequenceAccess, 'drawn'> {
+/** What queries can do with them (F4). */
+export interface WaitingSequences {
   next(oid: number): Pauses<Integer>
   set(oid: number, counter: SequenceCounter): Pauses
   read(oid: number): Pauses<SequenceCounter>

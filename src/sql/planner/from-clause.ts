@@ -27,6 +27,7 @@ import { cheapest, sortedOn } from './ordering.ts'
 import { type Parameterize, type ParameterizedPlan, parameterizer } from './parameterized.ts'
 import type { ColumnOrder, LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, type PlanScope, projected, resolveOuter } from './planning.ts'
+import { withRoutineKeys } from './routine-keys.ts'
 import { ANY_ORDER, type OrderRequest, planSource } from './sources.ts'
 import { withSubqueryKeys } from './subquery-keys.ts'
 import { hasAtMostOneMatch } from './unique-joins.ts'
@@ -70,6 +71,7 @@ function planItems(
   for (const members of new Set(classes.values()))
     for (const { column } of members) scope.planning.equalColumns.set(column, members)
   const { own, rest } = distribute(conjuncts, items)
+  let shared = rest
   const parts = independent.map((item): Part => {
     const { source } = item
     const filters = own.get(item) ?? []
@@ -77,19 +79,23 @@ function planItems(
       source.kind === 'join'
         ? filtered(planFullJoin(source, scope), filters)
         : planSource(source, filters, ANY_ORDER, scope)
-    return {
-      node,
-      relations: relationsOfSource(source),
-      parameterize: parameterizerOf(item, node, filters, scope),
-    }
+    const parameterize = parameterizerOf(item, node, filters, scope)
+    const [part, keyed] = withRoutineKeys(
+      { node, relations: relationsOfSource(source), parameterize },
+      shared,
+      scope.planning,
+    )
+    shared = keyed
+    return part
   })
   const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
-  const problem = { parts, dependents, conjuncts: rest, classes }
+  const problem = { parts, dependents, conjuncts: shared, classes }
   // The copy differs from the node of a single part, which has its own entry.
   const node = { ...withRangeJoins(orderJoins(problem, scope), parts, false, scope) }
   scope.planning.reorders.set(node, (goal) => {
     const sources = independent.map((item) => ({ source: item.source, filters: own.get(item) ?? [] }))
-    const problems = [withSingleRowFirst(problem, sources, goal, scope), problem]
+    // Planning a source again would lose its routine keys.
+    const problems = [shared === rest ? withSingleRowFirst(problem, sources, goal, scope) : null, problem]
     const found = cheapest(problems.map((one) => one && orderedJoins(one, goal, scope)))
     return found && { ...found, node: withRangeJoins(found.node, parts, true, scope) }
   })
@@ -201,8 +207,9 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
     (one) => !isVolatile(one) && isWithin(one, relations) && !runsForEachRow(one),
   )
   const right = planFrom(source, pushed, ANY_ORDER, scope)
-  const { on: keyed, computed } = withSubqueryKeys(item, shared, scope.planning)
-  const conditions = joinConditions(keyed, relations)
+  const [part, rest] = withRoutineKeys({ node: right, relations }, shared, scope.planning)
+  const { on: keyed, computed } = withSubqueryKeys(item, part.relations, rest, scope.planning)
+  const conditions = joinConditions(keyed, part.relations)
   const parameterize = parameterizerOf(item, right, [], scope)
   const requires = shared.flatMap(relationsIn).filter((relation) => !relations.has(relation))
   return {
@@ -210,7 +217,10 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
     requires,
     joinTo: (left, keepsOrder) =>
       parameterize(
-        planJoin({ type, left: projected(left, computed), right, keepsOrder, ...conditions }, scope),
+        planJoin(
+          { type, left: projected(left, computed), right: part.node, keepsOrder, ...conditions },
+          scope,
+        ),
         left,
         on,
       ),

@@ -8,19 +8,19 @@ import { columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { comparisonOf } from '../expression-binder/conditions.ts'
 import { hasSubquery } from '../expression-binder/hoist.ts'
-import { hasVolatileParts, isMovable, isWithin, relationsIn, relationsOfSource } from './conjuncts.ts'
+import { hasVolatileParts, isMovable, isWithin, relationsIn } from './conjuncts.ts'
 import type { JoinItem } from './join-items.ts'
 import type { Planning } from './planning.ts'
 
 /** Returns the conditions of the join, and the columns that must be added to its left input. */
 export function withSubqueryKeys(
   { type, source }: JoinItem,
+  right: ReadonlySet<number>,
   on: readonly Expression[],
   planning: Planning,
 ): { readonly on: readonly Expression[]; readonly computed: readonly NamedExpression[] } {
   const computed: NamedExpression[] = []
   if (type !== 'left' || !on.some(hasSubquery)) return { on, computed }
-  const right = relationsOfSource(source)
   const isOfLeft = (one: Expression): boolean => !relationsIn(one).some((relation) => right.has(relation))
   // A condition on the left row alone may guard a subquery that would fail.
   if (on.some(isOfLeft) || hasVolatileParts(source, on, planning)) return { on, computed }

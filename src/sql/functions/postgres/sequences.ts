@@ -57,9 +57,20 @@ function lastDrawn(drawn: ReadonlyMap<number, Integer>, oid: number): Integer | 
   return (oid === 0 ? [...drawn.values()].at(-1) : drawn.get(oid)) ?? null
 }
 
+/** As in PostgreSQL, lastval() has no value once its sequence is dropped. */
+function sessionValue(context: StatementContext, oid: number): Integer | null {
+  const { session, definitions } = gatewayOf(context, 'currval')
+  const wanted =
+    oid === 0 ? ([...session.sequenceValues.keys()].at(-1) ?? 0) : sequenceOf(definitions, oid).oid
+  return definitions.objectByOid(wanted) === null ? null : (session.sequenceValues.get(wanted) ?? null)
+}
+
 /** `earlier` is the session's value from before the statement. */
 function currentValue(context: StatementContext, oid: number, earlier: Integer | null): Integer {
-  const value = lastDrawn((context.waitingSequences ?? accessOf(context)).drawn, oid) ?? earlier
+  const value =
+    context.waitingSequences === undefined
+      ? (lastDrawn(accessOf(context).drawn, oid) ?? earlier)
+      : sessionValue(context, oid)
   if (value !== null) return value
   const name = context.catalogs?.nameOf('regclass', oid) ?? `${oid}`
   throw new SqlFailure('NOTHING_DRAWN', [oid === 0 ? 'lastval' : `currval of sequence "${name}"`])
@@ -111,16 +122,10 @@ export const sequenceSet: FunctionSet = {
       withContext(0, (context, earlier?: Integer) => currentValue(context, 0, earlier ?? null)),
       AT_APPLY,
     ),
-    define(
-      SEQUENCE.ofSession,
-      'session_sequence_value',
-      'oid -> bigint',
-      withContext(1, (context, oid: number) => {
-        const { session, definitions } = gatewayOf(context, 'currval')
-        return lastDrawn(session.sequenceValues, oid === 0 ? 0 : sequenceOf(definitions, oid).oid)
-      }),
-      { ...STABLE, isSpecialForm: true },
-    ),
+    define(SEQUENCE.ofSession, 'session_sequence_value', 'oid -> bigint', withContext(1, sessionValue), {
+      ...STABLE,
+      isSpecialForm: true,
+    }),
     define(
       SEQUENCE.named,
       'sequence_named',
