@@ -115,6 +115,7 @@ SELECT currval('short');
 DROP SEQUENCE short;
 
 SELECT lastval();
+--> error 55000
 
 BEGIN;
 
@@ -148,24 +149,47 @@ CREATE FUNCTION traced(label text, n int) RETURNS int LANGUAGE plpgsql AS $$
 BEGIN INSERT INTO trace (what) VALUES (label || n); RETURN n; END $$;
 
 SELECT traced('s', g) FROM generate_series(1, 9) g WHERE traced('w', g) % 2 = 0 LIMIT 2;
+--> traced integer
+--> 2
+--> 4
 
 SELECT sum(traced('a', g)) FILTER (WHERE traced('f', g) > 1) FROM generate_series(1, 2) g;
+--> sum bigint
+--> 2
 
 SELECT CASE traced('c', 2) WHEN 1 THEN 0 WHEN 2 THEN nullif(traced('n', 1), 2) END, traced('i', 3) IN (1, 2, 3);
+--> case integer | ?column? boolean
+--> 1 | t
 
 SELECT EXISTS (SELECT FROM generate_series(1, 9) g WHERE traced('e', g) = 2);
+--> exists boolean
+--> t
 
 SELECT x FROM generate_series(1, 9) g, traced('l', g) x WHERE x > 1 LIMIT 1;
+--> x integer
+--> 2
 
 SELECT string_agg(what, ' ' ORDER BY id) FROM trace;
+--> string_agg text
+--> w1 w2 s2 w3 w4 s4 f1 f2 a2 c2 n1 i3 e1 e2 l1 l2
 
 -- A join calls a stable routine for each row, and not for each pair of rows.
 CREATE TABLE many AS SELECT generate_series(1, 20) id;
 
 SELECT count(*), setval('calls', 1) FROM many;
+--> count bigint | setval bigint
+--> 20 | 1
 
 SELECT count(*), currval('calls') < 100 FROM many a JOIN many b ON counted(a.id) = counted(b.id) + 1;
+--> count bigint | ?column? boolean
+--> 19 | t
 
 SELECT count(b.id), currval('calls') < 200 FROM many a LEFT JOIN many b ON a.id = counted(b.id) + 1;
+--> count bigint | ?column? boolean
+--> 19 | t
 
 SELECT a.id FROM t a, many b WHERE counted(b.id) > 1 AND a.id = counted(4 / (b.id - 1)) ORDER BY a.id LIMIT 3;
+--> id integer
+--> 1
+--> 1
+--> 2
