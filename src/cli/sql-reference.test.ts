@@ -13,9 +13,7 @@ const PAGE = 'docs/reference/sql-statements.md'
 const markdown = readFileSync(join(projectRoot(), PAGE), 'utf8')
 
 /** One statement of each kind, with its keywords in capitals. A new kind does not compile until it is listed here. */
-const EXAMPLES: Readonly<
-  Record<Exclude<StatementSyntax['kind'], 'unsupported' | 'no effect' | 'call function'>, string>
-> = {
+const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' | 'no effect'>, string>> = {
   select: 'SELECT 1',
   insert: 'INSERT INTO t values (1)',
   update: 'UPDATE t SET a = 1',
@@ -83,8 +81,7 @@ const EXAMPLES: Readonly<
   'create routine': 'CREATE FUNCTION f(a int) RETURNS int RETURN a',
   'alter routine': 'ALTER FUNCTION f(int) STRICT',
   'drop routine': 'DROP FUNCTION f(int)',
-  'create function': "CREATE FUNCTION pg_temp.f(OUT a int) AS '' LANGUAGE plpgsql",
-  'drop function': 'DROP FUNCTION pg_temp.f',
+  'temporary routine': "CREATE FUNCTION pg_temp.f(OUT a int) AS '' LANGUAGE plpgsql",
   explain: 'EXPLAIN select 1',
   flush: 'FLUSH TABLE t',
   compact: 'STORAGE COMPACT TABLE t',

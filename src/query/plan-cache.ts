@@ -22,6 +22,7 @@ import {
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
+import { temporaryLength } from '../sql/schema/routines.ts'
 import type { Value } from '../sql/types/value.ts'
 import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
@@ -126,6 +127,7 @@ export class PlanCache<Plan> {
     // The closures of a plan may keep the values with which it was made.
     this.#bytes +=
       bytes +
+      2 * temporaryLength(environment) +
       (parsed.text.length <= limits.sqlPreparedLength
         ? bytesOfBound(inputs) + sizeOfValues(inputs.values)
         : 0)

@@ -39,7 +39,7 @@ export function performAction(call: ActionCall): void {
       else if (!block.portals.close(action.name)) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
       break
     case 'discard temp':
-      block.functions = new Map()
+      call.state.session.temporaryRoutines = undefined
       break
     case 'listen':
       listener.listen(action.channel)
@@ -55,9 +55,7 @@ export function performAction(call: ActionCall): void {
       return prepareNamed(action, call)
     case 'execute':
       return execute(action, call)
-    case 'create function':
-    case 'drop function':
-    case 'call function':
+    case 'temporary routine':
       return performFunctionAction(action, call)
     case 'copy from':
     case 'copy to':

@@ -190,7 +190,7 @@ export class ConnectionState {
     this.statements.remove(null)
     this.block.portals.closeSince(0)
     this.listener.unlisten(null)
-    this.block.functions = new Map()
+    this.session.temporaryRoutines = undefined
   }
 }
 

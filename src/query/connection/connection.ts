@@ -23,7 +23,6 @@ import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
 import { prepare, validate } from './preparation.ts'
 import type { Prepared } from './prepared-statements.ts'
-import { asFunctionCall } from './temporary-functions.ts'
 
 const REPORTED = [...SETTINGS.values()].filter(({ isReported }) => isReported).map(({ name }) => name)
 const ENDED: StatementRun = { resume: () => {}, drop: () => {} }
@@ -93,15 +92,7 @@ export class ConnectionSession implements SqlConnection {
         if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
         if (statement.kind === 'unsupported')
           throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint], statement.at)
-        return asFunctionCall({
-          statement,
-          text: own,
-          literals,
-          parameters,
-          values: [],
-          resultType: undefined,
-          source: text,
-        })
+        return { statement, text: own, literals, parameters, values: [], resultType: undefined, source: text }
       })
       if (statements.length > limits.sqlStatements)
         throw new SqlFailure('TOO_MANY_STATEMENTS', [`${limits.sqlStatements}`])

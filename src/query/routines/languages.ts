@@ -5,6 +5,7 @@ import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { runPlpgsql } from './plpgsql/language.ts'
 import type { Routine, RoutineRun } from './routine-run.ts'
+import { runSqlFunction } from './sql-function.ts'
 
 /** Runs the body for one call. RoutineAccess describes the arguments and the result. */
 export type RoutineLanguage = (
@@ -16,4 +17,5 @@ export type RoutineLanguage = (
 
 export const LANGUAGES: { readonly [Name in RoutineDefinition['language']]?: RoutineLanguage } = {
   plpgsql: runPlpgsql,
+  sql: runSqlFunction,
 }

@@ -20,6 +20,7 @@ import type { GatewaySession, ListedSetting, SessionSocket } from '../../sql/exp
 import { quoteName } from '../../sql/functions/quotes.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
@@ -143,6 +144,8 @@ export class SessionState implements GatewaySession {
     values: SettingValues
     environment: SqlEnvironment
   } | null = null
+  /** Those in pg_temp. It is never empty, so that sessions without any can share their plans. */
+  temporaryRoutines: readonly RoutineDefinition[] | undefined
   #lastCommon = DEFAULT_COMMON
 
   constructor(principal: Principal, node: NodeDefaults, connection = NO_CONNECTION) {
@@ -244,6 +247,7 @@ export class SessionState implements GatewaySession {
       cached.user === currentUser &&
       cached.environment.dialect === dialect &&
       (dialect === 'classic' || cached.environment.database === (database ?? DEFAULT_DATABASE)) &&
+      (dialect === 'classic' || cached.environment.temporaryRoutines === this.temporaryRoutines) &&
       cached.environment.clusterVersion === clusterVersion
     )
       return cached.environment
@@ -253,7 +257,8 @@ export class SessionState implements GatewaySession {
         values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
       const user = currentUser ?? actorOf(this.principal)?.user ?? ''
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
-      environment = { ...environment, searchPath, timeZone: this.timeZone, intervalStyle: this.intervalStyle }
+      const { timeZone, intervalStyle, temporaryRoutines } = this
+      environment = { ...environment, searchPath, timeZone, intervalStyle, temporaryRoutines }
     }
     if (currentUser !== undefined) environment = { ...environment, hasOtherUser: true }
     this.#cached = { namespace, user: currentUser, values, environment }

@@ -9,7 +9,7 @@ import type { Actor } from '../../api/actor.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { FunctionSource, SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
@@ -28,7 +28,7 @@ export interface BlockDeps {
   readonly open: OpenTransactions
 }
 
-type TemporaryFunctions = ReadonlyMap<string, FunctionSource>
+type TemporaryFunctions = SessionState['temporaryRoutines']
 
 interface NamedSavepoint {
   readonly name: string
@@ -45,15 +45,13 @@ interface NamedSavepoint {
 const SAVEPOINT_BYTES = 1_500
 const ENTRY_BYTES = 128
 const SAVEPOINTS_BYTES = 16 * 1024 * 1024
-const NO_FUNCTIONS: TemporaryFunctions = new Map()
 const MODES = ['transaction_isolation', 'transaction_read_only', 'transaction_deferrable']
 
 export class TransactionBlock {
   /** It is `idle` in an implicit transaction too. */
   status: SqlConnection['status'] = 'idle'
   readonly portals: Portals
-  functions: TemporaryFunctions = NO_FUNCTIONS
-  #committedFunctions = NO_FUNCTIONS
+  #committedFunctions: TemporaryFunctions
   readonly #deps: BlockDeps
   readonly #savepoints: NamedSavepoint[] = []
   readonly #memory: QueryMemory
@@ -110,8 +108,8 @@ export class TransactionBlock {
     const last = savepoints.at(-1)
     const isSame =
       settings.values === last?.settings.values && settings.afterCommit === last.settings.afterCommit
-    const { functions } = this
-    const hasOwnFunctions = functions !== (last?.functions ?? this.#committedFunctions)
+    const functions = session.temporaryRoutines
+    const hasOwnFunctions = functions !== (last === undefined ? this.#committedFunctions : last.functions)
     let bytes = SAVEPOINT_BYTES + (hasOwnFunctions ? 2 * limits.sqlFunctionsLength : 0)
     if (channels !== last?.channels) bytes += ENTRY_BYTES * channels.size
     if (!isSame) bytes += bytesOfSettings(settings)
@@ -176,8 +174,8 @@ export class TransactionBlock {
     if (this.#savepoints.length > 0) this.#keepSavepoints(0)
     session.endTransaction(isCommitted)
     listener.endTransaction(isCommitted)
-    if (isCommitted) this.#committedFunctions = this.functions
-    else this.functions = this.#committedFunctions
+    if (isCommitted) this.#committedFunctions = session.temporaryRoutines
+    else session.temporaryRoutines = this.#committedFunctions
     this.status = 'idle'
   }
 
@@ -209,7 +207,7 @@ export class TransactionBlock {
     if (work !== null) session.transaction?.rollBackTo(work, this.#beginRelease())
     session.restoreSettings(settings)
     listener.wanted = channels
-    this.functions = functions
+    session.temporaryRoutines = functions
   }
 
   #indexOf(name: string): number {

@@ -83,7 +83,8 @@ export class Describer {
 
   #cached(call: StatementCall, oids: readonly number[]): Description {
     const { parsed, definitions, environment } = call
-    if (!CacheAdmission.isCacheable(parsed.text)) return this.#plan(call, oids)
+    if (!CacheAdmission.isCacheable(parsed.text) || environment.temporaryRoutines !== undefined)
+      return this.#plan(call, oids)
     if (
       definitions !== this.#definitions ||
       this.#cache.size >= limits.sqlShapes ||

@@ -14,13 +14,13 @@ import {
 import { bindSetCall, declaredColumn, valuesCall } from '../expression-binder/bind-set-call.ts'
 import { resolveUnknown } from '../expression-binder/coerce.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
-import { isUntypedRecord } from '../expression-binder/routine-choice.ts'
 import type { Binder, NameScope, SubquerySyntax, WholeRow } from '../expression-binder/scope.ts'
 import type { SetCall, SetColumn } from '../functions/set-function.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import type { SourceCallSyntax, SourceSyntax } from '../parser/query-syntax.ts'
 import { isOutput } from '../schema/routines.ts'
 import { isSameType } from '../types/compatibility.ts'
+import { isAnyRecord } from '../types/postgres/cast-rules.ts'
 import { type BoundQuery, blockOver, type NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
@@ -112,7 +112,7 @@ function refuseSubquery(_binder: Binder, { at }: SubquerySyntax): never {
 function routineSource(found: BoundRoutineCall, syntax: SourceCallSyntax, scope: NameScope): SourceCall {
   const { name, at } = syntax.call
   const { definition, resultType } = found.routine
-  const fields = definedColumns(syntax, isUntypedRecord(resultType), scope)
+  const fields = definedColumns(syntax, isAnyRecord(resultType), scope)
   const typed = fields.length === 0 ? found : withResultType(found, { kind: 'record', fields })
   return {
     call: definition.returnsSet

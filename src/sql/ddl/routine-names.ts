@@ -73,7 +73,7 @@ export function findRoutine(resolution: NameResolution, target: RoutineName): Ro
     if (second !== undefined) throw new SqlFailure('ROUTINE_NOT_UNIQUE', [word, written])
     return first
   }
-  if (searchedFor(resolution, name).length === 0)
+  if (name.namespace !== 'pg_temp' && searchedFor(resolution, name).length === 0)
     throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
   const candidates = visibleRoutines(resolution, name)
   if (parameters === null)

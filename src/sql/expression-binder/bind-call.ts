@@ -13,7 +13,7 @@ import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { canCast, returnedType } from '../types/postgres/cast-rules.ts'
+import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { TEXT } from '../types/sql-type.ts'
 import {
@@ -42,7 +42,6 @@ import { comparable, withSessionTimes, withText } from './json-operands.ts'
 import { checkTypeVersion } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
-import { isUntypedRecord } from './routine-choice.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
@@ -54,7 +53,7 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   if (found.routine === null) return bindBuiltInCall(binder, syntax, found.args)
   const { setCall, resultItems = [] } = binder.scope
   const isShown =
-    isUntypedRecord(found.routine.resultType) && resultItems.some(({ expression }) => expression === syntax)
+    isAnyRecord(found.routine.resultType) && resultItems.some(({ expression }) => expression === syntax)
   const call = isShown ? withResultType(found, TEXT) : found
   if (!call.routine.definition.returnsSet) return routineValue(call)
   if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [syntax.name, 'here'], syntax.at)

@@ -20,7 +20,7 @@ import {
   type SignatureType,
   type TypedParameter,
 } from '../schema/routine-signature.ts'
-import { returnedType } from '../types/postgres/cast-rules.ts'
+import { isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
@@ -29,7 +29,6 @@ import type { StatementInputs } from './inputs.ts'
 import {
   builtInOverloads,
   chooseRoutine,
-  isUntypedRecord,
   overloadOf,
   overloadParameter,
   type RoutineChoice,
@@ -207,7 +206,7 @@ export function withResultType(call: BoundRoutineCall, resultType: SqlType): Bou
 function checkFieldsKnown({ routine, at }: BoundRoutineCall): void {
   const { resultType: type, definition } = routine
   const parts = type.kind === 'record' ? [type, ...type.fields.map((field) => field.type)] : [type]
-  if (!parts.map(elementOf).some(isUntypedRecord)) return
+  if (!parts.map(elementOf).some(isAnyRecord)) return
   const hint = 'declare its columns, or call it in FROM with a column definition list'
   throw new SqlFailure(
     'NOT_SUPPORTED',

@@ -16,7 +16,7 @@ import {
 } from '../schema/routine-signature.ts'
 import { lookUpRoutines, routineOf } from '../schema/routines.ts'
 import { asPostgresType, declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { isAnyRecord, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
 import type { StatementInputs } from './inputs.ts'
 import type { CallSyntax } from './scope.ts'
@@ -168,18 +168,13 @@ export function overloadOf(parameters: readonly OverloadParameter[]): Overload {
 
 export function overloadParameter(type: SignatureType): OverloadParameter {
   if (type.kind === 'pseudo') return type.name === 'trigger' ? 'void' : type.name
-  if (!isUntypedRecord(elementOf(type))) return type
+  if (!isAnyRecord(elementOf(type))) return type
   return type.kind === 'array' ? 'anyarray' : 'record'
 }
 
 function collectedType(type: SignatureType): OverloadParameter {
   if (type.kind !== 'pseudo') return overloadParameter(elementOf(type))
   return type.name === 'anyarray' ? 'anyelement' : 'anycompatible'
-}
-
-/** Whether it is the type `record` of a signature, whose fields are not known. */
-export function isUntypedRecord(type: SignatureType): boolean {
-  return type.kind === 'record' && type.named === undefined && type.fields.length === 0
 }
 
 /** The call with the types of its arguments, for messages. */

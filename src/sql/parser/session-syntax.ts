@@ -1,8 +1,9 @@
 /** Syntax tree of the statements that act on a session in the `postgres` dialect. */
 
+import { type QuerySyntax } from './query-syntax.ts'
 import type { CopyFormat } from '../copy/copy-format.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import type { QuerySyntax } from './query-syntax.ts'
+import type { RoutineStatementSyntax } from './routine-syntax.ts'
 
 export interface SettingChange {
   readonly name: string
@@ -43,29 +44,12 @@ export type ConnectionAction =
   | { readonly kind: 'listen'; readonly channel: string }
   | { readonly kind: 'unlisten'; readonly channel: string | null }
 
-/** `type` is SQL text. */
-export interface OutParameter {
-  readonly name: string
-  readonly type: string
-}
-
-export interface FunctionSource {
-  readonly outputs: readonly OutParameter[]
-  readonly body: string
-}
-
-/** The statements about PL/pgSQL. The functions are those in pg_temp. */
+/** DO, CALL, and the statements about the routines in pg_temp. */
 export type RoutineAction =
   | { readonly kind: 'do'; readonly body: string }
   /** The query selects the outputs of the procedure. */
   | { readonly kind: 'call'; readonly query: QuerySyntax }
-  | (FunctionSource & {
-      readonly kind: 'create function'
-      readonly name: string
-      readonly isReplace: boolean
-    })
-  | { readonly kind: 'drop function'; readonly name: string; readonly ifExists: boolean }
-  | { readonly kind: 'call function'; readonly query: QuerySyntax }
+  | { readonly kind: 'temporary routine'; readonly change: RoutineStatementSyntax }
 
 export interface CopyAction {
   readonly kind: 'copy from' | 'copy to'

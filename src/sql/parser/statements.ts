@@ -17,6 +17,7 @@ import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
 import { parseRoutineStatement } from './routine-statements.ts'
+import { inSessionIfTemporary } from './routines.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import {
@@ -101,7 +102,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const session =
     reader.dialect === 'postgres'
       ? (parseSessionStatement(reader) ??
-        parseRoutineStatement(reader) ??
+        inSessionIfTemporary(parseRoutineStatement(reader)) ??
         parseObjectStatement(reader) ??
         parseTypeStatement(reader))
       : parseSavepoint(reader)

@@ -21,14 +21,23 @@ export const INLINE_HEADER: PlHeader = {
   hasPolymorphicResult: false,
 }
 
-let programs = new WeakMap<RoutineDefinition, PlProgram>()
+let programs = new WeakMap<RoutineDefinition, object>()
 let cachedBytes = 0
 
 /** Throws SqlFailure. */
 export function programOf(routine: RoutineDefinition): PlProgram {
-  let program = programs.get(routine)
-  if (program !== undefined) return program
-  program = parseProgram(routine.body, headerOf(routine))
+  return parsedBodyOf(routine, () => parseProgram(routine.body, headerOf(routine)))
+}
+
+/** The cache serves every language. A body is parsed again unless it `fits`. */
+export function parsedBodyOf<Body extends object>(
+  routine: RoutineDefinition,
+  parse: () => Body,
+  fits?: (body: Body) => boolean,
+): Body {
+  const known = programs.get(routine) as Body | undefined
+  if (known !== undefined && fits?.(known) !== false) return known
+  const program = parse()
   const bytes = PROGRAM_BYTES + SYNTAX_BYTES * routine.body.length
   if (cachedBytes + bytes > CACHE_BYTES) {
     programs = new WeakMap()

@@ -35,10 +35,39 @@ export function routineOf(definitions: Definitions, oid: number): RoutineDefinit
   return object?.kind === 'routine' ? object : null
 }
 
+/** No other session knows of a temporary routine, so it cannot keep a type from being dropped. It goes with the type. */
 export function temporaryRoutinesOf({
+  definitions,
+  environment,
+}: NameResolution): readonly RoutineDefinition[] {
+  const all = (environment.temporaryRoutines ?? []) as readonly RoutineDefinition[]
+  return all.filter(({ dependsOn }) =>
+    dependsOn.every(({ oid }) => (definitions.tableByOid(oid) ?? definitions.objectByOid(oid)) !== null),
+  )
+}
+
+/** What a routine, parameter or setting counts, besides its texts. */
+const ENTRY_LENGTH = 64
+
+/** The size of temporary routines in characters. Whatever keeps their environment keeps them in memory. */
+export function temporaryLength({
   temporaryRoutines = [],
-}: SqlEnvironment): readonly RoutineDefinition[] {
-  return temporaryRoutines as readonly RoutineDefinition[]
+}: Pick<SqlEnvironment, 'temporaryRoutines'>): number {
+  let length = 0
+  for (const {
+    body,
+    parameters,
+    settings,
+    searchPath,
+  } of temporaryRoutines as readonly RoutineDefinition[]) {
+    const texts = [
+      body + searchPath.join(),
+      ...parameters.map((one) => one.default ?? ''),
+      ...settings.map(({ name, value }) => name + value),
+    ]
+    for (const text of texts) length += ENTRY_LENGTH + text.length
+  }
+  return length
 }
 
 /** All routines of this name, in the order of the search path. It includes those that an earlier one hides. */
@@ -48,7 +77,7 @@ export function lookUpRoutines(
 ): readonly RoutineDefinition[] {
   const { definitions } = resolution
   if (name.namespace === 'pg_temp')
-    return temporaryRoutinesOf(resolution.environment).filter((routine) => routine.name === name.name)
+    return temporaryRoutinesOf(resolution).filter((routine) => routine.name === name.name)
   if (!definitions.hasRoutines) return []
   return searchedFor(resolution, name).flatMap((namespace) => definitions.routines(namespace.name, name.name))
 }

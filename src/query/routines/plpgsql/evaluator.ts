@@ -25,9 +25,9 @@ export interface PlResult extends InnerResult {
   readonly parameters: readonly TypedValue[]
 }
 
-export class Evaluator {
+export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlProgram> {
   readonly run: RoutineRun
-  readonly program: PlProgram
+  readonly program: Program
   readonly around: Surroundings
   readonly conversions: Conversions
   readonly variables: Variables
@@ -37,7 +37,7 @@ export class Evaluator {
   /** The text of the SQL statement that is running or has failed; otherwise ''. */
   statementText = ''
 
-  constructor(run: RoutineRun, program: PlProgram) {
+  constructor(run: RoutineRun, program: Program) {
     this.run = run
     this.program = program
     this.around = new Surroundings(run)

@@ -15,6 +15,7 @@ import { setConstraints } from '../../session-statements/set-constraints.ts'
 import { commit, unpairedBegin, unpairedRollback } from '../../session-statements/transaction-control.ts'
 import { useNamespace } from '../../session-statements/use-namespace.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
+import { createRoutineUses } from './schema-uses.ts'
 
 const PLAIN = { role: 'user', changes: 'nothing' } as const
 /** PostgreSQL's utility statements. */
@@ -160,7 +161,10 @@ export const SESSION_ROWS = {
 
   'copy from': { ...connectionAction('COPY'), transaction: 'required', countsAsWrite: true },
   'copy to': { ...connectionAction('COPY'), transaction: 'optional', countsAsWrite: true },
-  'create function': { ...connectionAction('CREATE FUNCTION'), transaction: 'optional' },
-  'drop function': { ...connectionAction('DROP FUNCTION'), transaction: 'optional' },
-  'call function': { ...connectionAction('SELECT'), transaction: 'required' },
+  'temporary routine': {
+    ...connectionAction('a temporary function'),
+    tag: ({ change }) => change.kind.replace('routine', change.word).toUpperCase(),
+    uses: ({ change }) => (change.kind === 'create routine' ? createRoutineUses(change) : []),
+    transaction: 'optional',
+  },
 } satisfies Partial<StatementRows>

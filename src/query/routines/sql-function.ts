@@ -1,0 +1,136 @@
+/** The language `sql` (F5): runs the statements of a body, and converts the rows of the last one to the result. */
+
+import { bindStatement } from '../../sql/binder/bind-query.ts'
+import { detached } from '../../sql/expression/compile.ts'
+import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
+import { resultTypeOf } from '../../sql/expression-binder/bind-routine-call.ts'
+import { inputsOf } from '../../sql/expression-binder/inputs.ts'
+import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
+import { readNameList } from '../../sql/names/object-name.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
+import { DATA_STATEMENTS } from '../../sql/plpgsql/embedded-sql.ts'
+import { SYNTAX_BYTES } from '../../sql/plpgsql/programs.ts'
+import type { EmbeddedSql } from '../../sql/plpgsql/syntax.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import { signatureOf } from '../../sql/schema/routine-signature.ts'
+import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
+import { contentBytesOf, type Value } from '../../sql/types/value.ts'
+import type { StatementCall } from '../call.ts'
+import { checkRowStructure } from './plpgsql/conversions.ts'
+import { Evaluator, rowTypeOf } from './plpgsql/evaluator.ts'
+import type { Routine, RoutineRun } from './routine-run.ts'
+import { fieldType, refuseTransactionControl, resultForm, type SqlBody, sqlBodyOf } from './sql-body.ts'
+
+const MEMORY_OWNER = 'The SQL function'
+
+interface StatementRows {
+  /** Null if the statement returns no rows. */
+  readonly type: RowType | null
+  readonly rows: readonly (readonly Value[])[]
+}
+
+export function* runSqlFunction(
+  run: RoutineRun,
+  routine: ResolvedRoutine,
+  args: readonly Value[],
+): Routine<Value> {
+  const { definition, argumentTypes, resultType } = routine
+  const { name, returnsSet } = definition
+  let number = 0
+  const context = (): string =>
+    `SQL function "${name}" ${number === 0 ? 'during startup' : `statement ${number}`}`
+  try {
+    const body = sqlBodyOf(definition, argumentTypes)
+    const { statements } = body
+    run.memory.take(SYNTAX_BYTES * definition.body.length, MEMORY_OWNER)
+    for (const { parsed } of statements) refuseTransactionControl(parsed)
+    const evaluator = new Evaluator(run, body)
+    for (const variable of body.parameters)
+      evaluator.variables.declare(
+        variable,
+        argumentTypes[variable.slot] as SqlType,
+        args[variable.slot] as Value,
+      )
+    const wanted = resultType.kind === 'void' ? 0 : returnsSet ? Number.POSITIVE_INFINITY : 1
+    let last: StatementRows = { type: null, rows: [] }
+    for (const statement of statements)
+      last = yield* rowsOf(evaluator, statement, ++number === statements.length ? wanted : 0)
+    const values = wanted === 0 ? [] : yield* converted(evaluator, routine, last)
+    return returnsSet ? values : (values[0] ?? null)
+  } catch (thrown) {
+    throw run.errorOf(thrown, context())
+  }
+}
+
+function* rowsOf(evaluator: Evaluator<SqlBody>, sql: EmbeddedSql, limit: number): Routine<StatementRows> {
+  const { run } = evaluator
+  const value = evaluator.compute(sql)
+  if (value === undefined) {
+    const result = yield* evaluator.query({ kind: 'static', sql }, limit)
+    run.memory.take(result.bytes, MEMORY_OWNER)
+    return { type: result.columns && rowTypeOf(result, ''), rows: result.rows }
+  }
+  // The expression may have called pg_sleep().
+  if (run.isDue()) yield* evaluator.pause()
+  return { type: { kind: 'record', fields: [{ name: '', type: evaluator.type }] }, rows: [[detached(value)]] }
+}
+
+function* converted(
+  evaluator: Evaluator<SqlBody>,
+  { definition, resultType }: ResolvedRoutine,
+  { type, rows }: StatementRows,
+): Routine<readonly Value[]> {
+  const { run, conversions } = evaluator
+  // A caller that does not know the fields of a record asks for its text.
+  const declared = resultType.kind === 'text' ? typeOfOid(definition.typeOid) : null
+  const form = resultForm(type?.fields ?? null, declared ?? resultType, definition.isProcedure)
+  const from = (form === 'row' ? type : type?.fields[0]?.type) as SqlType
+  if (
+    form === 'column' &&
+    from.kind === 'record' &&
+    resultType.kind === 'record' &&
+    resultType.named === undefined
+  )
+    checkRowStructure(from, resultType, 'function return row and query-specified return row do not match')
+  const values: Value[] = []
+  for (const row of rows) {
+    const given = form === 'row' ? row : (row[0] as Value)
+    const value = conversions.convert(given, from, resultType)
+    if (value !== given) run.memory.take(contentBytesOf(value), MEMORY_OWNER)
+    values.push(value)
+    if (run.isDue()) yield* evaluator.pause()
+  }
+  return values
+}
+
+/** Binds the queries and writes of a new body. With polymorphic arguments, it can only be parsed. Throws SqlFailure. */
+export function checkSqlBody(call: StatementCall, routine: RoutineDefinition): void {
+  const { definitions, namespace, actor, executor } = call
+  const signature = signatureOf(definitions, routine)
+  const types = signature.inputs.flatMap(({ type }) => (type.kind === 'pseudo' ? [] : type))
+  const { statements } = sqlBodyOf(routine, types)
+  if (types.length < signature.inputs.length) return
+  const path =
+    routine.bodyForm === 'string' ? routine.settings.find(({ name }) => name === 'search_path') : undefined
+  const searchPath = path && readNameList(path.value)?.map((name) => (name === '$user' ? actor.user : name))
+  const environment = searchPath ? { ...call.environment, searchPath } : call.environment
+  // The statements share one limit, because binding cannot pause.
+  const meter = new QueryMeter()
+  let columns: RowType['fields'] | null = null
+  for (const { parsed, references } of statements) {
+    const { statement, literals } = parsed
+    columns = null
+    if (!DATA_STATEMENTS.has(statement.kind)) continue
+    executor.authorizeNames({ actor, parsed }, { definitions, environment, namespace })
+    const values = references.map(({ variable, field }) => ({
+      type: fieldType(types[variable.slot], field) as SqlType,
+      value: null,
+    }))
+    const inputs = inputsOf(literals, values, meter, environment, definitions)
+    const { query } = bindStatement(queryOf(statement), { definitions, namespace, inputs, rowsOf: () => 0 })
+    if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns
+  }
+  const result = resultTypeOf(routine, signature, (type) => type as SqlType)
+  if (result.kind !== 'void') resultForm(columns, result, routine.isProcedure)
+}
