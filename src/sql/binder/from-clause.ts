@@ -202,7 +202,7 @@ class FromBinder {
   #function(syntax: Of<'function'>, preceding: SourceNames): BoundSource {
     const { statement } = this.#environment
     const scope = blockScope(this.#environment, { names: preceding, first: this.#first, aggregate: null })
-    const { query, isScalar } = bindFunction(syntax, scope, statement)
+    const { query, isScalar, named } = bindFunction(syntax, scope, statement)
     const relation = statement.newRelation()
     const columns = query.columns.map((shown, i) => ({
       shown,
@@ -211,11 +211,12 @@ class FromBinder {
       isScalar,
     }))
     const alias = syntax.alias || syntax.name
-    return this.#labeled(
-      { kind: 'query', relation, query },
-      alias,
-      relationNames(alias, renamed(columns, syntax)),
-    )
+    const names = relationNames(alias, renamed(columns, syntax))
+    if (named !== undefined) {
+      const fields = columns.map(({ shown, expression }) => ({ name: shown.name, expression }))
+      statement.rowTypes.set(names, { name: named.name, named, fields })
+    }
+    return this.#labeled({ kind: 'query', relation, query }, alias, names)
   }
 
   #vectorSearch(syntax: Of<'vector search'>): BoundSource {

@@ -21,6 +21,7 @@ import type { SourceCallSyntax, SourceSyntax } from '../parser/query-syntax.ts'
 import { isOutput } from '../schema/routines.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { isAnyRecord } from '../types/postgres/cast-rules.ts'
+import type { RowType } from '../types/sql-type.ts'
 import { type BoundQuery, blockOver, type NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
@@ -31,6 +32,8 @@ export interface FunctionQuery {
   readonly query: BoundQuery
   /** The function returns one value for each row, so its alias stands for that value. */
   readonly isScalar: boolean
+  /** The composite type whose fields are its columns. */
+  readonly named: RowType['named']
 }
 
 interface SourceCall {
@@ -60,11 +63,13 @@ export function bindFunction(
   const ordinality = hasOrdinality ? columnNumber(statement.newRelation(), 0) : null
   if (ordinality !== null)
     items.push({ name: 'ordinality', expression: columnAt({ kind: 'bigint' }, ordinality) })
+  const type = calls.length === 1 && !hasOrdinality ? calls[0]?.columns[0]?.type : undefined
   const oneRow = { kind: 'values', relation: statement.newRelation(), rows: [[]] } as const
   const block = { ...blockOver(oneRow, items), expansions: [{ calls, ordinality }] }
   return {
     query: statement.complete(block, first, at),
     isScalar: items.length === 1 && calls.every(returnsScalar),
+    named: type?.kind === 'record' && calls[0]?.callee.columns.length === 1 ? type.named : undefined,
   }
 }
 

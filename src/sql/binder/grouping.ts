@@ -4,7 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { matchByValue } from '../expression-binder/conditions.ts'
 import { ExpressionIndex } from '../expression-binder/expression-index.ts'
-import { rewriteExpression } from '../expression-binder/hoist.ts'
+import { callsVolatileRoutine, rewriteExpression } from '../expression-binder/hoist.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -31,6 +31,8 @@ export type IsRepeated = (a: Expression, b: Expression) => boolean
 export class AggregateList {
   readonly relation: number
   readonly all: Aggregate[] = []
+  /** Each aggregate in the select list calls its volatile routines itself. Later clauses refer to those aggregates. */
+  isListComplete = false
   readonly #index: ExpressionIndex<number>
   readonly #isRepeated: IsRepeated
 
@@ -50,7 +52,7 @@ export class AggregateList {
       aggregateArguments(known).every((argument, i) => this.#isRepeated(argument, args[i] as Expression))
     const bucket = this.#index.bucketOf(args, formOf(aggregate))
     let at = bucket.find((index) => isSame(this.all[index] as Aggregate))
-    if (at === undefined) {
+    if (at === undefined || (!this.isListComplete && args.some(callsVolatileRoutine))) {
       at = this.all.push(aggregate) - 1
       bucket.push(at)
     }

@@ -73,7 +73,7 @@ function bindClauses(select: SelectSyntax, { source, names }: BoundSource, block
   const setCalls = new SetCallList(statement)
   const outputScope = { ...scope, window: windows.collect, setCall: setCalls.collect }
   const items = selectList(select, { source, names }, outputScope, block)
-  setCalls.isListComplete = true
+  for (const list of [aggregates, setCalls]) list.isListComplete = true
   const arranged = arrange(select.distinct, syntax, items, outputScope, newIndex(), isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
   const keyScope = { ...rowScope, hasGroupingSets, setCall: setCalls.collect }

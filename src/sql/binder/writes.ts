@@ -5,7 +5,8 @@ import type { Expression } from '../expression/expression.ts'
 import { bind, bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import { type NameScope, tableScope } from '../expression-binder/scope.ts'
+import { routinesNamed } from '../expression-binder/routine-choice.ts'
+import { type CallSyntax, type NameScope, tableScope } from '../expression-binder/scope.ts'
 import { plainSelect } from '../parser/queries.ts'
 import type {
   Assignment,
@@ -232,7 +233,11 @@ class WriteBinder {
     if (rows === null) return this.#selected(insert, columns)
     if (this.#environment.statement.dialect === 'postgres') {
       const [row = []] = rows
-      if (rows.length === 1 && needsSelectList(row)) return this.#selectedRow(insert, row, columns)
+      const { inputs } = this.#environment.statement.context
+      const isSetRoutine = (call: CallSyntax): boolean =>
+        routinesNamed(call, inputs).some(({ returnsSet }) => returnsSet)
+      if (rows.length === 1 && needsSelectList(row, isSetRoutine))
+        return this.#selectedRow(insert, row, columns)
       if (rows.some((cells) => cells.some(isExpanded))) return this.#selected(insert, columns)
     }
     return bindListedRows(insert, rows, columns, this.#scope(NO_NAMES), !this.#isQuery)

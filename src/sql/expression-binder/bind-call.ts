@@ -11,11 +11,13 @@ import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functi
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
-import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import { plainCall } from '../parser/calls.ts'
+import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { TEXT } from '../types/sql-type.ts'
+import { fieldAt } from './bind-containers.ts'
 import {
   bindRoutineCall,
   refuseAggregateClauses,
@@ -42,22 +44,61 @@ import { comparable, withSessionTimes, withText } from './json-operands.ts'
 import { checkTypeVersion } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
+import { chooseRoutine, routinesNamed } from './routine-choice.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
-export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
-  const found = bindRoutineCall(binder, syntax)
+/** With `takesText`, a function that returns an untyped record gives its text. */
+export function bindCall(
+  binder: Binder,
+  syntax: CallSyntax,
+  takesText = false,
+  known?: readonly Expression[],
+): Expression {
+  const found = bindRoutineCall(binder, syntax, known)
   if (found.routine === null) return bindBuiltInCall(binder, syntax, found.args)
   const { setCall, resultItems = [] } = binder.scope
   const isShown =
-    isAnyRecord(found.routine.resultType) && resultItems.some(({ expression }) => expression === syntax)
+    isAnyRecord(found.routine.resultType) &&
+    (takesText || resultItems.some(({ expression }) => expression === syntax))
   const call = isShown ? withResultType(found, TEXT) : found
   if (!call.routine.definition.returnsSet) return routineValue(call)
   if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [syntax.name, 'here'], syntax.at)
   return setCall(routineRows(call))
+}
+
+/** If a row has no field f, then row.f means f(row). Returns null unless a routine of that name takes the row. */
+export function bindAsAttribute(
+  binder: Binder,
+  name: string,
+  row: ExpressionSyntax,
+  at: number,
+  known?: Expression,
+): Expression | null {
+  const { inputs } = binder.scope
+  const syntax = { ...plainCall(name, [row], at), schema: '' }
+  const routines = routinesNamed(syntax, inputs)
+  if (routines.length === 0) return null
+  const value = known ?? binder.bind(row)
+  if (chooseRoutine(routines, syntax, [value.type], inputs) === null) return null
+  // Stored text identifies a routine by the token of its call.
+  if (inputs.onRoutine !== undefined)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['a function that is written as a column here', `write ${name}(…)`],
+      at,
+    )
+  return bindCall(binder, syntax, false, [value])
+}
+
+/** Conversely, f(row) means row.f if there is no such function. */
+function fieldByName(name: string, [row, other]: readonly Expression[]): Expression | null {
+  if (row?.type.kind !== 'record' || other !== undefined) return null
+  const index = row.type.fields.findIndex((field) => field.name === name)
+  return index === -1 ? null : fieldAt(row, index)
 }
 
 /** `known` are the arguments, if they have been bound already. */
@@ -110,6 +151,7 @@ export function bindBuiltInCall(
   const call =
     (isDateLiteral ? castByName(name, bound, at, inputs) : null) ??
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
+    fieldByName(name, bound) ??
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)

@@ -158,7 +158,12 @@ export function chargeFields({ meter }: StatementInputs, type: SqlType): void {
   if (weight > 0) meter.charge(FIELD_COST * weight)
 }
 
-export function bindField(binder: Binder, { operand, name, at }: Of<'field'>): Expression {
+/** `otherwise` binds a name that is no field of the record. */
+export function bindField(
+  binder: Binder,
+  { operand, name, at }: Of<'field'>,
+  otherwise: (name: string, record: Expression) => Expression | null,
+): Expression {
   // (t).a is t.a, and does not use the rest of the row.
   const column =
     name === null ? undefined : rowOfName(binder, operand)?.fields.find((field) => field.name === name)
@@ -166,8 +171,9 @@ export function bindField(binder: Binder, { operand, name, at }: Of<'field'>): E
   const record = binder.bind(operand)
   if (name === null) return record
   const index = fieldsOf(record, name, at).findIndex((field) => field.name === name)
-  if (index === -1) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
-  return fieldAt(record, index)
+  const found = index === -1 ? otherwise(name, record) : fieldAt(record, index)
+  if (found === null) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
+  return found
 }
 
 function rowOfName(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {

@@ -57,14 +57,18 @@ const BUILT_IN: BuiltInCall = { routine: null }
 const ROW_BYTES = 32
 
 /** Throws SqlFailure if no routine fits and no built-in function can be meant. */
-export function bindRoutineCall(binder: Binder, syntax: CallSyntax): BoundRoutineCall | BuiltInCall {
+export function bindRoutineCall(
+  binder: Binder,
+  syntax: CallSyntax,
+  known?: readonly Expression[],
+): BoundRoutineCall | BuiltInCall {
   const { schema, name, isProcedure = false, at } = syntax
   const { inputs } = binder.scope
   const routines = routinesNamed(syntax, inputs)
   const isPlain = syntax.argumentNames === undefined && syntax.isVariadic !== true && !isProcedure
   const mayBeBuiltIn = isPlain && (!schema || isExtensionFunction(name))
   if (mayBeBuiltIn && (routines.length === 0 || isAggregateForm(syntax))) return BUILT_IN
-  const args = syntax.args.map((arg) => binder.bind(arg))
+  const args = known ?? syntax.args.map((arg) => binder.bind(arg))
   const types = args.map(({ type }) => type)
   const choice = chooseRoutine(routines, syntax, types, inputs)
   if (choice === null) return mayBeBuiltIn ? { routine: null, args } : refuseUnmatched(syntax, types, inputs)

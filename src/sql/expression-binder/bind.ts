@@ -15,7 +15,7 @@ import { readInterval } from '../types/interval.ts'
 import { readPostgresInterval } from '../types/postgres/interval-input.ts'
 import { type ArrayType, BOOLEAN, type SqlType, TEXT } from '../types/sql-type.ts'
 import { bindAny } from './bind-any.ts'
-import { bindCall } from './bind-call.ts'
+import { bindAsAttribute, bindCall } from './bind-call.ts'
 import {
   bindComparison,
   bindIn,
@@ -86,6 +86,8 @@ class ExpressionBinder implements Binder {
   #copies = 0
   /** The number of items expanded from lists that were passed as a single value. */
   #listed = 0
+  /** The operand of the latest cast to text. */
+  #castToText: ExpressionSyntax | null = null
 
   constructor(scope: NameScope, takesAggregates = scope.aggregate !== null) {
     this.scope = scope
@@ -117,7 +119,7 @@ class ExpressionBinder implements Binder {
       case 'binary':
         return this.#binary(syntax)
       case 'call':
-        return bindCall(this, syntax)
+        return bindCall(this, syntax, syntax === this.#castToText)
       case 'cast':
         return isOwnRowCast(this.scope, syntax) ? this.bind(syntax.operand) : this.#cast(syntax)
       case 'in':
@@ -152,7 +154,9 @@ class ExpressionBinder implements Binder {
       case 'subscript':
         return bindSubscript(this, syntax)
       case 'field':
-        return bindField(this, syntax)
+        return bindField(this, syntax, (name, row) =>
+          bindAsAttribute(this, name, syntax.operand, syntax.at, row),
+        )
       case 'row':
         if (!this.#isPostgres) throw unsupportedExpression(syntax)
         return bindRow(this, syntax)
@@ -260,6 +264,8 @@ class ExpressionBinder implements Binder {
     const isPostgres = this.scope.inputs.environment.dialect === 'postgres'
     if (isPostgres && table !== '' && !isSourceName(this.scope, table))
       throw new SqlFailure('UNKNOWN_SOURCE', [table], at)
+    const call = isPostgres && table !== '' && bindAsAttribute(this, name, { ...syntax, kind: 'star' }, at)
+    if (call) return call
     if (isPostgres && POSTGRES_SYSTEM_COLUMNS.has(name))
       throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, 'use the primary key or _seq'], at)
     const shown = table === '' ? name : `${table}.${name}`
@@ -376,6 +382,7 @@ class ExpressionBinder implements Binder {
     const { inputs } = this.scope
     if (operand.kind === 'array' && type.isArray && this.#isPostgres)
       return bindArray(this, operand, (namedType(type, inputs) as ArrayType).element)
+    if (type.name === 'text' && !type.isArray) this.#castToText = operand
     const value = /^jsonb?$/.test(type.name) ? bindAsJson(this, operand) : this.bind(operand)
     const target = namedType(type, inputs)
     const cast = coerce(value, target, 'explicit', at, inputs)

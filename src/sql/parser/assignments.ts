@@ -124,9 +124,10 @@ export function withWholeColumns(
   if (at === undefined) return { columns: targets.map(({ column }) => column), source }
   const given = valuesOf({ source })
   if (source === 'default') return reader.fail('DEFAULT VALUES takes no column list')
-  if (given?.length === 1 && given.some(needsSelectList))
+  if (given?.length === 1 && given.some((row) => needsSelectList(row)))
     return overSubquery(reader, targets, { ...source, body: plainSelect(given.flat(), null, source.at) })
-  if (given === null || given.some(needsSelectList)) return overSubquery(reader, targets, source)
+  if (given === null || given.some((row) => needsSelectList(row)))
+    return overSubquery(reader, targets, source)
   // Every row repeats the subscripts, so the tree must stay in proportion to the text.
   if ((source.at - at) * given.length > MOST_GROWTH * (reader.at - at))
     reader.unsupported('such long subscripts for so many rows', '', at)

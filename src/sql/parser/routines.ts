@@ -1,8 +1,8 @@
 /** Grammar of DO, CALL and temporary functions (P26). The body of DO is parsed when it runs. */
 
-import { parseProcedureCall } from './queries.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { TEXT } from './lexer.ts'
+import { parseProcedureCall } from './queries.ts'
 import type { RoutineStatementSyntax } from './routine-syntax.ts'
 import type { SessionAction } from './session-syntax.ts'
 import type { StatementSyntax } from './syntax.ts'

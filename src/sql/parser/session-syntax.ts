@@ -1,8 +1,8 @@
 /** Syntax tree of the statements that act on a session in the `postgres` dialect. */
 
-import { type QuerySyntax } from './query-syntax.ts'
 import type { CopyFormat } from '../copy/copy-format.ts'
 import type { QualifiedName } from '../names/object-name.ts'
+import type { QuerySyntax } from './query-syntax.ts'
 import type { RoutineStatementSyntax } from './routine-syntax.ts'
 
 export interface SettingChange {

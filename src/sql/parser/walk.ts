@@ -12,6 +12,7 @@ import type {
   LockingSyntax,
   QueryBody,
   QuerySyntax,
+  SourceCallSyntax,
   SourceSyntax,
   WithClause,
   WriteSyntax,
@@ -158,11 +159,15 @@ export function isExpanded(
 }
 
 /** Whether a row of VALUES in `postgres` has a star, or calls a set-returning function outside its subqueries. */
-export function needsSelectList(row: readonly ExpressionSyntax[]): boolean {
+export function needsSelectList(
+  row: readonly ExpressionSyntax[],
+  isSetRoutine?: (call: SourceCallSyntax['call']) => boolean,
+): boolean {
   let isFound = row.some(isExpanded)
   walkSyntax(row, true, (node, isOwn) => {
-    isFound ||=
-      isOwn && node.kind === 'call' && 'name' in node && isSetReturning(node.name as string, 'postgres')
+    const call = node as ExpressionSyntax
+    if (isOwn && call.kind === 'call')
+      isFound ||= isSetReturning(call.name, 'postgres') || isSetRoutine?.(call) === true
     return isOwn && node.kind !== 'query'
   })
   return isFound

@@ -3,7 +3,7 @@
 import type { BoundQuery, NamedExpression } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
-import { hasSubquery } from '../expression-binder/hoist.ts'
+import { callsVolatileRoutine, hasSubquery } from '../expression-binder/hoist.ts'
 import { isMovable, partition } from './conjuncts.ts'
 import { planFrom, withLateJoins } from './from-clause.ts'
 import { planGroups } from './grouping.ts'
@@ -84,7 +84,9 @@ function outputsOf(query: BoundQuery, relation: number): Outputs {
   const columnOf = (item: number): ColumnExpression =>
     columnAt((items[item] as Expression).type, columnNumber(relation, item))
   // With a limit, locks or a write, the other items are computed only for the rows that are returned.
-  const isAllEarly = limit === null && marks.length === 0 && write === null && !expandsLast
+  // A volatile routine is called in the order of the result.
+  const needsOrder = query.isVolatile && order.length > 0 && items.some(callsVolatileRoutine)
+  const isAllEarly = !needsOrder && limit === null && marks.length === 0 && write === null && !expandsLast
   const compared = new Set([...order.map(({ item }) => item), ...(distinct?.items ?? [])])
   const named = items.map((expression, item) => ({ column: columnNumber(relation, item), expression }))
   const [early, late] = partition(named, ({ column }) => isAllEarly || compared.has(indexOf(column)))
@@ -115,7 +117,8 @@ function splitLateSubqueries(
   const needed = new Set(early.flatMap(({ expression }) => [...columnsOf(expression)]))
   const [subqueries, others] = partition(
     rows.items,
-    ({ column, expression }) => hasSubquery(expression) && !needed.has(column),
+    ({ column, expression }) =>
+      hasSubquery(expression) && !callsVolatileRoutine(expression) && !needed.has(column),
   )
   if (subqueries.length === 0 || !planning.allows('late subqueries')) return unchanged
   return { rows: projected(rows.input, others), subqueries }

@@ -289,7 +289,7 @@ class Explainer {
 
   readonly #print: Print = (expression) => {
     const texts: string[] = []
-    // Slots and subqueries are printed as columns with negative numbers.
+    // Slots, subqueries and calls of routines are printed as columns with negative numbers.
     const printable = rewriteExpression(expression, (part) => {
       const outer = part.kind === 'value' ? this.#slots.get(part.index) : undefined
       const text =
@@ -302,7 +302,8 @@ class Explainer {
     return cut(text, MAX_TEXT)
   }
 
-  #subqueryText({ subquery: index, args }: CallExpression): string | null {
+  #subqueryText({ subquery: index, args, routine }: CallExpression): string | null {
+    if (routine !== undefined) return `${routine.name}(${args.map(this.#print).join(', ')})`
     if (index === undefined) return null
     const { kind, comparison, operands } = this.#plan.subqueries.get(index) as SubqueryPlan
     const name = `(subquery ${index + 1})`
