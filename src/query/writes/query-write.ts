@@ -3,6 +3,7 @@
  * plans, and SELECT with a locking clause or a writing WITH query. They run in a transaction, on one snapshot.
  */
 
+import { mayUseTables } from '../../sql/plpgsql/table-use.ts'
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
@@ -164,13 +165,15 @@ function execute(
   const { transaction } = call
   const { state } = transaction
   const largeTable = isLarge ? must(prepared.plan.write, 'write').table.id : null
+  const { routines } = prepared.plan.uses
+  const isRowByRow = routines !== undefined && mayUseTables(transaction.schema.newest, routines)
   let current: TriggerWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
     const store = new TransactionWriter(deps, call, frame.context, query, largeTable)
-    current = new TriggerWriter(call, store)
+    current = new TriggerWriter(call, store, isRowByRow)
     if (onTooLate !== undefined)
       store.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), prepared.plan.locked)
     if (store.tableLocks?.isTooLate) throw new SqlFailure('CANCELED')

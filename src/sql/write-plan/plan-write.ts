@@ -7,10 +7,9 @@ import type {
   BoundChange,
   BoundConflict,
   BoundInsert,
-  BoundWrite,
 } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { eventsOfWrite, firesTriggers } from '../binder/fired-triggers.ts'
+import { type WriteWithoutTriggers, withoutTriggers } from './timestamp-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
@@ -51,21 +50,22 @@ export function planWrite(syntax: WriteSyntax, context: PlanContext): PreparedWr
   const write = bindWrite(syntax, around, 0, 'write plan')
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
-  if (firesTriggers(context.definitions, eventsOfWrite(write))) return 'triggers'
-  return writePlanOf(write, around.statement)
+  const plain = withoutTriggers(write, context)
+  return plain === null ? 'triggers' : writePlanOf(plain, around.statement)
 }
 
 function joinsOthers(syntax: WriteSyntax): boolean {
   return syntax.kind !== 'insert' && (syntax.kind === 'update' ? syntax.from : syntax.using) !== null
 }
 
-function writePlanOf(write: BoundWrite, statement: StatementBinding): PreparedWrite | MissingFeature {
+function writePlanOf({ write, replaced }: WriteWithoutTriggers, statement: StatementBinding): PreparedWrite | MissingFeature {
   if (write.hasQueryExpressions) return 'query expressions'
   const { inputs } = statement.context
   if (inputs.uses.routines !== undefined) return 'gateway functions'
   const taken: Expression[] = []
   const parts = write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, taken)
   if (parts === null) return 'other tables'
+  taken.push(...replaced)
   const returning = write.returning.map((item) => ({
     ...item,
     expression: renumbered(item.expression, indexOf),

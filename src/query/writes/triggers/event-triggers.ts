@@ -1,6 +1,7 @@
 /** Bound triggers: those of one operation on a table, with their functions and conditions. Each schema caches them. */
 
-import { firedTriggers, type TableEvent } from '../../../sql/binder/fired-triggers.ts'
+import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
+import { firedTriggers, isBeforeRow, type TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { type BoundTriggerCondition, bindTriggerCondition } from '../../../sql/binder/trigger-condition.ts'
 import type { WrittenCell } from '../../../sql/binder/write-operation.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../../sql/environment.ts'
@@ -36,6 +37,7 @@ export interface BoundTrigger {
         context: StatementContext,
       ) => boolean)
     | null
+  /** It is a BEFORE row trigger that must see the earlier rows of its statement. */
   readonly mayUseTables: boolean
   /** That in which the condition was bound. */
   readonly environment: SqlEnvironment
@@ -121,7 +123,7 @@ function bindTrigger(
     // A language caches its work by the identity of this object.
     routine: bound.get(trigger)?.routine ?? { definition, argumentTypes: [], resultType: rowType },
     condition: condition && compileCondition(condition, columns),
-    mayUseTables: true,
+    mayUseTables: isBeforeRow(trigger) && mayUseTables(definitions, [definition, ...(condition?.inputs.uses.routines ?? [])]),
     environment,
   }
 }

@@ -1,5 +1,8 @@
 /** TriggerRun (F7): fires the BEFORE triggers of one statement, and queues its AFTER events until it ends. */
 
+import { actorOf } from '../../../api/actor.ts'
+import { limitedByAuthor } from '../../authorization.ts'
+import { GatewayContext } from '../../gateway-context.ts'
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { sizeOfValues } from '../../../sql/executor/pipeline/retained-values.ts'
 import { routinesOf } from '../../../sql/expression/routine-access.ts'
@@ -113,15 +116,34 @@ export class TriggerRun {
     return matching.length === triggers.length ? triggers : matching
   }
 
-  *#holds({ condition }: BoundTrigger, oldRow: RowFields | null, newRow: RowFields | null): Pauses<boolean> {
+  *#holds({ condition, definition }: BoundTrigger, oldRow: RowFields | null, newRow: RowFields | null): Pauses<boolean> {
     if (condition === null) return true
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
-    const { context } = this.#waiter.frame
-    const calls = new RowCalls(this.#waiter)
+    const waiter = this.#waiterOf(definition.author)
+    const { context } = waiter.frame
+    const calls = new RowCalls(waiter)
     return yield* calls.finish(() => {
-      context.beginRow?.()
+      context.beginSlice?.(waiter.slice)
       return condition(oldRow, newRow, calls, context)
     })
+  }
+
+  /** F26: a condition, and the routines that it calls, have no privileges that its author lacks. */
+  #waiterOf(author: number): Waiter {
+    const waiter = this.#waiter
+    const { actor, session, transaction } = this.#call
+    const limited = limitedByAuthor(author, actor, actorOf(session.principal)?.role ?? 'user')
+    if (limited === actor) return waiter
+    const context = new GatewayContext(transaction.host, { ...this.#call, actor: limited }, transaction.reads.ids)
+    context.nowMs = waiter.frame.context.nowMicros / 1000
+    return {
+      frame: { values: [], context },
+      get slice() {
+        return waiter.slice
+      },
+      ready: waiter.ready,
+      batchMemory: waiter.batchMemory,
+    }
   }
 
   *#fire(

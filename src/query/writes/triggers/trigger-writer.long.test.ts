@@ -1,0 +1,186 @@
+/** Triggers on the routes and at the limits that PostgreSQL lacks. trigger-firing.sql has the answers that it shares. */
+import assert from 'node:assert/strict'
+import { after, type TestContext, test } from 'node:test'
+import { limits } from '../../../protocol/limits.ts'
+import { lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
+import { LocalSession, RecordedOutput } from '../../../testing/postgres/local-session.ts'
+import { COPY_DONE, copyData, exchange, query } from '../../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../../testing/postgres/port-fixture.ts'
+import { fieldsOf, type WireClient } from '../../../testing/postgres/wire-client.ts'
+import { TestAccount } from '../../../testing/queries/accounts.ts'
+
+after(lowerRowLimit())
+
+const MANY = 3 * limits.sqlChangedRows
+const TABLES = 'CREATE TABLE t (id int PRIMARY KEY, n int); CREATE TABLE log (what text, n int)'
+
+/** The function has the name of the trigger. */
+function trigger(name: string, when: string, body: string): string {
+  return `CREATE OR REPLACE FUNCTION ${name}() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ${body}; RETURN NEW; END $$;
+    CREATE OR REPLACE TRIGGER ${name} ${when} EXECUTE FUNCTION ${name}()`
+}
+
+/** Logs each call with the number of rows that it sees in t. */
+function logging(name: string, when: string): string {
+  return trigger(name, when, `INSERT INTO log SELECT '${name}', count(*) FROM t`)
+}
+
+const LOGGED = 'SELECT what, count(*), min(n), max(n) FROM log GROUP BY 1 ORDER BY 1'
+const ON_INSERT = [
+  logging('a', 'BEFORE INSERT ON t'),
+  trigger('b', 'BEFORE INSERT ON t FOR EACH ROW', 'IF NEW.id = 0 THEN RETURN NULL; END IF; NEW.n := 7'),
+  logging('c', 'AFTER INSERT ON t FOR EACH ROW'),
+  logging('d', 'AFTER INSERT ON t'),
+]
+const loggedInsert = (rows: number): string => `a,1,0,0;c,${rows},${rows},${rows};d,1,${rows},${rows}`
+
+/** The rows of the last result, or the SQLSTATE of the first error. */
+async function run(session: Pick<LocalSession, 'query'>, ...statements: string[]): Promise<string | undefined> {
+  let rows = ''
+  for (const text of statements) {
+    const answer = await session.query(text)
+    if ('error' in answer) return answer.error.C
+    rows = answer.rows.join(';')
+  }
+  return rows
+}
+
+async function sessionWith(...setup: string[]): Promise<LocalSession> {
+  const session = new LocalSession()
+  assert.equal(await run(session, TABLES, ...setup), '')
+  return session
+}
+
+async function commandsOf(session: LocalSession, text: string): Promise<string> {
+  const { executor } = session.node
+  executor.isRecording = true
+  executor.seen.length = 0
+  assert.equal(await run(session, text), '')
+  const names = executor.seen.map(({ command }) => command.spec.name.replace('internal|', ''))
+  return names.filter((name) => /lock|commit|changerows/.test(name)).join(' ')
+}
+
+test('F7: a large statement fires each trigger once, and its AFTER triggers see all its rows', async () => {
+  const session = await sessionWith(...ON_INSERT, trigger('e', 'BEFORE INSERT ON t', "RAISE NOTICE 'once'"))
+  const connection = await session.connection()
+  const output = new RecordedOutput(connection)
+  connection.query(`INSERT INTO t SELECT generate_series(0, ${MANY})`, output)
+  assert.equal(await output.ended, null)
+  assert.deepEqual([output.tags, output.notices.length], [[`INSERT 0 ${MANY}`], 1])
+  assert.equal(await run(session, LOGGED), loggedInsert(MANY))
+  const sibling = 'INSERT INTO t VALUES (-NEW.id)'
+  assert.equal(await run(session, trigger('f', 'BEFORE UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'), '54000')
+  assert.equal(await run(session, trigger('f', 'AFTER UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'), '')
+  assert.equal(await run(session, 'SELECT n, count(*) FROM t GROUP BY 1 ORDER BY 1'), `1,${MANY};7,${MANY}`)
+})
+
+test('F8: a large cascade fires for each child, and a trigger cannot leave an orphan', async () => {
+  const session = await sessionWith(
+    `INSERT INTO t SELECT generate_series(1, ${MANY})`,
+    'CREATE TABLE child (parent int REFERENCES t ON DELETE CASCADE ON UPDATE CASCADE)',
+    'INSERT INTO child SELECT id FROM t, generate_series(1, 2)',
+    logging('a', 'AFTER DELETE ON child FOR EACH ROW'),
+    trigger('undo', 'BEFORE UPDATE OR DELETE ON child FOR EACH ROW', "IF TG_OP = 'UPDATE' THEN RETURN OLD; END IF"),
+  )
+  for (const text of ['DELETE FROM t WHERE id = 1', 'UPDATE t SET id = 0 WHERE id = 1', 'DELETE FROM t'])
+    assert.equal(await run(session, text), '23503', text)
+  assert.equal(await run(session, 'DROP TRIGGER undo ON child', 'DELETE FROM t', LOGGED), `a,${2 * MANY},0,0`)
+})
+
+test('F8: the error of an action shows no row of a table that the writer may not read', async () => {
+  const root = await sessionWith('INSERT INTO t VALUES (1)')
+  await root.node.rows("CREATE TABLE secret (id INT PRIMARY KEY, parent INT NOT NULL) WITH (ACCESS_LEVEL = 'DBA')")
+  await run(
+    root,
+    'ALTER TABLE secret ADD FOREIGN KEY (parent) REFERENCES t ON DELETE SET NULL',
+    'INSERT INTO secret VALUES (42, 1)',
+    trigger('a', 'AFTER UPDATE ON secret FOR EACH ROW', 'NULL'),
+  )
+  const service = new LocalSession(root.node, { principal: new TestAccount('app', 'service').principal })
+  assert.equal(await run(service, 'DELETE FROM t'), '23000')
+})
+
+test('F26: a routine in WHEN has no privilege that the author of the trigger lacks', async () => {
+  const root = await sessionWith(
+    'CREATE FUNCTION peek() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN RETURN EXISTS (TABLE secret); END $$',
+  )
+  await root.node.rows("CREATE TABLE secret (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = 'DBA')")
+  const service = new LocalSession(root.node, { principal: new TestAccount('app', 'service').principal })
+  assert.equal(await run(service, logging('a', 'AFTER INSERT ON t WHEN (peek())')), '')
+  assert.equal(await run(root, 'SELECT peek()'), 'f')
+  assert.equal(await run(root, 'INSERT INTO t VALUES (1)'), '42501')
+})
+
+test('F3: requests in classic fire triggers, also in transactions and for TRUNCATE', async () => {
+  const session = await sessionWith(...ON_INSERT, logging('e', 'BEFORE TRUNCATE ON t'))
+  assert.deepEqual(await session.node.rows('INSERT INTO t (id) VALUES (0), (1) RETURNING id, n'), [[1, 7]])
+  await session.node.rows('BEGIN; INSERT INTO t (id) VALUES (2); UPDATE t SET n = 1; COMMIT')
+  await session.node.rows('TRUNCATE t')
+  assert.equal(await run(session, LOGGED), 'a,2,0,1;c,2,1,2;d,2,1,2;e,1,2,2')
+})
+
+test('F2: a transaction whose snapshot is older than a trigger does not miss it', async () => {
+  const admin = await sessionWith('INSERT INTO t VALUES (1)')
+  const old = new LocalSession(admin.node, { processId: 2 })
+  for (const [at, text] of ['UPDATE t SET n = 1 WHERE id = 1', 'UPDATE t SET n = (SELECT 1)'].entries()) {
+    await run(old, 'ROLLBACK', 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'TABLE log')
+    await run(admin, logging(`a${at}`, 'AFTER UPDATE ON t FOR EACH ROW'))
+    assert.equal(await run(old, text), '40001')
+  }
+})
+
+test('F9: only a trigger that cannot change a result leaves an update one command', async () => {
+  const session = await sessionWith('ALTER TABLE t ADD updated timestamptz', 'INSERT INTO t VALUES (1, 1)')
+  for (const [body, assignment, commands] of [
+    ['NEW.updated := now()', 'n = n + 1', 'changerows'],
+    ['NEW.updated = CURRENT_TIMESTAMP', "updated = '2001-01-01'", 'changerows'],
+    ["NEW.updated = timezone('utc', now())", 'updated = now()', 'changerows'],
+    ['NEW.n := OLD.n + 1', 'n = 0', 'changerows'],
+    ['NEW.n := OLD.n + 1', 'n = n * 2', 'lock commit'],
+    ['NEW.n := NEW.n + 1', 'n = 0', 'lock commit'],
+    ['NEW.updated := clock_timestamp()', 'n = 0', 'lock commit'],
+  ] as const) {
+    assert.equal(await run(session, trigger('a', 'BEFORE UPDATE ON t FOR EACH ROW', body)), '')
+    assert.equal(await commandsOf(session, `UPDATE t SET ${assignment} WHERE id = 1`), commands, body)
+  }
+  await run(session, trigger('a', 'BEFORE UPDATE ON t FOR EACH ROW', 'NEW.n := 1 / 0'))
+  assert.equal(await run(session, 'UPDATE t SET n = 0 WHERE id = 2'), '')
+})
+
+test('F7: rows share their lock command unless a BEFORE trigger may use tables', async () => {
+  const session = await sessionWith(trigger('a', 'BEFORE INSERT ON t FOR EACH ROW', 'NEW.n := abs(NEW.id)'))
+  assert.equal(await commandsOf(session, 'INSERT INTO t VALUES (1), (2), (3), (4)'), 'lock lock commit')
+})
+
+async function copyClient(t: TestContext): Promise<WireClient> {
+  const client = await (await postgresFixtureFor(t)).root()
+  assert.equal(await run(client, TABLES, ...ON_INSERT), '')
+  return client
+}
+
+function copy(first: number, last: number): Buffer[] {
+  const lines = Array.from({ length: last - first + 1 }, (_none, at) => `${first + at}\n`)
+  return [query('COPY t (id) FROM STDIN'), copyData(lines.join('')), COPY_DONE]
+}
+
+test('F3: a COPY of any size is one statement to its triggers, and an error names its line', async (t) => {
+  const client = await copyClient(t)
+  assert.equal(await exchange(client, ...copy(1, 0)), 'G C(COPY 0) Z')
+  assert.equal(await run(client, LOGGED), 'a,1,0,0;d,1,0,0')
+  for (const rows of [3, MANY]) {
+    await run(client, 'TRUNCATE t, log')
+    assert.equal(await exchange(client, ...copy(0, rows)), `G C(COPY ${rows}) Z`)
+    assert.equal(await run(client, LOGGED), loggedInsert(rows))
+    client.socket.write(Buffer.concat(copy(-rows, 1)))
+    const errors = (await client.untilReady()).filter(({ type }) => type === 'E').map(({ body }) => fieldsOf(body))
+    assert.deepEqual(errors.map(({ C, W }) => [C, W]), [['23505', `COPY t, line ${rows + 2}`]])
+    assert.equal(await run(client, 'SELECT count(*), min(n) FROM t'), `${rows},7`)
+  }
+})
+
+test('F3: in batches, the row triggers of each batch commit with it', async (t) => {
+  const client = await copyClient(t)
+  await run(client, "SET wide_statements = 'batches'")
+  assert.equal(await exchange(client, ...copy(0, MANY)), `G C(COPY ${MANY}) Z`)
+  assert.equal(await run(client, "SELECT count(*), min(n) < max(n) FROM log WHERE what = 'c'"), `${MANY},t`)
+})

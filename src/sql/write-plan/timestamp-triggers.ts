@@ -1,0 +1,118 @@
+/**
+ * Timestamp triggers (F9): a BEFORE UPDATE trigger whose body is `NEW.c := e; RETURN NEW` becomes an assignment of the
+ * write plan, so an update by key stays one command. Whatever could change a result is left to a query write.
+ */
+
+import type { BoundAssignment, BoundWrite } from '../binder/bound-write.ts'
+import { columnAt, columnNumber } from '../binder/column-numbers.ts'
+import { actionsFireTriggers, eventsOfWrite, firedTriggers, isBeforeRow } from '../binder/fired-triggers.ts'
+import type { PlanContext } from '../binder/statement.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import { immutableContext } from '../expression/row-context.ts'
+import { bind } from '../expression-binder/bind.ts'
+import { coerce } from '../expression-binder/coerce.ts'
+import { evaluateHoisted, hoist, isFrozen, isLiteral, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import { inputsOf } from '../expression-binder/inputs.ts'
+import { emptyScope } from '../expression-binder/scope.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { programOf, timestampAssignment } from '../plpgsql/programs.ts'
+import { routinesNamed } from '../plpgsql/table-use.ts'
+import { liveColumns, type TableDefinition, type TriggerDefinition } from '../schema/definition.ts'
+import { routineOf } from '../schema/routines.ts'
+
+export interface WriteWithoutTriggers {
+  readonly write: BoundWrite
+  /** The constants that triggers have replaced. They must still be evaluated, because their casts may fail. */
+  readonly replaced: readonly Expression[]
+}
+
+/** Returns null if the write fires a trigger that cannot become an assignment. */
+export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteWithoutTriggers | null {
+  const events = eventsOfWrite(write)
+  if (events.some((change) => change.event !== 'update' && firedTriggers(change).length > 0)) return null
+  const triggers = events.flatMap(firedTriggers)
+  const result = triggers.length === 0 ? { write, replaced: [] } : withAssignments(write, triggers, context)
+  return result === null || actionsFireTriggers(context.definitions, eventsOfWrite(result.write)) ? null : result
+}
+
+function withAssignments(
+  write: BoundWrite,
+  triggers: readonly TriggerDefinition[],
+  context: PlanContext,
+): WriteWithoutTriggers | null {
+  const replaced: Expression[] = []
+  const extend = (given: readonly BoundAssignment[], oldRow: number): readonly BoundAssignment[] | null => {
+    const assignments = new Map(given.map((assignment) => [assignment.column, assignment]))
+    for (const trigger of triggers) {
+      const added = assignmentOf(trigger, write.table, oldRow, context)
+      if (added === null) return null
+      const earlier = assignments.get(added.column)?.value
+      if (earlier === null || (earlier?.kind === 'call' && !isLiteral(earlier) && !isNow(earlier))) return null
+      if (earlier?.kind === 'call' && isLiteral(earlier)) replaced.push(earlier)
+      assignments.set(added.column, added)
+    }
+    return [...assignments.values()]
+  }
+  if (write.verb !== 'insert') {
+    const assignments = extend(write.assignments, write.target.relation)
+    return assignments && { write: { ...write, assignments }, replaced }
+  }
+  const { conflict } = write
+  if (!conflict?.update) return null
+  const assignments = extend(conflict.update.assignments, conflict.update.existing)
+  return assignments && { write: { ...write, conflict: { ...conflict, update: { ...conflict.update, assignments } } }, replaced }
+}
+
+function isNow(expression: Expression): boolean {
+  return expression.kind === 'call' && expression.function === FUNCTION.now
+}
+
+function assignmentOf(
+  trigger: TriggerDefinition,
+  table: TableDefinition,
+  oldRow: number,
+  context: PlanContext,
+): BoundAssignment | null {
+  try {
+    return isBeforeRow(trigger) && trigger.condition === undefined ? bindBody(trigger, table, oldRow, context) : null
+  } catch (error) {
+    // The trigger must fail only if it fires.
+    if (error instanceof SqlFailure) return null
+    throw error
+  }
+}
+
+/** Throws SqlFailure. */
+function bindBody(
+  trigger: TriggerDefinition,
+  table: TableDefinition,
+  oldRow: number,
+  { definitions, inputs: { environment, meter } }: PlanContext,
+): BoundAssignment | null {
+  const routine = routineOf(definitions, trigger.routine)
+  if (routine?.language !== 'plpgsql' || routine.isSecurityDefiner || routine.settings.length > 0) return null
+  const program = programOf(routine)
+  const body = timestampAssignment(program)
+  if (body === null || [...program.calledNames].some((name) => routinesNamed(definitions, name).length > 0)) return null
+  const { parsed, references, expression } = body.value
+  const columns = new Map(liveColumns(table).map((column) => [column.name, column]))
+  const target = columns.get(body.column)
+  if (target === undefined || target.generated || parsed instanceof SqlFailure || expression === null) return null
+  const variables = references.flatMap(({ variable, field }) => {
+    const column = variable.name === 'old' ? columns.get(field ?? '') : undefined
+    return column === undefined ? [] : columnAt(column.type, columnNumber(oldRow, column.id))
+  })
+  if (variables.length < references.length) return null
+  // Without a schema, only built-in names resolve, and those mean the same for every caller.
+  const inputs = inputsOf(parsed.literals, [], meter, { ...environment, dialect: 'postgres' })
+  const bound = bind(expression, { ...emptyScope(inputs), variables, hasClock: true })
+  if (!isFrozen(bound) || isVolatile(bound)) return null
+  const taken: Expression[] = []
+  const hoisted = hoist(coerce(bound, target.type, 'assignment', -1, inputs), taken)
+  const values = evaluateHoisted(taken, { values: inputs.values, context: immutableContext(meter) })
+  const value = rewriteExpression(hoisted, (part) =>
+    part.kind === 'value' ? { kind: 'constant', type: part.type, value: values[part.index] ?? null } : null,
+  )
+  return { column: target.id, value }
+}
