@@ -4,12 +4,11 @@
  * which applies, because two loads that both held a shared lock on the table would deadlock.
  */
 
-import { effectOfError } from '../../api/sql.ts'
 import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { firedTriggers } from '../../sql/binder/fired-triggers.ts'
+import { hasInsertTriggers } from '../../sql/binder/fired-triggers.ts'
 import { writableTable } from '../../sql/binder/written-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
@@ -19,7 +18,6 @@ import { reportOfFailure } from '../../sql/printer/error-report.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeRelationUse } from '../authorization.ts'
@@ -40,9 +38,10 @@ import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
 import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
 import { runWritePlanLocally } from '../writes/local-write.ts'
+import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../writes/triggers/planned-write.ts'
+import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import type { ConnectionStatement } from './connection-state.ts'
 import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
-import { type CopiedRows, copyAtOnce, copyWithTriggers, type TriggeredCopy } from './copy-triggers.ts'
 
 /** The text of a value can be longer than the value: that of bytea is twice as long. */
 const INPUT_BYTES = 2 * limits.sqlChangedBytes
@@ -70,8 +69,8 @@ export class CopyLoad {
   readonly #buffered: CopyBatch[] = []
   /** All rows share one NOW(). */
   #nowMs: number | null = null
-  /** The number of rows that triggers have skipped. */
-  #skipped = 0
+  /** The number of stored rows, if triggers may have skipped some. */
+  #count: number | null = null
   /** The group of the table. */
   #home: ReadDeps
 
@@ -82,9 +81,7 @@ export class CopyLoad {
     this.#target = target
     this.#input = input
     this.#committed =
-      chooseRoute({ kind: 'copy' }, target.routing) === 'batched insert'
-        ? new CommittedBatches(run.host)
-        : null
+      chooseRoute({ kind: 'copy' }, target.routing) === 'batched insert' ? new CommittedBatches() : null
   }
 
   /** Returns the number of rows that were stored. Throws RoutineError. */
@@ -93,8 +90,8 @@ export class CopyLoad {
       const excess = (yield* this.#readFirstBatches()) ?? (yield* this.#insertAtOnce())
       if (excess !== null && this.#committed === null) yield* this.#append(excess)
       else if (excess !== null)
-        yield* this.#eachBatch((batch) => this.#perform(this.#commit(batch), batch.lines))
-      return this.#input.rows - this.#skipped
+        yield* this.#eachBatch((batch) => this.#perform(this.#commit(batch.rows), batch.lines))
+      return this.#committed?.rows ?? this.#count ?? this.#input.rows
     } catch (thrown) {
       throw this.#withCommittedRows(this.#run.errorOf(thrown))
     } finally {
@@ -124,13 +121,14 @@ export class CopyLoad {
     const rows = this.#buffered.flatMap((batch) => batch.rows)
     const lines = this.#buffered.flatMap((batch) => batch.lines)
     if (this.#committed !== null) {
-      yield* this.#perform(this.#commit({ rows, lines }), lines)
+      yield* this.#perform(this.#commit(rows), lines)
       return null
     }
     let excess: SqlFailure | null = null
     const insert: LoadStep = (call, table, done) => {
-      const plan = hasTriggers(table) ? null : this.#planOf(call, table, rows)
-      if (plan !== null && rows.length === 0) return done(null)
+      const plan = this.#planOf(call, table, rows)
+      const hasTriggers = hasInsertTriggers(table)
+      if (!hasTriggers && rows.length === 0) return done(null)
       const deps = this.#workOf(call)
       const holder = holderOf(deps.host, call.session)
       const { lastCommand } = holder
@@ -140,7 +138,7 @@ export class CopyLoad {
             excess = call.executor.restartRoutines() === null ? outcome.error.failure : null
           end(outcome)
         }
-        if (plan === null) copyAtOnce(this.#run, this.#copyOf(own, table), { rows, lines }, answer)
+        if (hasTriggers) runWithTriggers(own, plan, answer)
         else
           runWritePlanLocally(own, plan, false, (outcome) =>
             answer(outcome.kind === 'done' ? messageResult('') : outcome),
@@ -149,7 +147,7 @@ export class CopyLoad {
       inTransaction(deps, call, write, (outcome) => {
         if (excess !== null) return holder.release(lastCommand, () => done(null))
         if (outcome.kind !== 'result') return done(outcome)
-        if (plan === null) this.#skipped = rows.length - outcome.result.count
+        if (hasTriggers) this.#count = outcome.result.count
         done(null)
       })
     }
@@ -171,12 +169,7 @@ export class CopyLoad {
     })
     const { call } = this.#workOf(this.#run.callOf(this.#statement))
     const table = this.#tableOf(call)
-    if (hasTriggers(table)) {
-      const copy = this.#copyOf(call, table)
-      const count = yield* copyWithTriggers(this.#run, copy, (write) => this.#eachBatch(write), true)
-      this.#skipped = this.#input.rows - count
-      return
-    }
+    if (hasInsertTriggers(table)) return yield* this.#writeWithTriggers(call, table)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
     yield* this.#perform((call, _table, done) => endLargeWrite(this.#workOf(call))(done))
   }
@@ -191,29 +184,30 @@ export class CopyLoad {
     }
   }
 
-  /** With triggers, each batch is a statement and a transaction of its own. */
-  #commit(batch: CopiedRows): LoadStep {
-    const committed = must(this.#committed, 'batches')
-    return (call, table, done) => {
-      if (!hasTriggers(table)) {
-        const plan = this.#planOf(call, table, batch.rows)
-        return committed.insert(call, plan, must(this.#nowMs, 'time of COPY'), done)
-      }
-      const write = (own: TransactionCall, end: StatementCallback): void =>
-        copyAtOnce(this.#run, this.#copyOf(own, table), batch, end)
-      inTransaction(this.#home, call, write, (outcome) => {
-        committed.isInDoubt = outcome.kind === 'error' && effectOfError(outcome.error) !== 'none'
-        if (outcome.kind !== 'result') return done(outcome)
-        committed.batches++
-        committed.rows += outcome.result.count
-        this.#skipped += batch.rows.length - outcome.result.count
-        done(null)
+  /** F7: all batches are one statement to the triggers. */
+  *#writeWithTriggers(call: TransactionCall, table: TableDefinition): Routine {
+    const waiter = yield* triggerWaiter(call, this.#run.ready)
+    const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template, true)
+    let lines: readonly number[] = []
+    try {
+      yield* write.begin()
+      yield* this.#eachBatch((batch) => {
+        lines = batch.lines
+        return write.write(this.#planOf(call, table, batch.rows).inputs)
       })
+      this.#count = yield* write.end()
+    } catch (thrown) {
+      const cause = write.failureOf(this.#run.errorOf(thrown).error)
+      if (cause.kind === 'again') throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+      throw this.#atLine(new RoutineError(cause.error, false), lines)
+    } finally {
+      write.close(() => {})
     }
   }
 
-  #copyOf(call: TransactionCall, table: TableDefinition): TriggeredCopy {
-    return { call, table, columns: this.#target.columns.map(({ id }) => id) }
+  #commit(rows: readonly Value[][]): LoadStep {
+    return (call, table, done) =>
+      must(this.#committed, 'batches').insert(this.#home, call, this.#planOf(call, table, rows), done)
   }
 
   *#eachBatch(write: (batch: CopyBatch) => Routine): Routine {
@@ -244,15 +238,13 @@ export class CopyLoad {
     try {
       yield* this.#run.withCall(this.#statement, work)
     } catch (thrown) {
-      if (thrown instanceof RoutineError && thrown.report.context !== undefined) throw thrown
-      const row =
-        thrown instanceof RoutineError && thrown.error.kind === 'sql' ? thrown.error.failure.row : -1
-      const line = lines[lines.length === 1 ? 0 : row]
-      throw this.#run.errorOf(
-        thrown,
-        line === undefined ? undefined : `COPY ${this.#target.name}, line ${line}`,
-      )
+      throw this.#atLine(this.#run.errorOf(thrown), lines, lines.length === 1 ? 0 : undefined)
     }
+  }
+
+  #atLine(thrown: RoutineError, lines: readonly number[], row?: number): RoutineError {
+    const line = lines[row ?? (thrown.error.kind === 'sql' ? thrown.error.failure.row : -1)]
+    return line === undefined ? thrown : this.#run.errorOf(thrown, `COPY ${this.#target.name}, line ${line}`)
   }
 
   /** Until it is locked, the table can change under the rows that were decoded for it. Throws SqlFailure. */
@@ -270,7 +262,7 @@ export class CopyLoad {
   }
 
   /** Throws SqlFailure. */
-  #planOf(call: StatementCall, table: TableDefinition, given: readonly Value[][]): WritePlan {
+  #planOf(call: StatementCall, table: TableDefinition, given: readonly Value[][]): TriggeredPlan {
     const context = new GatewayContext(this.#run.host, call)
     const { template, defaults } = planCopy(table, this.#target.columns, inputsFor(call))
     const rows = given.map((values) => ({
@@ -278,7 +270,7 @@ export class CopyLoad {
       values: defaults.length === 0 ? values : values.concat(evaluateAll(defaults, { values: [], context })),
     }))
     this.#nowMs ??= context.nowMs
-    return { template, inputs: { values: [], rows, keys: [], found: null } }
+    return { table, nowMs: this.#nowMs, template, inputs: { values: [], rows, keys: [], found: null } }
   }
 
   #workOf(call: StatementCall): TransactionWork {
@@ -300,10 +292,6 @@ export class CopyLoad {
       severity: report.severity,
     })
   }
-}
-
-function hasTriggers(table: TableDefinition): boolean {
-  return firedTriggers({ table, event: 'insert', assigned: [] }).length > 0
 }
 
 function inputsFor({ environment, definitions }: StatementCall): ReturnType<typeof inputsOf> {

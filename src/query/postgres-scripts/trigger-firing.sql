@@ -11,18 +11,72 @@ CREATE TRIGGER before_row BEFORE INSERT OR UPDATE OR DELETE ON item FOR EACH ROW
 CREATE TRIGGER after_row AFTER INSERT OR UPDATE OR DELETE ON item FOR EACH ROW EXECUTE FUNCTION trace();
 CREATE TRIGGER after_all AFTER INSERT OR UPDATE OR DELETE OR TRUNCATE ON item EXECUTE FUNCTION trace('last');
 INSERT INTO item VALUES (1, DEFAULT), (2, 7) RETURNING *;
+--> id integer | qty integer | twice integer
+--> 1 | 5 | 10
+--> 2 | 7 | 14
 UPDATE item SET qty = DEFAULT WHERE id = 2;
+--> UPDATE 1
 DELETE FROM item WHERE id = 9;
+--> DELETE 0
 EXECUTE fired;
+--> what text
+--> item after_all DELETE last
+--> item after_all INSERT last
+--> item after_all UPDATE last
+--> item after_row INSERT (1,5,10)
+--> item after_row INSERT (2,7,14)
+--> item after_row UPDATE (2,7,14) (2,5,10)
+--> item before_all DELETE first
+--> item before_all INSERT first
+--> item before_all UPDATE first
+--> item before_row INSERT (1,5,)
+--> item before_row INSERT (2,7,)
+--> item before_row UPDATE (2,7,14) (2,5,)
 INSERT INTO item VALUES (1, 1), (3, 3), (2, 2) ON CONFLICT (id) DO UPDATE SET qty = excluded.qty WHERE item.id = 1 RETURNING *;
+--> id integer | qty integer | twice integer
+--> 1 | 1 | 2
+--> 3 | 3 | 6
 EXECUTE fired;
+--> what text
+--> item after_all INSERT last
+--> item after_all UPDATE last
+--> item after_row INSERT (3,3,6)
+--> item after_row UPDATE (1,5,10) (1,1,2)
+--> item before_all INSERT first
+--> item before_all UPDATE first
+--> item before_row INSERT (1,1,)
+--> item before_row INSERT (2,2,)
+--> item before_row INSERT (3,3,)
+--> item before_row UPDATE (1,5,10) (1,1,)
 ALTER TABLE item DISABLE TRIGGER before_row;
 INSERT INTO item VALUES (1, 8), (4, 4) ON CONFLICT (id) DO UPDATE SET qty = excluded.qty;
+--> INSERT 0 2
 INSERT INTO item VALUES (1, 8) ON CONFLICT DO NOTHING;
+--> INSERT 0 0
 EXECUTE fired;
+--> what text
+--> item after_all INSERT last
+--> item after_all INSERT last
+--> item after_all UPDATE last
+--> item after_row INSERT (4,4,8)
+--> item after_row UPDATE (1,1,2) (1,8,16)
+--> item before_all INSERT first
+--> item before_all INSERT first
+--> item before_all UPDATE first
 WITH a AS (INSERT INTO item VALUES (5)), d AS (DELETE FROM item WHERE id = 4 RETURNING id) INSERT INTO item SELECT id + 2 FROM d;
+--> INSERT 0 1
 TRUNCATE item;
 EXECUTE fired;
+--> what text
+--> item after_all DELETE last
+--> item after_all INSERT last
+--> item after_all TRUNCATE last
+--> item after_row DELETE (4,4,8)
+--> item after_row INSERT (5,5,10)
+--> item after_row INSERT (6,5,10)
+--> item before_all DELETE first
+--> item before_all INSERT first
+--> item before_all TRUNCATE first
 
 -- BEFORE triggers chain in the order of their names, and constraints see the result.
 CREATE TABLE stock (id int PRIMARY KEY, qty int NOT NULL CHECK (qty < 50), note text, ratio int GENERATED ALWAYS AS (100 / qty) STORED);
@@ -31,49 +85,107 @@ CREATE TRIGGER b BEFORE INSERT OR UPDATE OF qty ON stock FOR EACH ROW WHEN (NEW.
 CREATE TRIGGER a BEFORE INSERT OR UPDATE OF qty ON stock FOR EACH ROW EXECUTE FUNCTION add_to_qty(10);
 CREATE TRIGGER changed AFTER UPDATE ON stock FOR EACH ROW WHEN (OLD.* IS DISTINCT FROM NEW.*) EXECUTE FUNCTION trace();
 INSERT INTO stock VALUES (1, NULL), (2, 3), (3, 0) RETURNING *;
+--> id integer | qty integer | note text | ratio integer
+--> 1 | 10 | NULL | 10
+--> 3 | 10 | NULL | 10
 INSERT INTO stock VALUES (4, 45);
+--> error 23514
 UPDATE stock SET note = CASE id WHEN 1 THEN 'x' END;
+--> UPDATE 2
 UPDATE stock SET qty = 4 - v.id FROM (VALUES (1), (3)) v (id) WHERE v.id = stock.id RETURNING stock.*, v.id;
+--> id integer | qty integer | note text | ratio integer | id integer
+--> 3 | 11 | NULL | 9 | 3
 INSERT INTO stock VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET qty = excluded.qty RETURNING qty;
+--> qty integer
+--> 21
 EXECUTE fired;
+--> what text
+--> stock changed UPDATE (1,10,,10) (1,10,x,10)
+--> stock changed UPDATE (1,10,x,10) (1,21,x,4)
+--> stock changed UPDATE (3,10,,10) (3,11,,9)
 
 -- A BEFORE trigger or a volatile function sees the earlier rows of its statement.
 CREATE TABLE seat (id int PRIMARY KEY, earlier bigint);
 CREATE FUNCTION seats() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT count(*) FROM seat); END $$;
 INSERT INTO seat SELECT n, seats() FROM generate_series(1, 3) n RETURNING *, seats();
+--> id integer | earlier bigint | seats bigint
+--> 1 | 0 | 1
+--> 2 | 1 | 2
+--> 3 | 2 | 3
 INSERT INTO seat VALUES (4, seats()), (5, seats()) RETURNING *;
+--> id integer | earlier bigint
+--> 4 | 3
+--> 5 | 4
 CREATE FUNCTION count_seats() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.earlier := seats(); RETURN NEW; END $$;
 CREATE TRIGGER counted BEFORE INSERT ON seat FOR EACH ROW EXECUTE FUNCTION count_seats();
 INSERT INTO seat VALUES (6), (7) RETURNING *;
+--> id integer | earlier bigint
+--> 6 | 5
+--> 7 | 6
 CREATE FUNCTION drop_next() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN DELETE FROM seat WHERE id = OLD.id + TG_ARGV[0]::int; RETURN NEW; END $$;
 CREATE TRIGGER drops BEFORE UPDATE ON seat FOR EACH ROW EXECUTE FUNCTION drop_next(1);
 UPDATE seat SET earlier = 0;
+--> error 27000
 CREATE OR REPLACE TRIGGER drops BEFORE UPDATE ON seat FOR EACH ROW EXECUTE FUNCTION drop_next(0);
 UPDATE seat SET earlier = 0 WHERE id = 1;
+--> error 27000
 CREATE OR REPLACE TRIGGER drops AFTER DELETE ON seat FOR EACH ROW WHEN (pg_trigger_depth() < 2 AND seats() > 0) EXECUTE FUNCTION drop_next(1);
 DELETE FROM seat WHERE id = 1;
+--> DELETE 1
 SELECT array_agg(id ORDER BY id), pg_trigger_depth() FROM seat;
+--> array_agg integer[] | pg_trigger_depth integer
+--> {4,5,6,7} | 0
 
 -- Foreign key actions fire triggers, also through a table that has none.
 CREATE TABLE team (id int PRIMARY KEY);
 CREATE TABLE member (id int PRIMARY KEY REFERENCES team ON DELETE CASCADE ON UPDATE CASCADE);
 CREATE TABLE task (id int PRIMARY KEY, member int DEFAULT 3 REFERENCES member ON DELETE SET DEFAULT ON UPDATE CASCADE, parent int REFERENCES task ON DELETE CASCADE);
 INSERT INTO team VALUES (1), (2), (3), (4);
+--> INSERT 0 4
 INSERT INTO member SELECT id FROM team;
+--> INSERT 0 4
 INSERT INTO task VALUES (10, 1, NULL), (11, 2, 10), (12, 3, 11);
+--> INSERT 0 3
 CREATE TRIGGER before_all BEFORE UPDATE OR DELETE OR TRUNCATE ON task EXECUTE FUNCTION trace();
 CREATE TRIGGER before_row BEFORE UPDATE OF member OR DELETE ON task FOR EACH ROW EXECUTE FUNCTION trace();
 CREATE TRIGGER after_row AFTER UPDATE OR DELETE ON task FOR EACH ROW EXECUTE FUNCTION trace();
 CREATE TRIGGER after_all AFTER UPDATE OR DELETE ON task EXECUTE FUNCTION trace();
 UPDATE team SET id = 7 WHERE id = 1;
+--> UPDATE 1
 DELETE FROM team WHERE id = 2;
+--> DELETE 1
 DELETE FROM team WHERE id = 3;
+--> error 23503
 DELETE FROM team WHERE id = 4;
+--> DELETE 1
 UPDATE task SET member = 99 WHERE id = 10;
+--> error 23503
 EXECUTE fired;
+--> what text
+--> task after_all UPDATE
+--> task after_all UPDATE
+--> task after_all UPDATE
+--> task after_row UPDATE (10,1,) (10,7,)
+--> task after_row UPDATE (11,2,10) (11,3,10)
+--> task before_all UPDATE
+--> task before_all UPDATE
+--> task before_all UPDATE
+--> task before_row UPDATE (10,1,) (10,7,)
+--> task before_row UPDATE (11,2,10) (11,3,10)
 DELETE FROM task WHERE id = 10;
+--> DELETE 1
 TRUNCATE team CASCADE;
 EXECUTE fired;
+--> what text
+--> task after_all DELETE
+--> task after_row DELETE (10,7,)
+--> task after_row DELETE (11,3,10)
+--> task after_row DELETE (12,3,11)
+--> task before_all DELETE
+--> task before_all TRUNCATE
+--> task before_row DELETE (10,7,)
+--> task before_row DELETE (11,3,10)
+--> task before_row DELETE (12,3,11)
 
 -- A trigger that only assigns a column runs in the write plan, with the same results.
 CREATE TABLE page (id int PRIMARY KEY, body text, version smallint DEFAULT 1, updated timestamptz);
@@ -82,9 +194,20 @@ CREATE FUNCTION next_version() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.
 CREATE TRIGGER touch BEFORE UPDATE ON page FOR EACH ROW EXECUTE FUNCTION touch();
 CREATE TRIGGER next_version BEFORE UPDATE OF body ON page FOR EACH ROW EXECUTE FUNCTION next_version();
 INSERT INTO page VALUES (1, 'a', 1), (2, 'b', 32767);
+--> INSERT 0 2
 UPDATE page SET body = 'c', version = 9, updated = '2000-01-01' WHERE id = 1 RETURNING version, updated = now();
+--> version smallint | ?column? boolean
+--> 2 | t
 UPDATE page SET version = 9 WHERE body = 'c' RETURNING version, updated = now();
+--> version smallint | ?column? boolean
+--> 9 | t
 INSERT INTO page VALUES (1, 'd', 50), (3, 'e', 50) ON CONFLICT (id) DO UPDATE SET body = excluded.body RETURNING version, updated = now();
+--> version smallint | ?column? boolean
+--> 10 | t
+--> 50 | NULL
 UPDATE page SET body = 'f', version = 1 / (id - 1) WHERE id = 1;
+--> error 22012
 UPDATE page SET body = 'f', updated = 'never' WHERE id = 1;
+--> error 22007
 UPDATE page SET body = 'f' WHERE id = 2;
+--> error 22003

@@ -13,8 +13,8 @@ import { truncate } from '../schema/tables.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
 import { TriggerRun } from '../writes/triggers/trigger-run.ts'
+import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import { type Routine, RoutineRun } from './routine-run.ts'
-import { triggerWaiter } from './trigger-waiter.ts'
 
 export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = (host, call, statement, done, deps) => {
   const named = statement.tables.map((name) => tableOf(call, name))
@@ -50,7 +50,7 @@ function* betweenTriggers(
   changes: readonly TableEvent[],
   work: RunStatement,
 ): Routine<StatementResult> {
-  const triggers = new TriggerRun(call, yield* triggerWaiter(run, call))
+  const triggers = new TriggerRun(call, yield* triggerWaiter(call, run.ready))
   try {
     const events: EventTriggers[] = []
     for (const change of changes) events.push(yield* triggers.begin(change))

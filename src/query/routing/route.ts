@@ -12,6 +12,7 @@ import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { mayBeLarge } from '../write-sets/private-tables.ts'
+import { usesSession } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
 
 export type SqlWriteRoute =
@@ -174,14 +175,20 @@ function insertsInBatches(
 ): boolean {
   const isAllowed = state.allowsBatches && state.transaction !== 'open' && state.key === 'none'
   if (!isAllowed || !hasFallbacks(state) || !writesOnce(statement.plan.uses)) return false
-  const { triggers, volatileRoutines } = statement.plan.uses
-  if (triggers || volatileRoutines) return false
+  if (statement.plan.uses.volatileRoutines) return false
   if (statement.kind === 'query') {
     const { write, columns } = statement.plan
     return write?.verb === 'insert' && !write.conflict?.update && columns.length === 0
   }
   const { template, returning } = statement.plan
   return template.kind === 'insert' && !template.conflict?.assignments && returning.length === 0
+}
+
+/** F3: whether an UPDATE or DELETE that only its triggers keep from being a write plan runs in batches. */
+export function batchesTriggers(plan: PreparedWrite, state: RoutingState): boolean {
+  const { triggers, sequences } = plan.uses
+  const isPlain = plan.verb !== 'insert' && !sequences && !usesSession(plan.uses)
+  return triggers === true && isPlain && batchedWrite(plan, state) === 'batched write'
 }
 
 function batchedWrite(

@@ -43,7 +43,7 @@ export class BatchedInsert implements RowWriter {
     }
     this.#query = query
     this.#done = done
-    this.#committed = new CommittedBatches(deps.host)
+    this.#committed = new CommittedBatches()
   }
 
   begin(): void {
@@ -67,9 +67,14 @@ export class BatchedInsert implements RowWriter {
       form: must(numbers.get(cells), 'form of a row'),
       values,
     }))
-    const plan = { template: templateOf(write), inputs: { values: [], rows, keys: [], found: null } }
+    const plan = {
+      table: write.table,
+      nowMs: this.#query.frame.context.nowMicros / 1000,
+      template: templateOf(write),
+      inputs: { values: [], rows, keys: [], found: null },
+    }
     let isAnswered = false
-    this.#committed.insert(this.#call, plan, this.#query.frame.context.nowMicros / 1000, (failure) => {
+    this.#committed.insert(this.#deps, this.#call, plan, (failure) => {
       const then = this.#afterBatch
       isAnswered = true
       this.#failure = failure
@@ -82,7 +87,7 @@ export class BatchedInsert implements RowWriter {
     return []
   }
 
-  // biome-ignore lint/correctness/useYield: a table that is written in batches has no triggers to wait for.
+  // biome-ignore lint/correctness/useYield: each batch fires its own triggers.
   *beginWrite(): Waits<boolean> {
     return false
   }

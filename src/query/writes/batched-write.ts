@@ -19,8 +19,9 @@ import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
-import { sendWritePlans } from './send.ts'
+import { sendWritePlans, type WritePlansOutcome } from './send.ts'
 import type { WriteDeps, WriteStep } from './statement-part.ts'
+import { type BatchOutcome, commitWithTriggers, triggerBatchRows } from './triggers/planned-write.ts'
 
 /** Limits the current size of a batch's rows. The updated rows may be larger. */
 const BATCH_BYTES = limits.sqlChangedBytes / 2
@@ -36,7 +37,7 @@ export class BatchedWrite {
   readonly #context: GatewayContext
   readonly #done: (outcome: StatementOutcome) => void
   /** The most rows in one batch. */
-  #maxRows: number = limits.sqlChangedRows
+  #maxRows: number
   #batches = 0
   #count = 0
   /** The lowest primary key that remains: the successor of the previous batch's last key. */
@@ -53,6 +54,7 @@ export class BatchedWrite {
     this.#deps = deps
     this.#call = call
     this.#plan = plan
+    this.#maxRows = plan.uses.triggers ? triggerBatchRows() : limits.sqlChangedRows
     this.#access = must(plan.access, 'access path of a write')
     this.#step = step
     this.#context = context
@@ -89,18 +91,21 @@ export class BatchedWrite {
     this.#deps.reads.searchRows(search, (outcome) => {
       if (outcome.kind === 'again') return this.#onSchemaChange()
       if (outcome.kind === 'error') return this.#fail(outcome.error)
-      if (keys.length === 0) this.#end()
+      // Statement triggers fire even if there are no rows.
+      if (keys.length === 0 && (!this.#plan.uses.triggers || this.#batches > 0)) this.#end()
       else this.#change(keys, isLast)
     })
   }
 
   #change(keys: readonly ByteString[], isLast: boolean): void {
     const { template, values } = this.#step
-    const plans = [{ template, inputs: { values, rows: [], keys, found: null } }]
-    const sent = { plans, wantsRows: false, results: undefined, nowMs: this.#context.nowMs, isKept: true }
-    sendWritePlans(this.#deps.host, this.#call, sent, (outcome) => {
+    const { table, uses } = this.#plan
+    const { nowMs } = this.#context
+    const plan = { template, inputs: { values, rows: [], keys, found: null } }
+    const sent = { plans: [plan], wantsRows: false, results: undefined, nowMs, isKept: true }
+    const answer = (outcome: BatchOutcome | WritePlansOutcome): void => {
       if (outcome.kind === 'error') {
-        if (!needsFewerKeys(obstacleOf(outcome.error)) || keys.length === 1)
+        if (!needsFewerKeys(obstacleOf(outcome.error)) || keys.length <= 1)
           return this.#fail(outcome.error, true)
         this.#maxRows = keys.length >> 1
         return this.next()
@@ -113,7 +118,9 @@ export class BatchedWrite {
       // Rows that are added meanwhile are not included.
       if (isLast) this.#end()
       else this.next()
-    })
+    }
+    if (uses.triggers) commitWithTriggers(this.#deps, this.#call, { ...plan, table, nowMs }, answer)
+    else sendWritePlans(this.#deps.host, this.#call, sent, answer)
   }
 
   /** F2: a change of unrelated triggers or routines must not end the statement halfway. */

@@ -4,15 +4,20 @@
  */
 
 import { effectOfError } from '../../api/sql.ts'
-import { must } from '../../lib/assert.ts'
+import { hasInsertTriggers } from '../../sql/binder/fired-triggers.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { mayDrawDefaults } from '../sequences/drawing-writes.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
-import { sendWritePlans } from './send.ts'
+import { sendWritePlans, type WritePlansOutcome } from './send.ts'
+import {
+  type BatchOutcome,
+  commitWithTriggers,
+  type TriggeredPlan,
+  triggerBatchRows,
+} from './triggers/planned-write.ts'
 
 /** 'again' means that the schema has changed, and that none of the rows was inserted. */
 export type BatchDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
@@ -22,22 +27,18 @@ export class CommittedBatches {
   batches = 0
   /** The batch that failed may still have been committed. */
   isInDoubt = false
-  readonly #host: QueryHost
-
-  constructor(host: QueryHost) {
-    this.#host = host
-  }
 
   /** Commits the rows of an INSERT plan, in halves if they are too much for one write. */
-  insert(call: StatementCall, plan: WritePlan, nowMs: number, done: BatchDone): void {
+  insert(home: ReadDeps, call: StatementCall, plan: TriggeredPlan, done: BatchDone): void {
+    const { table, template, nowMs } = plan
     const { rows } = plan.inputs
-    const { template } = plan
-    const table = must(
-      template.kind === 'insert' ? call.definitions.tableById(template.table) : null,
-      'table of a batch',
-    )
-    const host = this.#host.hosts.ofTable(table, call.actor.owner)
-    if (host.group.state.sharding.isShard && mayDrawDefaults(table, template, call.definitions)) {
+    const { host } = home
+    const hasTriggers = hasInsertTriggers(table)
+    if (
+      !hasTriggers &&
+      host.group.state.sharding.isShard &&
+      mayDrawDefaults(table, template, call.definitions)
+    ) {
       const what = 'a default from a sequence in a statement that writes a sharded table in batches'
       return done(
         failed(new SqlFailure('NOT_SUPPORTED', [what, 'give the values, or RESET wide_statements'])),
@@ -45,10 +46,11 @@ export class CommittedBatches {
     }
     const batchesBefore = this.batches
     const send = (from: number, size: number): void => {
-      if (from >= rows.length) return done(null)
+      // Statement triggers fire even if there are no rows.
+      if (from >= rows.length && (!hasTriggers || this.batches > 0)) return done(null)
       const inputs = { ...plan.inputs, rows: rows.slice(from, from + size) }
       const sent = { plans: [{ ...plan, inputs }], wantsRows: false, results: undefined, nowMs, isKept: true }
-      sendWritePlans(host, call, sent, (outcome) => {
+      const answer = (outcome: BatchOutcome | WritePlansOutcome): void => {
         if (outcome.kind === 'done') {
           this.batches++
           this.rows += outcome.counts[0] ?? 0
@@ -64,12 +66,14 @@ export class CommittedBatches {
         const row = error.kind !== 'sql' ? -1 : inputs.rows.length === 1 ? 0 : error.failure.row
         done(
           error.kind === 'sql' && row >= 0
-            ? failed(error.failure.inRow(from + row))
+            ? { kind: 'error', error: { ...error, failure: error.failure.inRow(from + row) } }
             : { kind: 'error', error },
         )
-      })
+      }
+      if (hasTriggers) commitWithTriggers(home, call, { ...plan, inputs }, answer)
+      else sendWritePlans(host, call, sent, answer)
     }
-    send(0, rows.length)
+    send(0, hasTriggers ? triggerBatchRows() : rows.length)
   }
 
   /** The error of a statement that fails for `reason`; null if it has committed nothing. */

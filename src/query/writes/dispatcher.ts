@@ -20,6 +20,7 @@ import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
 import { type EnteredHome, enterHome, type PostponeStatement } from '../routing/enter-home.ts'
 import { homeOf } from '../routing/home.ts'
 import {
+  batchesTriggers,
   type ChosenRoute,
   chooseRoute,
   declined,
@@ -64,7 +65,7 @@ export class SqlDispatcher {
   readonly write: RunStatement = (given, done) => {
     const context = new GatewayContext(this.#deps.host, given)
     const planned = this.#writePlan(given, context)
-    if (planned === null) return this.query(given, done)
+    if (planned === null) return this.#writeOnGateway(given, context, done)
     const { plan } = planned
     const deps = this.#enter(given, plan.uses, context, done)
     if (deps === null) return
@@ -90,6 +91,27 @@ export class SqlDispatcher {
     const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
     if (isDeclined(route)) done(declined(route))
     else this.#runQuery(deps, route, call, query, done)
+  }
+
+  #writeOnGateway(given: StatementCall, context: GatewayContext, done: StatementCallback): void {
+    const mayBatch = given.session.allowsBatches && given.transaction === null
+    const planned = mayBatch ? this.#plans.get(given, context.meter, true) : null
+    if (planned === null || !batchesTriggers(planned.plan, routingStateOf(given)))
+      return this.query(given, done)
+    const deps = this.#enter(given, planned.plan.uses, context, done)
+    if (deps === null) return
+    const { call = given } = deps
+    const { step } = writePart(deps, planned, call, context)
+    holdValues(deps, call, context)
+    const options = { ...call.options, consistency: 'linearizable' } as const
+    new BatchedWrite(
+      deps,
+      { ...call, options },
+      planned.plan,
+      must(step, 'plan step of a write'),
+      context,
+      done,
+    ).next()
   }
 
   #writePlan(call: StatementCall, { meter }: GatewayContext): BoundPlan<PreparedWrite> | null {

@@ -3,12 +3,12 @@
  * plans, and SELECT with a locking clause or a writing WITH query. They run in a transaction, on one snapshot.
  */
 
-import { mayUseTables } from '../../sql/plpgsql/table-use.ts'
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { mayUseTables } from '../../sql/plpgsql/table-use.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'

@@ -58,6 +58,7 @@ const OPERATOR = 'The locked and written rows'
 const ROW_BYTES = 200
 const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
 
+type LockTarget = Pick<RowMark, 'table' | 'strength' | 'wait'>
 type Work<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 
 export interface UncheckedChanges {
@@ -194,7 +195,7 @@ export class TransactionWriter {
     return table.id !== this.#largeTable
   }
 
-  *lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
+  *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
     const { table, strength, wait } = mark
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
     const wanted = tried.filter((key): key is ByteString => key !== null && this.#isUnwritten(table, key))
@@ -240,7 +241,7 @@ export class TransactionWriter {
 
   /** NOWAIT and SKIP LOCKED. Returns the keys up to the last one that was tried, with null for each that is skipped. */
   *#tryLocks(
-    { table, strength, wait }: RowMark,
+    { table, strength, wait }: LockTarget,
     keys: readonly ByteString[],
     most: number,
   ): Waits<readonly (ByteString | null)[]> {
@@ -337,7 +338,7 @@ export class TransactionWriter {
     return proposed
   }
 
-  /** Counts the values that a trigger has returned, until the batch ends. Throws SqlFailure. */
+  /** Counts values that no operator holds, until the batch ends. Throws SqlFailure. */
   held(values: readonly Value[]): readonly Value[] {
     this.#memory.take(sizeOfValues(values), WRITE_OPERATOR)
     return values.map(detached)

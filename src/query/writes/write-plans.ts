@@ -17,14 +17,20 @@ export class WritePlans {
     const rowsOf = (table: number): number => hosts.tables.rowsOf(table)
     this.#cache = new PlanCache(
       ({ parsed, definitions, namespace }, inputs) =>
-        writePlanOrNull(parsed.statement, { definitions, namespace, inputs, rowsOf }),
+        writePlanOrNull(
+          parsed.statement,
+          { definitions, namespace, inputs, rowsOf },
+          parsed.statement.kind !== 'insert',
+        ),
       (plan) => plan?.uses ?? null,
     )
   }
 
   /** Returns null if the statement must run as a query, with a write set. Throws SqlFailure if it is invalid. */
-  get(call: PlannedCall, meter?: Meter): BoundPlan<PreparedWrite> | null {
+  get(call: PlannedCall, meter?: Meter, firesTriggers = false): BoundPlan<PreparedWrite> | null {
     const planned = this.#cache.get(call, meter)
+    // F3: only a batched write can fire the triggers of a write plan.
+    if (planned.plan?.uses.triggers && !firesTriggers) return null
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
     for (const oid of planned.plan?.uses.drawsFrom ?? [])
       if (!mayDrawFrom(call.actor.role, call.definitions, oid)) return null
@@ -33,8 +39,12 @@ export class WritePlans {
 }
 
 /** Returns null for a SELECT, and for a write that needs something that write plans lack. */
-export function writePlanOrNull(statement: StatementSyntax, context: PlanContext): PreparedWrite | null {
+export function writePlanOrNull(
+  statement: StatementSyntax,
+  context: PlanContext,
+  firesTriggers = false,
+): PreparedWrite | null {
   const syntax = queryOf(statement)
-  const plan = syntax.kind === 'query' ? null : planWrite(syntax, context)
+  const plan = syntax.kind === 'query' ? null : planWrite(syntax, context, firesTriggers)
   return typeof plan === 'string' ? null : plan
 }

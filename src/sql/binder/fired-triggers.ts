@@ -49,6 +49,10 @@ export function firedTriggers(change: TableEvent): readonly TriggerDefinition[] 
   )
 }
 
+export function hasInsertTriggers(table: TableDefinition): boolean {
+  return firedTriggers({ table, event: 'insert', assigned: [] }).length > 0
+}
+
 export function isBeforeRow({ timing, level }: TriggerDefinition): boolean {
   return timing === 'before' && level === 'row'
 }

@@ -1,8 +1,8 @@
 /** Body analysis (F7): whether a routine can tell if the earlier rows of its statement have been stored yet. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
-import { SqlFailure } from '../errors/failure.ts'
 import { programOf } from './programs.ts'
 
 /** These bound the parsing for one answer. */
@@ -20,7 +20,8 @@ export function routinesNamed(definitions: Definitions, name: string): readonly 
   if (known !== undefined) return known.get(name) ?? []
   const all = new Map<string, RoutineDefinition[]>()
   for (const object of definitions.objects)
-    if (object.kind === 'routine' && all.get(object.name)?.push(object) === undefined) all.set(object.name, [object])
+    if (object.kind === 'routine' && all.get(object.name)?.push(object) === undefined)
+      all.set(object.name, [object])
   routinesByName.set(definitions, all)
   return all.get(name) ?? []
 }
@@ -33,7 +34,8 @@ export function mayUseTables(definitions: Definitions, called: Iterable<RoutineD
   for (const routine of reached) {
     const names = reached.size > MAX_FOLLOWED ? null : calledNames(routine)
     if (names === null || SEQUENCE_FUNCTIONS.some((name) => names.has(name))) return true
-    for (const name of names) for (const callee of routinesNamed(definitions, name).filter(isVolatile)) reached.add(callee)
+    for (const name of names)
+      for (const callee of routinesNamed(definitions, name).filter(isVolatile)) reached.add(callee)
   }
   return false
 }
@@ -42,7 +44,8 @@ export function mayUseTables(definitions: Definitions, called: Iterable<RoutineD
 function calledNames(routine: RoutineDefinition): ReadonlySet<string> | null {
   const { body, language } = routine
   if (body.length > MAX_BODY || /pg_temp/i.test(body)) return null
-  if (language === 'sql') return SELECT_WITHOUT_TABLES.test(body) ? new Set(body.toLowerCase().match(/[\w$]+/g)) : null
+  if (language === 'sql')
+    return SELECT_WITHOUT_TABLES.test(body) ? new Set(body.toLowerCase().match(/[\w$]+/g)) : null
   try {
     const program = programOf(routine)
     return program.hasQueries ? null : program.calledNames

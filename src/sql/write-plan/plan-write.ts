@@ -2,14 +2,8 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { statementEnvironment } from '../binder/bind-query.ts'
-import type {
-  BoundAssignment,
-  BoundChange,
-  BoundConflict,
-  BoundInsert,
-} from '../binder/bound-write.ts'
+import type { BoundAssignment, BoundChange, BoundConflict, BoundInsert } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { type WriteWithoutTriggers, withoutTriggers } from './timestamp-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
@@ -28,6 +22,7 @@ import { fitsResultQuery } from './encode-result-query.ts'
 import { planListedRows, planSelectedRows } from './plan-insert.ts'
 import { fitsTarget, hoistForReplicas, planTarget } from './plan-target.ts'
 import { compileAll, type PreparedWrite } from './prepared-write.ts'
+import { type WriteWithoutTriggers, withoutTriggers } from './timestamp-triggers.ts'
 
 /** What a write needs that write plans lack. It then runs as a query. */
 export type MissingFeature =
@@ -39,8 +34,12 @@ export type MissingFeature =
 
 type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
 
-/** Throws SqlFailure if the statement is invalid. */
-export function planWrite(syntax: WriteSyntax, context: PlanContext): PreparedWrite | MissingFeature {
+/** With `firesTriggers`, the caller will do that if the plan's uses have any. Throws SqlFailure if it is invalid. */
+export function planWrite(
+  syntax: WriteSyntax,
+  context: PlanContext,
+  firesTriggers = false,
+): PreparedWrite | MissingFeature {
   const { environment } = context.inputs
   // What the syntax already shows is not worth binding the statement for.
   if (syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
@@ -51,14 +50,20 @@ export function planWrite(syntax: WriteSyntax, context: PlanContext): PreparedWr
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
   const plain = withoutTriggers(write, context)
-  return plain === null ? 'triggers' : writePlanOf(plain, around.statement)
+  if (plain !== null) return writePlanOf(plain, around.statement)
+  if (!firesTriggers) return 'triggers'
+  context.inputs.uses.triggers = true
+  return writePlanOf({ write, replaced: [] }, around.statement)
 }
 
 function joinsOthers(syntax: WriteSyntax): boolean {
   return syntax.kind !== 'insert' && (syntax.kind === 'update' ? syntax.from : syntax.using) !== null
 }
 
-function writePlanOf({ write, replaced }: WriteWithoutTriggers, statement: StatementBinding): PreparedWrite | MissingFeature {
+function writePlanOf(
+  { write, replaced }: WriteWithoutTriggers,
+  statement: StatementBinding,
+): PreparedWrite | MissingFeature {
   if (write.hasQueryExpressions) return 'query expressions'
   const { inputs } = statement.context
   if (inputs.uses.routines !== undefined) return 'gateway functions'

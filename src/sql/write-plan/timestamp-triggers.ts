@@ -12,10 +12,17 @@ import type { Expression } from '../expression/expression.ts'
 import { immutableContext } from '../expression/row-context.ts'
 import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import { evaluateHoisted, hoist, isFrozen, isLiteral, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import {
+  evaluateHoisted,
+  hoist,
+  isFrozen,
+  isLiteral,
+  isVolatile,
+  rewriteExpression,
+} from '../expression-binder/hoist.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { programOf, timestampAssignment } from '../plpgsql/programs.ts'
 import { routinesNamed } from '../plpgsql/table-use.ts'
 import { liveColumns, type TableDefinition, type TriggerDefinition } from '../schema/definition.ts'
@@ -33,7 +40,9 @@ export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteW
   if (events.some((change) => change.event !== 'update' && firedTriggers(change).length > 0)) return null
   const triggers = events.flatMap(firedTriggers)
   const result = triggers.length === 0 ? { write, replaced: [] } : withAssignments(write, triggers, context)
-  return result === null || actionsFireTriggers(context.definitions, eventsOfWrite(result.write)) ? null : result
+  return result === null || actionsFireTriggers(context.definitions, eventsOfWrite(result.write))
+    ? null
+    : result
 }
 
 function withAssignments(
@@ -48,7 +57,8 @@ function withAssignments(
       const added = assignmentOf(trigger, write.table, oldRow, context)
       if (added === null) return null
       const earlier = assignments.get(added.column)?.value
-      if (earlier === null || (earlier?.kind === 'call' && !isLiteral(earlier) && !isNow(earlier))) return null
+      if (earlier === null || (earlier?.kind === 'call' && !isLiteral(earlier) && !isNow(earlier)))
+        return null
       if (earlier?.kind === 'call' && isLiteral(earlier)) replaced.push(earlier)
       assignments.set(added.column, added)
     }
@@ -61,11 +71,16 @@ function withAssignments(
   const { conflict } = write
   if (!conflict?.update) return null
   const assignments = extend(conflict.update.assignments, conflict.update.existing)
-  return assignments && { write: { ...write, conflict: { ...conflict, update: { ...conflict.update, assignments } } }, replaced }
+  return (
+    assignments && {
+      write: { ...write, conflict: { ...conflict, update: { ...conflict.update, assignments } } },
+      replaced,
+    }
+  )
 }
 
 function isNow(expression: Expression): boolean {
-  return expression.kind === 'call' && expression.function === FUNCTION.now
+  return expression.kind === 'call' && functionOf(expression.function).name === 'now'
 }
 
 function assignmentOf(
@@ -75,7 +90,9 @@ function assignmentOf(
   context: PlanContext,
 ): BoundAssignment | null {
   try {
-    return isBeforeRow(trigger) && trigger.condition === undefined ? bindBody(trigger, table, oldRow, context) : null
+    return isBeforeRow(trigger) && trigger.condition === undefined
+      ? bindBody(trigger, table, oldRow, context)
+      : null
   } catch (error) {
     // The trigger must fail only if it fires.
     if (error instanceof SqlFailure) return null
@@ -94,11 +111,13 @@ function bindBody(
   if (routine?.language !== 'plpgsql' || routine.isSecurityDefiner || routine.settings.length > 0) return null
   const program = programOf(routine)
   const body = timestampAssignment(program)
-  if (body === null || [...program.calledNames].some((name) => routinesNamed(definitions, name).length > 0)) return null
+  if (body === null || [...program.calledNames].some((name) => routinesNamed(definitions, name).length > 0))
+    return null
   const { parsed, references, expression } = body.value
   const columns = new Map(liveColumns(table).map((column) => [column.name, column]))
   const target = columns.get(body.column)
-  if (target === undefined || target.generated || parsed instanceof SqlFailure || expression === null) return null
+  if (target === undefined || target.generated || parsed instanceof SqlFailure || expression === null)
+    return null
   const variables = references.flatMap(({ variable, field }) => {
     const column = variable.name === 'old' ? columns.get(field ?? '') : undefined
     return column === undefined ? [] : columnAt(column.type, columnNumber(oldRow, column.id))

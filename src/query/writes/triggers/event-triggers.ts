@@ -1,6 +1,5 @@
 /** Bound triggers: those of one operation on a table, with their functions and conditions. Each schema caches them. */
 
-import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { firedTriggers, isBeforeRow, type TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { type BoundTriggerCondition, bindTriggerCondition } from '../../../sql/binder/trigger-condition.ts'
 import type { WrittenCell } from '../../../sql/binder/write-operation.ts'
@@ -10,6 +9,7 @@ import { compile } from '../../../sql/expression/compile.ts'
 import type { StatementContext } from '../../../sql/expression/expression.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
 import type { RowCalls } from '../../../sql/expression/suspension.ts'
+import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import {
   type ColumnDefinition,
   type Definitions,
@@ -123,7 +123,9 @@ function bindTrigger(
     // A language caches its work by the identity of this object.
     routine: bound.get(trigger)?.routine ?? { definition, argumentTypes: [], resultType: rowType },
     condition: condition && compileCondition(condition, columns),
-    mayUseTables: isBeforeRow(trigger) && mayUseTables(definitions, [definition, ...(condition?.inputs.uses.routines ?? [])]),
+    mayUseTables:
+      isBeforeRow(trigger) &&
+      mayUseTables(definitions, [definition, ...(condition?.inputs.uses.routines ?? [])]),
     environment,
   }
 }

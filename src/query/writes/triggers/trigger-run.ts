@@ -1,14 +1,14 @@
 /** TriggerRun (F7): fires the BEFORE triggers of one statement, and queues its AFTER events until it ends. */
 
 import { actorOf } from '../../../api/actor.ts'
-import { limitedByAuthor } from '../../authorization.ts'
-import { GatewayContext } from '../../gateway-context.ts'
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { sizeOfValues } from '../../../sql/executor/pipeline/retained-values.ts'
 import { routinesOf } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/suspension.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
+import { limitedByAuthor } from '../../authorization.ts'
 import type { TransactionCall } from '../../call.ts'
+import { GatewayContext } from '../../gateway-context.ts'
 import type { QueryMemory } from '../../runtime/query-memory.ts'
 import { type BoundTrigger, type EventTriggers, eventTriggers, type RowFields } from './event-triggers.ts'
 
@@ -116,7 +116,11 @@ export class TriggerRun {
     return matching.length === triggers.length ? triggers : matching
   }
 
-  *#holds({ condition, definition }: BoundTrigger, oldRow: RowFields | null, newRow: RowFields | null): Pauses<boolean> {
+  *#holds(
+    { condition, definition }: BoundTrigger,
+    oldRow: RowFields | null,
+    newRow: RowFields | null,
+  ): Pauses<boolean> {
     if (condition === null) return true
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
     const waiter = this.#waiterOf(definition.author)
@@ -134,7 +138,11 @@ export class TriggerRun {
     const { actor, session, transaction } = this.#call
     const limited = limitedByAuthor(author, actor, actorOf(session.principal)?.role ?? 'user')
     if (limited === actor) return waiter
-    const context = new GatewayContext(transaction.host, { ...this.#call, actor: limited }, transaction.reads.ids)
+    const context = new GatewayContext(
+      transaction.host,
+      { ...this.#call, actor: limited },
+      transaction.reads.ids,
+    )
     context.nowMs = waiter.frame.context.nowMicros / 1000
     return {
       frame: { values: [], context },

@@ -35,7 +35,10 @@ const ON_INSERT = [
 const loggedInsert = (rows: number): string => `a,1,0,0;c,${rows},${rows},${rows};d,1,${rows},${rows}`
 
 /** The rows of the last result, or the SQLSTATE of the first error. */
-async function run(session: Pick<LocalSession, 'query'>, ...statements: string[]): Promise<string | undefined> {
+async function run(
+  session: Pick<LocalSession, 'query'>,
+  ...statements: string[]
+): Promise<string | undefined> {
   let rows = ''
   for (const text of statements) {
     const answer = await session.query(text)
@@ -69,8 +72,14 @@ test('F7: a large statement fires each trigger once, and its AFTER triggers see 
   assert.deepEqual([output.tags, output.notices.length], [[`INSERT 0 ${MANY}`], 1])
   assert.equal(await run(session, LOGGED), loggedInsert(MANY))
   const sibling = 'INSERT INTO t VALUES (-NEW.id)'
-  assert.equal(await run(session, trigger('f', 'BEFORE UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'), '54000')
-  assert.equal(await run(session, trigger('f', 'AFTER UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'), '')
+  assert.equal(
+    await run(session, trigger('f', 'BEFORE UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'),
+    '54000',
+  )
+  assert.equal(
+    await run(session, trigger('f', 'AFTER UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'),
+    '',
+  )
   assert.equal(await run(session, 'SELECT n, count(*) FROM t GROUP BY 1 ORDER BY 1'), `1,${MANY};7,${MANY}`)
 })
 
@@ -80,7 +89,11 @@ test('F8: a large cascade fires for each child, and a trigger cannot leave an or
     'CREATE TABLE child (parent int REFERENCES t ON DELETE CASCADE ON UPDATE CASCADE)',
     'INSERT INTO child SELECT id FROM t, generate_series(1, 2)',
     logging('a', 'AFTER DELETE ON child FOR EACH ROW'),
-    trigger('undo', 'BEFORE UPDATE OR DELETE ON child FOR EACH ROW', "IF TG_OP = 'UPDATE' THEN RETURN OLD; END IF"),
+    trigger(
+      'undo',
+      'BEFORE UPDATE OR DELETE ON child FOR EACH ROW',
+      "IF TG_OP = 'UPDATE' THEN RETURN OLD; END IF",
+    ),
   )
   for (const text of ['DELETE FROM t WHERE id = 1', 'UPDATE t SET id = 0 WHERE id = 1', 'DELETE FROM t'])
     assert.equal(await run(session, text), '23503', text)
@@ -89,7 +102,9 @@ test('F8: a large cascade fires for each child, and a trigger cannot leave an or
 
 test('F8: the error of an action shows no row of a table that the writer may not read', async () => {
   const root = await sessionWith('INSERT INTO t VALUES (1)')
-  await root.node.rows("CREATE TABLE secret (id INT PRIMARY KEY, parent INT NOT NULL) WITH (ACCESS_LEVEL = 'DBA')")
+  await root.node.rows(
+    "CREATE TABLE secret (id INT PRIMARY KEY, parent INT NOT NULL) WITH (ACCESS_LEVEL = 'DBA')",
+  )
   await run(
     root,
     'ALTER TABLE secret ADD FOREIGN KEY (parent) REFERENCES t ON DELETE SET NULL',
@@ -172,8 +187,13 @@ test('F3: a COPY of any size is one statement to its triggers, and an error name
     assert.equal(await exchange(client, ...copy(0, rows)), `G C(COPY ${rows}) Z`)
     assert.equal(await run(client, LOGGED), loggedInsert(rows))
     client.socket.write(Buffer.concat(copy(-rows, 1)))
-    const errors = (await client.untilReady()).filter(({ type }) => type === 'E').map(({ body }) => fieldsOf(body))
-    assert.deepEqual(errors.map(({ C, W }) => [C, W]), [['23505', `COPY t, line ${rows + 2}`]])
+    const errors = (await client.untilReady())
+      .filter(({ type }) => type === 'E')
+      .map(({ body }) => fieldsOf(body))
+    assert.deepEqual(
+      errors.map(({ C, W }) => [C, W]),
+      [['23505', `COPY t, line ${rows + 2}`]],
+    )
     assert.equal(await run(client, 'SELECT count(*), min(n) FROM t'), `${rows},7`)
   }
 })
@@ -183,4 +203,20 @@ test('F3: in batches, the row triggers of each batch commit with it', async (t) 
   await run(client, "SET wide_statements = 'batches'")
   assert.equal(await exchange(client, ...copy(0, MANY)), `G C(COPY ${MANY}) Z`)
   assert.equal(await run(client, "SELECT count(*), min(n) < max(n) FROM log WHERE what = 'c'"), `${MANY},t`)
+  await run(
+    client,
+    'DROP TRIGGER a ON t; DROP TRIGGER c ON t; DROP TRIGGER d ON t',
+    trigger('e', 'AFTER INSERT OR UPDATE OR DELETE ON t FOR EACH ROW', "INSERT INTO log VALUES ('e', 1)"),
+    trigger('f', `BEFORE DELETE ON t FOR EACH ROW WHEN (OLD.id = ${MANY})`, "RAISE 'kept'"),
+    'TRUNCATE log',
+  )
+  assert.equal(await exchange(client, query('INSERT INTO t SELECT -id FROM t')), `C(INSERT 0 ${MANY}) Z`)
+  assert.equal(await exchange(client, query('UPDATE t SET n = n + 1 WHERE id > 0')), `C(UPDATE ${MANY}) Z`)
+  assert.equal(
+    await run(client, 'SELECT sum(n), (SELECT count(*) FROM log) FROM t'),
+    `${15 * MANY},${2 * MANY}`,
+  )
+  assert.equal(await run(client, 'TRUNCATE log', 'DELETE FROM t'), '57014')
+  const accounted = 'SELECT count(*) > 0, count(*) + (SELECT count(*) FROM t) FROM log'
+  assert.equal(await run(client, accounted), `t,${2 * MANY}`)
 })
