@@ -80,8 +80,8 @@ export function noWritePlan(kind: string): SqlFailure {
 
 /** These effects must happen in the order of the statements, and last until the commit. */
 export function usesSession(uses: StatementUses): boolean {
-  const { notifications, advisoryLocks, changesSettings, triggers, routines } = uses
-  return notifications ?? advisoryLocks ?? changesSettings ?? triggers ?? routines !== undefined
+  const { notifications, advisoryLocks, changesSettings, routines } = uses
+  return notifications ?? advisoryLocks ?? changesSettings ?? routines !== undefined
 }
 
 /** Replicas find the rows of a query as they find those of a write. */

@@ -190,6 +190,11 @@ export class TransactionWriter {
     this.requests.close(done)
   }
 
+  /** The statement is planned again if the table has changed. */
+  lockTable({ id, version }: TableDefinition): Waits<void> {
+    return this.run((tables) => tables.open(id, version).lockTable())
+  }
+
   needsLocks({ table, wait }: RowMark): boolean {
     this.isPoll ||= wait === 'skip locked'
     return table.id !== this.#largeTable

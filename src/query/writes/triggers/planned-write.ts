@@ -83,8 +83,7 @@ export class PlannedWrite {
   }
 
   *begin(): Pauses {
-    const { id, version } = this.#operation.table
-    yield* this.#writer.store.run((tables) => tables.open(id, version).lockTable())
+    yield* this.#writer.store.lockTable(this.#operation.table)
     this.#isOneByOne = yield* this.#writer.beginWrite(this.#operation, this.#waiter)
   }
 

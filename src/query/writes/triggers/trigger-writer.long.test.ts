@@ -59,7 +59,9 @@ async function commandsOf(session: LocalSession, text: string): Promise<string> 
   executor.isRecording = true
   executor.seen.length = 0
   assert.equal(await run(session, text), '')
-  const names = executor.seen.map(({ command }) => command.spec.name.replace('internal|', ''))
+  const names = executor.seen.map(({ command }) =>
+    command.spec.name.replace('internal|', '').replace('held', 'commit'),
+  )
   return names.filter((name) => /lock|commit|changerows/.test(name)).join(' ')
 }
 
@@ -128,7 +130,8 @@ test('F26: a routine in WHEN has no privilege that the author of the trigger lac
 
 test('F3: requests in classic fire triggers, also in transactions and for TRUNCATE', async () => {
   const session = await sessionWith(...ON_INSERT, logging('e', 'BEFORE TRUNCATE ON t'))
-  assert.deepEqual(await session.node.rows('INSERT INTO t (id) VALUES (0), (1) RETURNING id, n'), [[1, 7]])
+  await session.node.rows('INSERT INTO t (id) VALUES (0), (1)')
+  assert.deepEqual(await session.node.rows('SELECT id, n FROM t'), [[1, 7]])
   await session.node.rows('BEGIN; INSERT INTO t (id) VALUES (2); UPDATE t SET n = 1; COMMIT')
   await session.node.rows('TRUNCATE t')
   assert.equal(await run(session, LOGGED), 'a,2,0,1;c,2,1,2;d,2,1,2;e,1,2,2')

@@ -65,11 +65,10 @@ export class TriggerWriter implements RowWriter {
 
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
     this.store.beginWrite(write)
-    const { id, version, triggers } = write.table
+    const { triggers } = write.table
     if (triggers === undefined) return false
     // No trigger may fire before its table is locked. For a row trigger, reading or writing the row does that.
-    if (triggers.some(({ level }) => level === 'statement'))
-      yield* this.store.run((tables) => tables.open(id, version).lockTable())
+    if (triggers.some(({ level }) => level === 'statement')) yield* this.store.lockTable(write.table)
     this.#triggers ??= new TriggerRun(this.#call, waiter)
     const events: EventTriggers[] = []
     for (const change of eventsOfOperation(write)) events.push(yield* this.#run.begin(change))
@@ -80,6 +79,8 @@ export class TriggerWriter implements RowWriter {
   }
 
   *endWrite(write: RowOperation): Pauses {
+    // Only a poll that finds no rows may end without its table lock.
+    if (this.store.tableLocks !== null && !this.store.isPoll) yield* this.store.lockTable(write.table)
     for (const event of this.#events.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
     this.#events.delete(write)
   }
