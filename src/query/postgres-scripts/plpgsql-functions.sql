@@ -1,0 +1,153 @@
+-- F5: stored functions in PL/pgSQL. First, parameters and results.
+CREATE TABLE item (id int PRIMARY KEY, name varchar(10), tags text[]);
+INSERT INTO item VALUES (1, 'nut', '{a,b}'), (2, 'bolt', NULL), (3, 'gear', '{}');
+--> INSERT 0 3
+CREATE FUNCTION names(int, n int, OUT total bigint, INOUT note text) LANGUAGE plpgsql AS $$ <<top>> DECLARE first ALIAS FOR $1; n $1%TYPE := n * 10
+  ; BEGIN DECLARE n int := 300; BEGIN names.n := $2 + 1; total := first + names.n + top.n + n; $4 := note || $3; END; END top $$;
+SELECT *, names(1, 0, 'x') FROM names(4000, 2, 'sum ');
+--> total bigint | note text | names record
+--> 4323 | sum 4323 | (302,x302)
+CREATE FUNCTION twice(x anyelement) RETURNS anyarray LANGUAGE plpgsql AS $$ DECLARE y x%TYPE := x; r ALIAS FOR $0; BEGIN r[1] := x; r[2] := y; RETURN r; END $$;
+SELECT twice(1), twice(name::text), twice(1.50) FROM item WHERE id = 1;
+--> twice integer[] | twice text[] | twice numeric[]
+--> {1,1} | {nut,nut} | {1.50,1.50}
+CREATE FUNCTION fib(n int) RETURNS numeric IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN CASE WHEN n < 2 THEN n ELSE fib(n - 1) + fib(n - 2) END; END $$;
+SELECT fib(7);
+--> fib numeric
+--> 13
+CREATE FUNCTION items(most int) RETURNS SETOF item LANGUAGE plpgsql AS $$ DECLARE r item; BEGIN RETURN NEXT r
+  ; RETURN QUERY SELECT * FROM item WHERE id <= most; GET DIAGNOSTICS r.id = ROW_COUNT; r.name := FOUND; RETURN NEXT r
+  ; IF most = 0 THEN RETURN; END IF; RETURN QUERY EXECUTE 'UPDATE item SET id = id WHERE id = $1 RETURNING *' USING 3; END $$;
+SELECT most, i.* FROM (VALUES (0), (1)) v (most), items(most) i;
+--> most integer | id integer | name character varying(10) | tags text[]
+--> 0 | 0 | false | NULL
+--> 0 | NULL | NULL | NULL
+--> 1 | 1 | nut | {a,b}
+--> 1 | 1 | true | NULL
+--> 1 | 3 | gear | {}
+--> 1 | NULL | NULL | NULL
+CREATE FUNCTION pairs() RETURNS TABLE (k int, v text) LANGUAGE plpgsql AS $$ BEGIN FOR k, v IN SELECT id, name FROM item LOOP RETURN NEXT; END LOOP; END $$;
+SELECT pairs();
+--> pairs record
+--> (1,nut)
+--> (2,bolt)
+--> (3,gear)
+CREATE FUNCTION loose(q text) RETURNS record LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN EXECUTE q INTO r; RETURN r; END $$;
+SELECT *, loose('SELECT true, 2') FROM loose('SELECT 1, 2.5') AS (a int, b numeric);
+--> a integer | b numeric | loose record
+--> 1 | 2.5 | (t,2)
+SELECT * FROM loose('SELECT 1, 2') AS (a int, b bigint);
+--> error 42804
+CREATE FUNCTION loose_set(q text) RETURNS SETOF record LANGUAGE plpgsql AS $$ BEGIN RETURN QUERY EXECUTE q; END $$;
+SELECT * FROM loose_set('VALUES (1), (2)') AS (a int);
+--> a integer
+--> 1
+--> 2
+SELECT * FROM loose_set('SELECT 1, 2 WHERE false') AS (a int);
+--> error 42804
+CREATE FUNCTION endless(n int) RETURNS item LANGUAGE plpgsql AS $$ BEGIN IF n = 1 THEN RETURN n; END IF; END $$;
+SELECT endless(0);
+--> error 2F005
+SELECT endless(1);
+--> error 42804
+CREATE FUNCTION bad(OUT a int) LANGUAGE plpgsql AS 'BEGIN RETURN 1; END';
+--> error 42804
+CREATE FUNCTION bad() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN NEXT 1; END';
+--> error 42804
+CREATE FUNCTION bad() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN; END';
+--> error 42601
+CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS '<<b>> BEGIN LOOP CONTINUE b; END LOOP; END';
+--> error 42601
+CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS 'BEGIN NULL; EXCEPTION WHEN no_such_thing THEN NULL; END';
+--> error 42704
+CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS 'DECLARE x no_such_type; BEGIN END';
+--> error 42704
+CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS 'DECLARE c CURSOR FOR SELECT 1; BEGIN END';
+--> refused
+
+-- Control statements.
+CREATE FUNCTION flow(OUT s text) LANGUAGE plpgsql AS $$ DECLARE a int; b text; l int[]; BEGIN s := ''
+  ; <<rows>> FOR i IN REVERSE 9..1 BY 3 LOOP FOR j IN i..2147483647 LOOP
+      BEGIN CONTINUE rows WHEN j > i; EXIT rows WHEN rows.i = 3; s := s || j; EXCEPTION WHEN OTHERS THEN NULL; END; END LOOP; END LOOP rows
+  ; s := s || FOUND; FOR i IN 2..1 LOOP END LOOP; s := s || FOUND
+  ; <<part>> BEGIN WHILE true LOOP EXIT part; END LOOP; s := 'skipped'; END
+  ; FOREACH a, b IN ARRAY ARRAY[(1, 'x'::text), (4, 'y'::text), (NULL::int, 'z'::text)] LOOP
+      CASE a + 1 WHEN 1, 2 THEN s := s || b; WHEN 5 THEN s := s || upper(b); ELSE s := s || '?'; END CASE; END LOOP
+  ; FOREACH l SLICE 1 IN ARRAY ARRAY[1, 2] LOOP CASE WHEN l[1] > 1 THEN NULL; WHEN l[2] > 1 THEN s := s || l::text; END CASE; END LOOP; END $$;
+SELECT flow();
+--> flow text
+--> 96truefalsexY?{1,2}
+DO $$ BEGIN CASE 1 WHEN 2 THEN NULL; END CASE; END $$;
+--> error 20000
+DO $$ BEGIN FOR i IN 1..2 BY 0 LOOP END LOOP; END $$;
+--> error 22023
+DO $$ BEGIN ASSERT true; ASSERT NULL, 'no'; EXCEPTION WHEN OTHERS THEN NULL; END $$;
+--> error P0004
+DO $$ BEGIN SET LOCAL plpgsql.check_asserts = false; ASSERT false; END $$;
+
+-- Assignments change only their target, and evaluate a subscript once.
+CREATE SEQUENCE counter;
+CREATE FUNCTION parts() RETURNS SETOF text LANGUAGE plpgsql AS $$ DECLARE r item%ROWTYPE; l item[]; j jsonb := '{}'; c regclass := 'item'; BEGIN
+  r := '(7,pin,{p})'; l := ARRAY[r, r]; r.tags[3] := 'q'; l[nextval('counter')].tags[1] := 'z'; l[2].id := '8'; j['a']['b'] := '1'
+  ; RETURN NEXT r; RETURN NEXT l; RETURN NEXT j; RETURN NEXT c; RETURN NEXT currval('counter')
+  ; r.tags[1:2] := ARRAY['m', 'n']; INSERT INTO item VALUES (r.*); RETURN NEXT to_json(r.*); DELETE FROM item WHERE item = r; RETURN NEXT FOUND
+  ; SELECT nextval('counter') INTO r.id FROM item; RETURN NEXT currval('counter'); END $$;
+SELECT * FROM parts() WITH ORDINALITY ORDER BY 2;
+--> error 42804
+
+-- A name that is both a column and a variable.
+CREATE FUNCTION by_column(id int) RETURNS bigint LANGUAGE plpgsql AS $$ #variable_conflict use_column
+  BEGIN RETURN id + (SELECT sum(id) FROM item); END $$;
+CREATE FUNCTION by_variable(id int) RETURNS bigint LANGUAGE plpgsql AS $$ #variable_conflict use_variable
+  BEGIN RETURN sum(id) FROM item; END $$;
+SELECT by_column(100), by_variable(100);
+--> by_column bigint | by_variable bigint
+--> 106 | 300
+
+-- An expression follows the types of its variables, the settings and the schema.
+CREATE FUNCTION shown(r anyelement) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN to_json(r); END $$;
+CREATE FUNCTION zones() RETURNS SETOF text LANGUAGE plpgsql AS $$ DECLARE z text; t timestamptz := '2020-01-01 00:00Z'; BEGIN
+  FOREACH z IN ARRAY ARRAY['Asia/Tokyo', 'UTC'] LOOP z := set_config('TimeZone', z, true); RETURN NEXT t; RETURN NEXT extract(hour FROM t); END LOOP; END $$;
+CREATE FUNCTION blank() RETURNS text LANGUAGE plpgsql AS $$ DECLARE r item; BEGIN r.id := length(1::int2::text::varchar); RETURN r; END $$;
+SELECT shown(a), shown(b), blank() FROM (SELECT 1 AS x) a, (SELECT 2 AS y) b;
+--> shown text | shown text | blank text
+--> {"x":1} | {"y":2} | (1,,)
+SELECT zones();
+--> zones text
+--> 0
+--> 2020-01-01 00:00:00+00
+--> 2020-01-01 09:00:00+09
+--> 9
+ALTER TABLE item ADD price numeric;
+CREATE FUNCTION length(varchar) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 99; END';
+SELECT blank();
+--> blank text
+--> (1,,,)
+
+-- An error names its functions and lines.
+CREATE FUNCTION fails(n int) RETURNS int LANGUAGE plpgsql AS $$ DECLARE c text; BEGIN
+  GET DIAGNOSTICS c = PG_CONTEXT; IF n = 0 THEN
+  RAISE check_violation USING DETAIL = c, DATATYPE = 'mine'; END IF; RETURN fails(n - 1); EXCEPTION WHEN OTHERS THEN RAISE; END $$;
+CREATE FUNCTION caught(OUT context text, OUT detail text, OUT datatype text) LANGUAGE plpgsql AS $$ BEGIN PERFORM fails(1)
+  ; EXCEPTION WHEN check_violation THEN GET STACKED DIAGNOSTICS context = PG_EXCEPTION_CONTEXT, detail = PG_EXCEPTION_DETAIL, datatype = PG_DATATYPE_NAME; END $$;
+SELECT * FROM caught();
+--> context text | detail text | datatype text
+--> 'PL/pgSQL function fails(integer) line 3 at RAISE\nPL/pgSQL function fails(integer) line 3 at RETURN\nSQL statement \"SELECT fails(1)\"\nPL/pgSQL function caught() line 1 at PERFORM' | 'PL/pgSQL function fails(integer) line 2 at GET DIAGNOSTICS\nPL/pgSQL function fails(integer) line 3 at RETURN\nSQL statement \"SELECT fails(1)\"\nPL/pgSQL function caught() line 1 at PERFORM' | mine
+
+-- The variables of a trigger function. TG_ARGV counts from 0.
+CREATE TABLE seen (what text);
+CREATE FUNCTION watch() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE args text[] := TG_ARGV; BEGIN
+  INSERT INTO seen VALUES (concat_ws(' ', TG_NAME, TG_WHEN, TG_LEVEL, TG_OP, TG_RELID::regclass, TG_TABLE_SCHEMA, TG_TABLE_NAME, TG_NARGS, TG_ARGV, args[0], OLD.id, NEW))
+  ; INSERT INTO seen SELECT i || TG_ARGV[i] || (TG_ARGV[i] = ANY (TG_ARGV[1:])) FROM generate_subscripts(TG_ARGV, 1) i
+  ; NEW.name := TG_ARGV[array_upper(TG_ARGV, 1)]; RETURN coalesce(NEW, OLD); END $$;
+CREATE TRIGGER each_row BEFORE INSERT ON item FOR EACH ROW EXECUTE FUNCTION watch('p', 'q');
+CREATE TRIGGER once AFTER INSERT ON item EXECUTE FUNCTION watch();
+INSERT INTO item (id) VALUES (4) RETURNING name;
+--> name character varying(10)
+--> q
+SELECT * FROM seen;
+--> what text
+--> 0pfalse
+--> 1qtrue
+--> each_row BEFORE ROW INSERT item public item 2 [0:1]={p,q} p (4,,,)
+--> once AFTER STATEMENT INSERT item public item 0
