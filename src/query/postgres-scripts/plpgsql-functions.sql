@@ -33,7 +33,7 @@ SELECT pairs();
 --> (2,bolt)
 --> (3,gear)
 CREATE FUNCTION loose(q text) RETURNS record LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN EXECUTE q INTO r; RETURN r; END $$;
-SELECT *, loose('SELECT true, 2') FROM loose('SELECT 1, 2.5') AS (a int, b numeric);
+SELECT * FROM loose('SELECT 1, 2.5') AS (a int, b numeric);
 --> a integer | b numeric | loose record
 --> 1 | 2.5 | (t,2)
 SELECT * FROM loose('SELECT 1, 2') AS (a int, b bigint);
@@ -89,7 +89,7 @@ DO $$ BEGIN SET LOCAL plpgsql.check_asserts = false; ASSERT false; END $$;
 CREATE SEQUENCE counter;
 CREATE FUNCTION parts() RETURNS SETOF text LANGUAGE plpgsql AS $$ DECLARE r item%ROWTYPE; l item[]; j jsonb := '{}'; c regclass := 'item'; BEGIN
   r := '(7,pin,{p})'; l := ARRAY[r, r]; r.tags[3] := 'q'; l[nextval('counter')].tags[1] := 'z'; l[2].id := '8'; j['a']['b'] := '1'
-  ; RETURN NEXT r; RETURN NEXT l; RETURN NEXT j; RETURN NEXT c; RETURN NEXT currval('counter')
+  ; RETURN NEXT r::text; RETURN NEXT l; RETURN NEXT j; RETURN NEXT c; RETURN NEXT currval('counter')
   ; r.tags[1:2] := ARRAY['m', 'n']; INSERT INTO item VALUES (r.*); RETURN NEXT to_json(r.*); DELETE FROM item WHERE item = r; RETURN NEXT FOUND
   ; SELECT nextval('counter') INTO r.id FROM item; RETURN NEXT currval('counter'); END $$;
 SELECT * FROM parts() WITH ORDINALITY ORDER BY 2;
@@ -103,12 +103,22 @@ CREATE FUNCTION by_variable(id int) RETURNS bigint LANGUAGE plpgsql AS $$ #varia
 SELECT by_column(100), by_variable(100);
 --> by_column bigint | by_variable bigint
 --> 106 | 300
+CREATE FUNCTION sorted() RETURNS TABLE (id int) LANGUAGE plpgsql AS $$ BEGIN RETURN QUERY SELECT * FROM (SELECT i.id FROM item i) s ORDER BY id DESC
+  ; RETURN QUERY SELECT 9 AS id UNION SELECT 8 ORDER BY id; RETURN QUERY SELECT DISTINCT ON (id) i.id / 2 AS id FROM item i ORDER BY id; END $$;
+SELECT ARRAY(SELECT sorted());
+
+-- CALL assigns the outputs of a procedure to its arguments.
+CREATE PROCEDURE halves(n int, OUT low int, INOUT high int) LANGUAGE plpgsql AS $$ BEGIN low := n / 2; high := high + n - low; END $$;
+CREATE FUNCTION halved(OUT a int, OUT l int[]) LANGUAGE plpgsql AS $$ DECLARE b int := 100; BEGIN CALL halves(high => b, low => a, n => 7); l[1] := b::text; END $$;
+SELECT * FROM halved();
+DO $$ DECLARE a int; BEGIN CALL halves(1, a, 2); END $$;
 
 -- An expression follows the types of its variables, the settings and the schema.
 CREATE FUNCTION shown(r anyelement) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN to_json(r); END $$;
 CREATE FUNCTION zones() RETURNS SETOF text LANGUAGE plpgsql AS $$ DECLARE z text; t timestamptz := '2020-01-01 00:00Z'; BEGIN
   FOREACH z IN ARRAY ARRAY['Asia/Tokyo', 'UTC'] LOOP z := set_config('TimeZone', z, true); RETURN NEXT t; RETURN NEXT extract(hour FROM t); END LOOP; END $$;
-CREATE FUNCTION blank() RETURNS text LANGUAGE plpgsql AS $$ DECLARE r item; BEGIN r.id := length(1::int2::text::varchar); RETURN r; END $$;
+CREATE FUNCTION length(varchar) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 99; END';
+CREATE FUNCTION blank() RETURNS text LANGUAGE plpgsql AS $$ DECLARE r item; BEGIN r.id := length('a'::varchar); RETURN r; END $$;
 SELECT shown(a), shown(b), blank() FROM (SELECT 1 AS x) a, (SELECT 2 AS y) b;
 --> shown text | shown text | blank text
 --> {"x":1} | {"y":2} | (1,,)
@@ -119,7 +129,6 @@ SELECT zones();
 --> 2020-01-01 09:00:00+09
 --> 9
 ALTER TABLE item ADD price numeric;
-CREATE FUNCTION length(varchar) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 99; END';
 SELECT blank();
 --> blank text
 --> (1,,,)

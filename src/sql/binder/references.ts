@@ -30,11 +30,18 @@ export function groupKey(
   scope: NameScope,
   aggregates: AggregateList,
 ): Expression {
-  const isColumn =
-    syntax.kind === 'column' &&
-    syntax.table === '' &&
-    names.find(syntax.name, scope.inputs.environment.dialect).length > 0
-  const key = isColumn ? bind(syntax, scope) : bindOutputReference(syntax, items, scope, 'GROUP BY')
+  const name = bareName(syntax)
+  const isColumn = name !== null && names.find(name, scope.inputs.environment.dialect).length > 0
+  // A name that an item has too is not ambiguous.
+  const isListed =
+    isColumn &&
+    syntax.kind === 'parameter' &&
+    syntax.variable?.conflict === 'error' &&
+    namesOf(items).has(name.toLowerCase())
+  const meant: ExpressionSyntax = isListed
+    ? { kind: 'column', table: '', name, isQuoted: false, at: syntax.at }
+    : syntax
+  const key = isColumn ? bind(meant, scope) : bindOutputReference(syntax, items, scope, 'GROUP BY')
   aggregates.refuseIn(key, syntax.at)
   return key
 }
@@ -99,11 +106,16 @@ export function bindOutputReference(
   clause: string,
 ): Expression {
   if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, clause, syntax.at)
-  if (syntax.kind === 'column' && syntax.table === '') {
-    const named = itemNamed(syntax.name, items, scope, clause, syntax.at)
-    if (named !== null) return named
-  }
-  return resolveUnknown(bind(syntax, scope))
+  const name = bareName(syntax)
+  const named = name === null ? null : itemNamed(name, items, scope, clause, syntax.at)
+  return named ?? resolveUnknown(bind(syntax, scope))
+}
+
+/** The name of an item also hides a variable of a routine. */
+function bareName(syntax: ExpressionSyntax): string | null {
+  const written =
+    syntax.kind === 'column' ? syntax : syntax.kind === 'parameter' ? syntax.variable : undefined
+  return written?.table === '' ? written.name : null
 }
 
 function itemAt(

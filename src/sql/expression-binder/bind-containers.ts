@@ -221,7 +221,9 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   const args = [operand, bound(first.from, 0)]
   if (first.isSlice) args.push(bound(first.to, LAST_SUBSCRIPT))
   if (assigned !== null) {
-    args.push(assignedValue(binder, assigned, first.isSlice ? type : type.element))
+    args.push(
+      assignedValue(binder, assigned, first.isSlice ? type : type.element, syntax.convertsThroughText),
+    )
     if (!first.isSlice) return { kind: 'call', type, function: CONTAINER.withElement, args, at }
     args.push(flag(first.from !== null), flag(first.to !== null))
     return { kind: 'call', type, function: CONTAINER.withSlice, args, at }
@@ -230,10 +232,19 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   return { kind: 'call', type: arrayOf(type.element), function: CONTAINER.slice, args, at }
 }
 
-function assignedValue(binder: Binder, syntax: ExpressionSyntax, type: SqlType): Expression {
+function assignedValue(
+  binder: Binder,
+  syntax: ExpressionSyntax,
+  type: SqlType,
+  throughText = false,
+): Expression {
   if (syntax.kind === 'default')
     throw new SqlFailure('NOT_SUPPORTED', ['DEFAULT for a subscript', ''], syntax.at)
-  return coerce(binder.bind(syntax), type, 'assignment', syntax.at, binder.scope.inputs)
+  const { inputs } = binder.scope
+  const value = binder.bind(syntax)
+  if (!throughText || canCast(value.type, type, 'assignment'))
+    return coerce(value, type, 'assignment', syntax.at, inputs)
+  return coerce(coerce(value, TEXT, 'explicit', syntax.at, inputs), type, 'explicit', syntax.at, inputs)
 }
 
 function arrayIndex(binder: Binder, syntax: ExpressionSyntax): Expression {

@@ -143,6 +143,8 @@ export type ExpressionSyntax = Positioned &
         readonly operand: ExpressionSyntax
         readonly subscripts: readonly SubscriptSyntax[]
         readonly assigned: ExpressionSyntax | null
+        /** In PL/pgSQL, a value that has no assignment cast is converted through its text. */
+        readonly convertsThroughText?: boolean
       }
     /**
      * The operand of that subscript: the column's value before the write, which is NULL in an INSERT. The binder adds

@@ -1,13 +1,7 @@
 /** Embedded SQL: replaces the variables in a statement of a routine with parameters. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type {
-  ExpressionSyntax,
-  QuerySyntax,
-  SelectItem,
-  SelectSyntax,
-  VariableConflict,
-} from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, SelectItem, SelectSyntax, VariableConflict } from '../parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../parser/syntax.ts'
 import { isExpanded, type SyntaxNode, walkSyntax } from '../parser/walk.ts'
 
@@ -30,7 +24,6 @@ export function replaceVariables(
 ): ParsedStatement {
   const isTableAs = parsed.statement.kind === 'create table' && parsed.statement.contents !== undefined
   if (!WITH_VARIABLES.has(parsed.statement.kind) && !isTableAs) return parsed
-  const kept = outputNamesIn(parsed.statement)
   let parameters = 0
   const numberOf = (path: readonly string[], isRow = false): number | null => {
     const number = resolve(
@@ -42,7 +35,7 @@ export function replaceVariables(
   }
   const replace = (node: ExpressionSyntax): ExpressionSyntax | null => {
     const { at } = node
-    if (node.kind === 'literal' || kept.has(node)) return node
+    if (node.kind === 'literal') return node
     if (node.kind === 'parameter') {
       const number = numberOf([`$${node.number}`])
       if (number === null) throw new SqlFailure('NO_PARAMETER', [`$${node.number}`])
@@ -118,7 +111,12 @@ export function asElementAssignment(parsed: ParsedStatement): ParsedStatement {
   const [target, value, ...others] = body.kind === 'select' ? body.items : []
   if (target?.expression.kind !== 'subscript' || value === undefined || others.length > 0)
     throw new SqlFailure('ROUTINE_SYNTAX', ['assignment source must return one column'])
-  const items = [{ alias: '', expression: { ...target.expression, assigned: value.expression } }]
+  const items = [
+    {
+      alias: '',
+      expression: { ...target.expression, assigned: value.expression, convertsThroughText: true },
+    },
+  ]
   return { ...parsed, statement: { ...statement, query: { ...statement.query, body: { ...body, items } } } }
 }
 
@@ -126,20 +124,4 @@ export function asElementAssignment(parsed: ParsedStatement): ParsedStatement {
 function named(node: Partial<SelectItem>): object {
   const variable = node.alias === '' && node.expression?.kind === 'parameter' && node.expression.variable
   return variable ? { ...node, alias: variable.name } : node
-}
-
-/** The keys of ORDER BY and GROUP BY that name a result column, which hides a variable. */
-function outputNamesIn(statement: StatementSyntax): ReadonlySet<ExpressionSyntax> {
-  const found = new Set<ExpressionSyntax>()
-  walkSyntax(statement, null, (node) => {
-    const { body, order } = node as Partial<QuerySyntax>
-    if (body?.kind !== 'select' || order === undefined) return null
-    const names = new Set(
-      body.items.map(({ alias, expression }) => alias || (expression.kind === 'column' && expression.name)),
-    )
-    for (const key of [...order.map(({ expression }) => expression), ...body.group])
-      if (key.kind === 'column' && key.table === '' && names.has(key.name)) found.add(key)
-    return null
-  })
-  return found
 }

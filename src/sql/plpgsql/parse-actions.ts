@@ -85,7 +85,7 @@ function parseReturn(reader: ProgramReader): PlAction {
     throw new SqlFailure('ROUTINE_TYPE', [`cannot use ${name} in a non-SETOF function`])
   if (kind === 'return query') return { kind, query: parseQuery(reader, ';') }
   const isEndOfSet = kind === 'return' && returnsSet
-  if (!isEndOfSet && (returns === 'value' || returns === 'trigger'))
+  if (!isEndOfSet && returns !== 'outputs' && returns !== 'void')
     return { kind, operand: reader.valueUntil(';') }
   if (reader.is(';')) return { kind }
   if (isProcedure && returns === 'void') throw invalidProgram('RETURN cannot have a parameter in a procedure')

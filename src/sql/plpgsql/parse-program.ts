@@ -70,7 +70,7 @@ function parseRoutine(reader: ProgramReader): PlProgram {
   const body = parseBlock(reader, { name: parseLabel(reader), isLoop: false })
   reader.take(';')
   if (reader.kind !== END) reader.fail()
-  const { slots, hasQueries, calledNames, usedVariables } = reader
+  const { slots, declaredTypes, hasQueries, calledNames, usedVariables } = reader
   const triggerVariables = special.filter((variable) => usedVariables.has(variable))
   return {
     header,
@@ -79,6 +79,7 @@ function parseRoutine(reader: ProgramReader): PlProgram {
     result,
     triggerVariables,
     slots,
+    declaredTypes,
     body,
     hasQueries,
     calledNames,

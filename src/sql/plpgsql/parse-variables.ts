@@ -34,6 +34,7 @@ function parseDeclaration(reader: ProgramReader, name: string): PlAction {
   if (['cursor', 'scroll', 'no', 'refcursor'].includes(reader.word))
     reader.unsupported('a cursor in PL/pgSQL', CURSOR_HINT)
   const type = parseVariableType(reader)
+  reader.declaredTypes.push(type)
   if (reader.is('collate')) parseCollation(reader)
   const isRequired = reader.takeAll('not null')
   const operand =

@@ -19,6 +19,7 @@ import type {
   PlLabel,
   PlReference,
   PlStatement,
+  PlType,
   PlVariable,
 } from './syntax.ts'
 
@@ -47,6 +48,7 @@ export class ProgramReader extends TokenReader {
   slots = 0
   nesting = 0
   hasQueries = false
+  readonly declaredTypes: PlType[] = []
   readonly calledNames = new Set<string>()
   readonly usedVariables = new Set<PlVariable>()
   readonly #scopes: VariableScope[] = []

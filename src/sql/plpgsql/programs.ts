@@ -49,8 +49,8 @@ export function parsedBodyOf<Body extends object>(
 }
 
 function headerOf({ name, parameters, typeOid, returnsSet, isProcedure }: RoutineDefinition): PlHeader {
-  const plain =
-    typeOid === PSEUDO_TYPES.trigger ? 'trigger' : typeOfOid(typeOid)?.kind === 'void' ? 'void' : 'value'
+  const kind = typeOid === PSEUDO_TYPES.trigger ? 'trigger' : typeOfOid(typeOid)?.kind
+  const plain = kind === 'trigger' || kind === 'void' || kind === 'record' ? kind : 'value'
   return {
     name,
     parameters: parameters.map((parameter) => ({

@@ -147,8 +147,8 @@ export interface PlHeader {
   /** It is the label of the parameters. */
   readonly name: string
   readonly parameters: readonly { readonly name: string; readonly mayHaveFields: boolean }[]
-  /** What RETURN and RETURN NEXT return. Only a value and a trigger's row are written after them. */
-  readonly returns: 'value' | 'trigger' | 'outputs' | 'void'
+  /** What RETURN and RETURN NEXT return. The first three are written after them; `record` has no declared fields. */
+  readonly returns: 'value' | 'record' | 'trigger' | 'outputs' | 'void'
   readonly returnsSet: boolean
   readonly isProcedure: boolean
   readonly hasPolymorphicResult: boolean
@@ -178,6 +178,7 @@ export interface PlProgram {
   /** Those that the body names. */
   readonly triggerVariables: readonly PlVariable[]
   readonly slots: number
+  readonly declaredTypes: readonly PlType[]
   readonly body: readonly PlStatement[]
   /** It has an SQL statement or a subquery. If not, only the routines among `calledNames` can use tables. */
   readonly hasQueries: boolean

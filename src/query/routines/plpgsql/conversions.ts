@@ -5,12 +5,15 @@ import { compile } from '../../../sql/expression/compile.ts'
 import type { Evaluate } from '../../../sql/expression/expression.ts'
 import { coerce, withObjectNames } from '../../../sql/expression-binder/coerce.ts'
 import { checkDomains } from '../../../sql/expression-binder/domain-check.ts'
+import { checkLength } from '../../../sql/functions/characters.ts'
+import { outputCost } from '../../../sql/functions/costs.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import { oidOfType, postgresTypeText, withNamesForOids } from '../../../sql/types/postgres/builtin-types.ts'
-import { canCast, isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
+import { canCast } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../../sql/types/postgres/text-form.ts'
+import { canGrow, growthOf } from '../../../sql/types/postgres/text-growth.ts'
 import { hasDomain, type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
-import type { Value } from '../../../sql/types/value.ts'
+import { lengthOf, type Value } from '../../../sql/types/value.ts'
 import type { Surroundings } from './bindings.ts'
 
 /** Every method throws SqlFailure. */
@@ -32,7 +35,9 @@ export class Conversions {
   }
 
   checkDomains(value: Value, type: SqlType): Value {
-    checkDomains(value, type, this.#around.context)
+    const { context } = this.#around
+    context.beginRow()
+    checkDomains(value, type, context)
     return value
   }
 
@@ -44,16 +49,16 @@ export class Conversions {
       named === type
         ? value
         : this.#apply(compile(withObjectNames({ kind: 'column', type, column: 0 }, -1)), value)
+    const { context } = this.#around
+    const length = lengthOf(shown) + (canGrow(named) ? growthOf(shown, named) : 0)
+    checkLength(length)
+    context.beginRow()
+    context.meter.charge(length * outputCost(named.kind))
     return postgresText(shown, named, timeZone, intervalStyle)
   }
 
   /** Fields are assigned by position, and missing ones are NULL. */
   #convertRow(row: readonly Value[], from: RowType, to: RowType): Value {
-    if (isAnyRecord(to))
-      throw new SqlFailure('NOT_SUPPORTED', [
-        'a record whose fields are not declared',
-        'add a column definition list',
-      ])
     const fields = to.fields.map(({ type }, at) =>
       this.convert(row[at] ?? null, from.fields[at]?.type ?? UNKNOWN, type),
     )

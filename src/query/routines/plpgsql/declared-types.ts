@@ -3,7 +3,7 @@
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { lookUpType, namedType } from '../../../sql/expression-binder/named-type.ts'
 import type { QualifiedName } from '../../../sql/names/object-name.ts'
-import type { PlType } from '../../../sql/plpgsql/syntax.ts'
+import type { PlProgram, PlType } from '../../../sql/plpgsql/syntax.ts'
 import { isTable, type NamespaceMember } from '../../../sql/schema/definition.ts'
 import { lookUpRelation } from '../../../sql/schema/resolver.ts'
 import { definedType, rowIdentityIn } from '../../../sql/schema/user-types.ts'
@@ -11,7 +11,7 @@ import { builtinNamed, missingType } from '../../../sql/types/postgres/type-name
 import type { RowType, SqlType } from '../../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../../sql/types/type-syntax.ts'
 import { mayUseType } from '../../authorization.ts'
-import type { Bindings } from './bindings.ts'
+import { type BindingScope, type Bindings, bindingsOf } from './bindings.ts'
 
 type SchemaType = Extract<PlType, { kind: 'named' | 'relation' }>
 
@@ -26,6 +26,13 @@ export function resolveDeclaredType(type: SchemaType, bindings: Bindings): SqlTy
   bindings.count()
   bindings.types.set(type, found)
   return found
+}
+
+/** The check when a routine is created. Throws SqlFailure. */
+export function checkDeclaredTypes({ declaredTypes }: PlProgram, scope: BindingScope): void {
+  const bindings = bindingsOf(scope)
+  for (const type of declaredTypes)
+    if (type.kind === 'named' || type.kind === 'relation') resolveDeclaredType(type, bindings)
 }
 
 function typeNamed(syntax: TypeSyntax, bindings: Bindings): SqlType {

@@ -1,5 +1,6 @@
 /** Evaluator: runs the expressions and SQL statements of one call of a PL/pgSQL routine with its variables. */
 
+import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Expression } from '../../../sql/expression/expression.ts'
 import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
@@ -14,7 +15,7 @@ import { type InnerResult, type Routine, type RoutineRun, VALUE_BYTES } from '..
 import { Surroundings } from './bindings.ts'
 import { type Closure, compileExpression, findClosure } from './closures.ts'
 import { Conversions } from './conversions.ts'
-import { MEMORY_OWNER, Variables } from './variables.ts'
+import { bytesOfType, MEMORY_OWNER, Variables } from './variables.ts'
 
 /** One trigger function can serve many tables, whose rows differ in type. */
 const CLOSURES_MAX = 128
@@ -42,7 +43,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     this.program = program
     this.around = new Surroundings(run)
     this.conversions = new Conversions(this.around)
-    this.variables = new Variables(program.slots, run.memory, this.conversions)
+    this.variables = new Variables(program.slots, run, this.conversions)
     this.setFound(false)
   }
 
@@ -75,7 +76,9 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     const code = compileExpression(syntax, parsed, columns, () => this.run.callOf({ ...parsed, values: [] }))
     const slots = [...new Set(references.map(({ variable }) => variable.slot))]
     const closure = { slots, types: slots.map((slot) => variables.types[slot] as SqlType), code }
-    bindings.count(code?.bytes)
+    const bytes = closure.types.reduce((sum, type) => sum + bytesOfType(type), code?.bytes ?? 0)
+    bindings.count(bytes)
+    this.run.slice.weigh?.(SYNTAX_BYTES * parsed.text.length + bytes)
     bindings.closures.set(sql, [closure, ...(bindings.closures.get(sql) ?? []).slice(0, CLOSURES_MAX - 1)])
     return closure
   }
@@ -120,12 +123,13 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     let held = 0
     const hold = (bytes: number): void => {
       memory.take(bytes, MEMORY_OWNER)
+      this.run.slice.weigh?.(bytes)
       held += bytes
     }
     try {
       const text = (yield* this.required(query.text, TEXT, 'query string argument of EXECUTE')) as string
+      hold(SYNTAX_BYTES * Math.min(text.length, limits.sqlBytes))
       const statements = parseMessage(text)
-      hold(SYNTAX_BYTES * text.length)
       const parameters: TypedValue[] = []
       for (const expression of query.using) {
         const value = yield* this.value(expression)

@@ -218,6 +218,7 @@ export class Interpreter implements RunningCall {
   *#openLoop(loop: PlFor): Routine {
     const iterations = yield* iterationsOf(this.#evaluator, loop)
     this.#evaluator.run.memory.take(iterations.bytes, MEMORY_OWNER)
+    this.#evaluator.run.slice.weigh?.(iterations.bytes)
     this.#open(loop.body, loop.label, iterations)
   }
 
@@ -281,6 +282,7 @@ export class Interpreter implements RunningCall {
     const bytes = bytesOfReport(outcome.report)
     const outer = this.#handled
     run.memory.take(bytes, MEMORY_OWNER)
+    run.slice.weigh?.(bytes)
     this.#handled = outcome
     try {
       return yield* this.#execute(handler.body)

@@ -3,7 +3,6 @@
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { detached } from '../../../sql/expression/compile.ts'
 import type { PlQuery, PlVariable } from '../../../sql/plpgsql/syntax.ts'
-import { isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
 import type { RowType, SqlType } from '../../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../../sql/types/value.ts'
 import { type Routine, VALUE_BYTES } from '../routine-run.ts'
@@ -50,8 +49,10 @@ export class RoutineResult {
     const result = yield* evaluator.query(query, Number.POSITIVE_INFINITY)
     const from = rowTypeOf(result, 'RETURN QUERY')
     const type = this.#type
-    const to: RowType = type.kind === 'record' ? type : { kind: 'record', fields: [{ name: '', type }] }
-    if (!isAnyRecord(to))
+    // A caller that does not know the fields of a record asks for its text.
+    const isWhole = type.kind === 'record' || evaluator.program.header.returns === 'record'
+    const to: SqlType = isWhole ? type : { kind: 'record', fields: [{ name: '', type }] }
+    if (to.kind === 'record')
       checkRowStructure(from, to, 'structure of query does not match function result type')
     // The rows that still wait for their conversion count too.
     let waiting = result.bytes
@@ -63,7 +64,7 @@ export class RoutineResult {
         const bytes = Math.min(waiting, VALUE_BYTES + contentBytesOf(given))
         run.memory.take(-bytes, OWNER)
         waiting -= bytes
-        this.#add(to === type ? row : (row[0] as Value))
+        this.#add(isWhole ? row : (row[0] as Value))
       }
     } finally {
       run.memory.take(-waiting, OWNER)
@@ -73,7 +74,10 @@ export class RoutineResult {
   }
 
   #add(row: Value): void {
-    this.#evaluator.run.memory.take(VALUE_BYTES + contentBytesOf(row), OWNER)
+    const { memory, slice } = this.#evaluator.run
+    const bytes = VALUE_BYTES + contentBytesOf(row)
+    memory.take(bytes, OWNER)
+    slice.weigh?.(bytes)
     this.#rows.push(row)
   }
 
@@ -94,14 +98,14 @@ export class RoutineResult {
   }
 
   #converted(value: Value, mismatch: string): Value {
-    const { type: from, conversions } = this.#evaluator
+    const { type: from, conversions, program } = this.#evaluator
     const to = this.#type
-    if (value !== null && to.kind === 'record') {
+    if (value !== null && (to.kind === 'record' || program.header.returns === 'record')) {
       if (from.kind !== 'record')
         throw new SqlFailure('ROUTINE_TYPE', [
           'cannot return non-composite value from function returning composite type',
         ])
-      if (!isAnyRecord(to)) checkRowStructure(from, to, mismatch)
+      if (to.kind === 'record') checkRowStructure(from, to, mismatch)
     }
     return conversions.convert(value, from, to)
   }

@@ -7,10 +7,14 @@ import type { PlQuery, PlSql } from '../../../sql/plpgsql/syntax.ts'
 import { printText } from '../../../sql/printer/expression.ts'
 import { shortened } from '../../../sql/types/value.ts'
 import type { Routine } from '../routine-run.ts'
+import { callTargets } from './call-targets.ts'
 import { type Evaluator, type PlResult, rowTypeOf } from './evaluator.ts'
 
 export function* runSql(evaluator: Evaluator, { kind, query, targets, isStrict }: PlSql): Routine {
-  const result = yield* evaluator.query(query, targets.length > 0 ? 1 : 0)
+  const outputs = query.kind === 'static' ? callTargets(evaluator, query.sql) : []
+  const result = yield* evaluator.query(query, targets.length + outputs.length > 0 ? 1 : 0)
+  if (outputs.length > 0)
+    return evaluator.variables.setEach(outputs, rowTypeOf(result, 'CALL'), result.rows[0])
   const { columns, rows, count } = result
   const command = query.kind === 'static' ? (query.sql.parsed as ParsedStatement).statement.kind : null
   evaluator.rowCount = command === 'select' && targets.length > 0 ? Math.min(count, 1) : count

@@ -6,9 +6,9 @@ import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import type { PlReference, PlVariable } from '../../../sql/plpgsql/syntax.ts'
 import { isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
 import { type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import { weightOf } from '../../../sql/types/type-weight.ts'
 import { contentBytesOf, ELEMENT_EXTENT, isList, type Tuple, type Value } from '../../../sql/types/value.ts'
-import type { QueryMemory } from '../../runtime/query-memory.ts'
-import { VALUE_BYTES } from '../routine-run.ts'
+import { type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
 import type { Conversions } from './conversions.ts'
 
 export const MEMORY_OWNER = 'The PL/pgSQL block'
@@ -26,13 +26,14 @@ export class Variables implements Tuple {
   readonly #values: Value[] = []
   /** The memory of each value's contents. */
   readonly #bytes: number[] = []
-  readonly #memory: QueryMemory
+  readonly #run: RoutineRun
   readonly #conversions: Conversions
 
-  constructor(slots: number, memory: QueryMemory, conversions: Conversions) {
-    this.#memory = memory
+  constructor(slots: number, run: RoutineRun, conversions: Conversions) {
+    this.#run = run
     this.#conversions = conversions
-    memory.take(VALUE_BYTES * slots, MEMORY_OWNER)
+    run.memory.take(VALUE_BYTES * slots, MEMORY_OWNER)
+    run.slice.weigh?.(slots)
     for (let slot = 0; slot < slots; slot++) {
       this.types.push(UNKNOWN)
       this.#declared.push(UNKNOWN)
@@ -92,6 +93,10 @@ export class Variables implements Tuple {
     const first = targets[0] as PlReference
     if (targets.length === 1 && first.field === null && this.declaredType(first).kind === 'record')
       return this.set(first, type, row ?? fields.map(() => null))
+    this.setEach(targets, type, row)
+  }
+
+  setEach(targets: readonly PlReference[], { fields }: RowType, row: readonly Value[] | undefined): void {
     for (const [at, target] of targets.entries())
       this.set(target, fields[at]?.type ?? UNKNOWN, row?.[at] ?? null)
   }
@@ -135,12 +140,20 @@ export class Variables implements Tuple {
   }
 
   #put(slot: number, type: SqlType, value: Value, bytes: number): void {
-    const growth = bytes - (this.#bytes[slot] as number)
-    if (growth !== 0) this.#memory.take(growth, MEMORY_OWNER)
+    const before = this.types[slot] as SqlType
+    let growth = bytes - (this.#bytes[slot] as number)
+    if (type !== before) growth += bytesOfType(type) - bytesOfType(before)
+    if (growth !== 0) this.#run.memory.take(growth, MEMORY_OWNER)
+    if (bytes > 0) this.#run.slice.weigh?.(bytes)
     this.#bytes[slot] = bytes
     this.types[slot] = type
     this.#values[slot] = value
   }
+}
+
+/** A named type belongs to the schema. */
+export function bytesOfType(type: SqlType): number {
+  return type.kind === 'record' && type.named === undefined ? 2 * VALUE_BYTES * weightOf(type) : 0
 }
 
 /** The fields of a `record` and the lower bound of TG_ARGV belong to the value, but only a type can carry them. */
