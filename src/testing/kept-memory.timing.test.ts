@@ -139,6 +139,16 @@ const KEEPERS: Readonly<Record<string, Keeper>> = {
     send: ({ count }) => `DO $$ BEGIN PERFORM ${SLEEP}; END $$; SELECT 1 IN (${list(count, String)})`,
     waits: true,
   },
+  'the program of a DO block': {
+    send: ({ at }) =>
+      `DO $$ DECLARE a int := ${at}; BEGIN PERFORM ${SLEEP}; ${'a:=a+1;'.repeat(2_000)} END $$`,
+    waits: true,
+  },
+  'an element that is a part of a former value': {
+    send: ({ long }) =>
+      `DO $$ DECLARE a text := ${long}; b text[] := '{x}'; BEGIN b[2] := left(a, 20); a := ''; PERFORM ${SLEEP}; END $$`,
+    waits: true,
+  },
   'the variables of a DO block': {
     send: ({ long }) => `DO $$ DECLARE a text := ${long}; b text := lower(a); BEGIN PERFORM ${SLEEP}; END $$`,
     waits: true,

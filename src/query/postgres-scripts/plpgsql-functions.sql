@@ -34,8 +34,8 @@ SELECT pairs();
 --> (3,gear)
 CREATE FUNCTION loose(q text) RETURNS record LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN EXECUTE q INTO r; RETURN r; END $$;
 SELECT * FROM loose('SELECT 1, 2.5') AS (a int, b numeric);
---> a integer | b numeric | loose record
---> 1 | 2.5 | (t,2)
+--> a integer | b numeric
+--> 1 | 2.5
 SELECT * FROM loose('SELECT 1, 2') AS (a int, b bigint);
 --> error 42804
 CREATE FUNCTION loose_set(q text) RETURNS SETOF record LANGUAGE plpgsql AS $$ BEGIN RETURN QUERY EXECUTE q; END $$;
@@ -93,7 +93,15 @@ CREATE FUNCTION parts() RETURNS SETOF text LANGUAGE plpgsql AS $$ DECLARE r item
   ; r.tags[1:2] := ARRAY['m', 'n']; INSERT INTO item VALUES (r.*); RETURN NEXT to_json(r.*); DELETE FROM item WHERE item = r; RETURN NEXT FOUND
   ; SELECT nextval('counter') INTO r.id FROM item; RETURN NEXT currval('counter'); END $$;
 SELECT * FROM parts() WITH ORDINALITY ORDER BY 2;
---> error 42804
+--> parts text | ordinality bigint
+--> (7,pin,"{p,NULL,q}") | 1
+--> {"(7,pin,{z})","(8,pin,{p})"} | 2
+--> {"a": {"b": 1}} | 3
+--> item | 4
+--> 1 | 5
+--> {"id":7,"name":"pin","tags":["m","n","q"]} | 6
+--> true | 7
+--> 2 | 8
 
 -- A name that is both a column and a variable.
 CREATE FUNCTION by_column(id int) RETURNS bigint LANGUAGE plpgsql AS $$ #variable_conflict use_column
@@ -106,12 +114,17 @@ SELECT by_column(100), by_variable(100);
 CREATE FUNCTION sorted() RETURNS TABLE (id int) LANGUAGE plpgsql AS $$ BEGIN RETURN QUERY SELECT * FROM (SELECT i.id FROM item i) s ORDER BY id DESC
   ; RETURN QUERY SELECT 9 AS id UNION SELECT 8 ORDER BY id; RETURN QUERY SELECT DISTINCT ON (id) i.id / 2 AS id FROM item i ORDER BY id; END $$;
 SELECT ARRAY(SELECT sorted());
+--> array integer[]
+--> {3,2,1,8,9,0,1}
 
 -- CALL assigns the outputs of a procedure to its arguments.
 CREATE PROCEDURE halves(n int, OUT low int, INOUT high int) LANGUAGE plpgsql AS $$ BEGIN low := n / 2; high := high + n - low; END $$;
 CREATE FUNCTION halved(OUT a int, OUT l int[]) LANGUAGE plpgsql AS $$ DECLARE b int := 100; BEGIN CALL halves(high => b, low => a, n => 7); l[1] := b::text; END $$;
 SELECT * FROM halved();
+--> a integer | l integer[]
+--> 3 | {104}
 DO $$ DECLARE a int; BEGIN CALL halves(1, a, 2); END $$;
+--> error 42601
 
 -- An expression follows the types of its variables, the settings and the schema.
 CREATE FUNCTION shown(r anyelement) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN to_json(r); END $$;
@@ -121,7 +134,7 @@ CREATE FUNCTION length(varchar) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 99
 CREATE FUNCTION blank() RETURNS text LANGUAGE plpgsql AS $$ DECLARE r item; BEGIN r.id := length('a'::varchar); RETURN r; END $$;
 SELECT shown(a), shown(b), blank() FROM (SELECT 1 AS x) a, (SELECT 2 AS y) b;
 --> shown text | shown text | blank text
---> {"x":1} | {"y":2} | (1,,)
+--> {"x":1} | {"y":2} | (99,,)
 SELECT zones();
 --> zones text
 --> 0
@@ -131,7 +144,7 @@ SELECT zones();
 ALTER TABLE item ADD price numeric;
 SELECT blank();
 --> blank text
---> (1,,,)
+--> (99,,,)
 
 -- An error names its functions and lines.
 CREATE FUNCTION fails(n int) RETURNS int LANGUAGE plpgsql AS $$ DECLARE c text; BEGIN
