@@ -149,7 +149,8 @@ class Cascade {
   #noteObject(before: SchemaObject | null, after: SchemaObject | null): void {
     if (before === null) return
     if (after === null) this.dropped.push({ oid: before.oid, column: 0 })
-    if (after === null || before.kind === 'view' || keepsNames(before, after)) return
+    if (after === null || before.kind === 'view' || before.kind === 'routine' || keepsNames(before, after))
+      return
     const [view] = viewsUsing(this.#definitions, before.oid)
     if (view === undefined) return
     const what = `renaming ${describe(this.#definitions, { oid: before.oid, column: 0 })} while a view uses it`
