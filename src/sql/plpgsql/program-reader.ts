@@ -52,6 +52,7 @@ export class ProgramReader extends TokenReader {
   readonly calledNames = new Set<string>()
   readonly usedVariables = new Set<PlVariable>()
   readonly #scopes: VariableScope[] = []
+  #embedded = 0
   /** The line of the text at `#lineOffset`. */
   #line = 1
   #lineOffset = 0
@@ -175,6 +176,7 @@ export class ProgramReader extends TokenReader {
   }
 
   embed(text: string, rewrite = (parsed: ParsedStatement) => parsed): EmbeddedSql {
+    const index = this.#embedded++
     const references: PlReference[] = []
     const numbers = new Map<string, number>()
     const resolve: ResolveVariable = (path, isRow) => {
@@ -193,11 +195,11 @@ export class ProgramReader extends TokenReader {
       const expression = onlyExpressionOf(parsed)
       if (expression === null) this.hasQueries = true
       else this.#noteCalls(expression)
-      return { parsed, references, expression }
+      return { index, parsed, references, expression }
     } catch (error) {
       // PostgreSQL finds any other error only when it runs the statement.
       if (!(error instanceof SqlFailure) || error.form.state === '42601') throw error
-      return { parsed: error, references: [], expression: null }
+      return { index, parsed: error, references: [], expression: null }
     }
   }
 

@@ -27,6 +27,8 @@ export interface PlReference {
 
 /** An SQL statement, or an expression as a SELECT. Its parameters stand for `references`. */
 export interface EmbeddedSql {
+  /** Its position among all of the program. */
+  readonly index: number
   /** An unsupported feature fails only the branch that uses it. */
   readonly parsed: ParsedStatement | SqlFailure
   readonly references: readonly PlReference[]

@@ -4,14 +4,14 @@
  */
 
 import { isSameEnvironment } from '../../../sql/environment.ts'
-import type { Evaluate } from '../../../sql/expression/expression.ts'
+import type { EvalFrame, Evaluate } from '../../../sql/expression/expression.ts'
 import type { EmbeddedSql, PlType } from '../../../sql/plpgsql/syntax.ts'
 import type { Definitions } from '../../../sql/schema/definition.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { StatementCall } from '../../call.ts'
 import type { GatewayContext } from '../../gateway-context.ts'
 import type { RoutineRun } from '../routine-run.ts'
-import type { Closure } from './closures.ts'
+import type { Closure, CompiledExpression } from './closures.ts'
 
 const CACHE_BYTES = 16 * 1024 * 1024
 const VARIANTS_MAX = 32
@@ -59,8 +59,17 @@ export function bindingsOf(scope: BindingScope): Bindings {
   return bindings
 }
 
+/** The closure that one call has chosen for an expression. It holds until a variable changes its type. */
+export interface ExpressionSite extends EvalFrame {
+  readonly context: GatewayContext
+  readonly code: CompiledExpression | null
+  readonly typeChanges: number
+}
+
 /** What one call evaluates with. A nested statement can change the schema and the settings, and so can others during a pause. */
 export class Surroundings {
+  /** By the index of the expression. */
+  sites: (ExpressionSite | undefined)[] = []
   readonly #run: RoutineRun
   #context: GatewayContext | null = null
   #bindings: Bindings | null = null
@@ -83,5 +92,6 @@ export class Surroundings {
   forget(): void {
     this.#context = null
     this.#bindings = null
+    this.sites = []
   }
 }

@@ -1,11 +1,11 @@
-/** Closures (F5): expressions of PL/pgSQL that are evaluated without a statement, because they never have to wait. */
+/** Closures (F5): expressions of PL/pgSQL that are evaluated without a statement, because they use no table. */
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { compile } from '../../../sql/expression/compile.ts'
 import type { Evaluate, Expression } from '../../../sql/expression/expression.ts'
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
-import { hasSubquery, isVolatile } from '../../../sql/expression-binder/hoist.ts'
+import { isVolatile } from '../../../sql/expression-binder/hoist.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
 import { emptyScope } from '../../../sql/expression-binder/scope.ts'
@@ -30,6 +30,7 @@ export interface CompiledExpression {
   readonly literals: readonly Value[]
   /** It may use the node's reserved ids. */
   readonly isVolatile: boolean
+  readonly callsRoutines: boolean
   readonly bytes: number
 }
 
@@ -63,12 +64,14 @@ export function compileExpression(
     const { environment, definitions } = authorize()
     const inputs = inputsOf(literals, [], undefined, environment, definitions)
     const expression = resolveUnknown(bind(syntax, { ...emptyScope(inputs), variables, hasClock: true }))
-    if (hasSubquery(expression) || Object.keys(inputs.uses).length > 0) return null
+    const { routines, volatileRoutines: _volatile, ...otherUses } = inputs.uses
+    if (Object.keys(otherUses).length > 0) return null
     return {
       evaluate: compile(expression),
       type: expression.type,
       literals: inputs.values,
       isVolatile: isVolatile(expression),
+      callsRoutines: routines !== undefined,
       bytes: bytesOfBound(inputs) + inputs.meter.heldBytes,
     }
   } catch (error) {

@@ -3,6 +3,7 @@
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Expression } from '../../../sql/expression/expression.ts'
+import { RowCalls } from '../../../sql/expression/suspension.ts'
 import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
@@ -12,8 +13,8 @@ import { BOOLEAN, type RowType, type SqlType, TEXT, UNKNOWN } from '../../../sql
 import { contentBytesOf, shortened, type Value } from '../../../sql/types/value.ts'
 import { parseMessage } from '../../parse-message.ts'
 import { type InnerResult, type Routine, type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
-import { Surroundings } from './bindings.ts'
-import { type Closure, compileExpression, findClosure } from './closures.ts'
+import { type ExpressionSite, Surroundings } from './bindings.ts'
+import { type Closure, type CompiledExpression, compileExpression, findClosure } from './closures.ts'
 import { Conversions } from './conversions.ts'
 import { bytesOfType, MEMORY_OWNER, Variables } from './variables.ts'
 
@@ -51,18 +52,52 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     this.variables.declare(this.program.found, BOOLEAN, value)
   }
 
-  /** Returns undefined, and has evaluated nothing, if the expression needs a statement. */
+  /** Returns undefined, and has evaluated nothing, if the expression may have to wait. */
   compute(sql: EmbeddedSql): Value | undefined {
-    const { expression } = sql
-    if (expression === null) return undefined
-    const { variables, around } = this
-    const known = findClosure(around.bindings.closures.get(sql) ?? NO_CLOSURES, variables.types)
-    const { code } = known ?? this.#compile(sql, expression)
-    if (code === null || (code.isVolatile && !this.run.reads.ids.isPrepared)) return undefined
-    const { context } = around
-    context.beginRow()
+    const site = this.#siteOf(sql)
+    const { code } = site
+    if (code === null || code.callsRoutines || !this.#hasIds(code)) return undefined
+    return this.#evaluate(code, site)
+  }
+
+  #evaluate(code: CompiledExpression, site: ExpressionSite): Value {
+    site.context.beginRow()
     this.type = code.type
-    return code.evaluate(variables, { values: code.literals, context })
+    return code.evaluate(this.variables, site)
+  }
+
+  /** If the node has too few ids left, a statement reserves more. */
+  #hasIds({ isVolatile }: CompiledExpression): boolean {
+    return !isVolatile || this.run.reads.ids.isPrepared
+  }
+
+  #siteOf(sql: EmbeddedSql): ExpressionSite {
+    const { variables, around } = this
+    const { typeChanges } = variables
+    const known = around.sites[sql.index]
+    if (known !== undefined && known.typeChanges === typeChanges) return known
+    const { expression } = sql
+    const closure =
+      expression &&
+      (findClosure(around.bindings.closures.get(sql) ?? NO_CLOSURES, variables.types) ??
+        this.#compile(sql, expression))
+    const code = closure?.code ?? null
+    const site = { values: code?.literals ?? [], context: around.context, code, typeChanges }
+    around.sites[sql.index] = site
+    return site
+  }
+
+  /** F4: the expression is evaluated again after each routine that has paused. */
+  *#callRoutines(code: CompiledExpression, site: ExpressionSite): Routine<Value> {
+    const { run, variables } = this
+    const calls = new RowCalls({ frame: site, slice: run.slice, ready: run.ready, batchMemory: run.memory })
+    this.around.forget()
+    variables.calls = calls
+    try {
+      return yield* calls.finish(() => this.#evaluate(code, site))
+    } finally {
+      variables.calls = undefined
+    }
   }
 
   #compile(sql: EmbeddedSql, syntax: ExpressionSyntax): Closure {
@@ -85,8 +120,10 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
 
   *value(sql: EmbeddedSql): Routine<Value> {
     if (this.run.isDue()) yield* this.pause()
-    const computed = this.compute(sql)
-    if (computed !== undefined) return computed
+    const site = this.#siteOf(sql)
+    const { code } = site
+    if (code !== null && this.#hasIds(code))
+      return code.callsRoutines ? yield* this.#callRoutines(code, site) : this.#evaluate(code, site)
     const { columns, rows, count } = yield* this.#static(sql, 1, false)
     const column = columns?.length === 1 ? columns[0] : undefined
     if (column === undefined)

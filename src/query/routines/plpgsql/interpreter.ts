@@ -69,6 +69,8 @@ export class Interpreter implements RunningCall {
   /** The innermost list. */
   #list: OpenList | null = null
   #position = ''
+  /** The jump that has not reached its target yet. */
+  #jump: Jump | null = null
   #returned: Value | undefined
   /** The error whose handler is running. */
   #handled: RoutineError | null = null
@@ -108,29 +110,39 @@ export class Interpreter implements RunningCall {
     }
   }
 
-  /** Returns the jump that leaves `body`, if there is one. */
-  *#execute(body: readonly PlStatement[]): Routine<Jump | null> {
+  *#execute(body: readonly PlStatement[]): Routine {
     const evaluator = this.#evaluator
-    const { run } = evaluator
     const base = this.#list
     this.#open(body)
     try {
       while (this.#list !== base) {
-        if (run.isDue()) yield* evaluator.pause()
-        const statement = this.#nextStatement()
-        if (statement === undefined) continue
-        const { operand } = statement
-        let value = operand === null ? null : evaluator.compute(operand)
-        if (value === undefined) value = operand && (yield* evaluator.value(operand))
-        let jump = this.#perform(statement, value)
-        if (jump === undefined) jump = (yield* this.#performWaiting(statement.action)) ?? null
-        if (jump !== null && !this.#follows(jump, base)) return jump
+        const statement = this.#runUntilWait(base)
+        if (statement === null) {
+          if (this.#list !== base) yield* evaluator.pause()
+        } else if (statement.operand === null) yield* this.#performWaiting(statement.action)
+        else this.#perform(statement, yield* evaluator.value(statement.operand))
       }
-      return null
     } catch (thrown) {
       while (this.#list !== base) this.#drop()
       throw this.#errorOf(thrown)
     }
+  }
+
+  /** Returns the next statement that may have to wait, or null if the time slice or the list above `base` has ended. */
+  #runUntilWait(base: OpenList | null): PlStatement | null {
+    const evaluator = this.#evaluator
+    const { run } = evaluator
+    while (this.#list !== base) {
+      if (this.#jump !== null) this.#unwind(this.#jump)
+      else if (run.isDue()) break
+      else {
+        const statement = this.#nextStatement()
+        if (statement === undefined) continue
+        const value = statement.operand && evaluator.compute(statement.operand)
+        if (value === undefined || !this.#perform(statement, value)) return statement
+      }
+    }
+    return null
   }
 
   #nextStatement(): PlStatement | undefined {
@@ -145,54 +157,57 @@ export class Interpreter implements RunningCall {
     return statement
   }
 
-  /** Returns undefined if the statement may have to wait. `value` is that of its operand. */
-  #perform({ kind, operand, action }: PlStatement, value: Value): Jump | null | undefined {
+  /** Returns false if the statement may have to wait. `value` is that of its operand. */
+  #perform({ kind, operand, action }: PlStatement, value: Value): boolean {
     const evaluator = this.#evaluator
     switch (kind) {
       case 'assign':
         evaluator.variables.set((action as ActionOf<'assign'>).target, evaluator.type, value)
-        return null
+        return true
       case 'if': {
         const { body, otherwise } = action as ActionOf<'if'>
         const branch = evaluator.holds(value) ? body : otherwise
         if (branch.length > 0) this.#open(branch)
-        return null
+        return true
       }
       case 'while':
-        return evaluator.holds(value) ? null : (action as Jump)
+        if (!evaluator.holds(value)) this.#jump = action as Jump
+        return true
       case 'exit':
       case 'continue':
-        return operand === null || evaluator.holds(value) ? (action as Jump) : null
+        if (operand === null || evaluator.holds(value)) this.#jump = action as Jump
+        return true
       case 'return':
         this.#returned = value
-        return action as Jump
+        this.#jump = action as Jump
+        return true
       case 'declare':
         this.#declare(action as ActionOf<'declare'>, operand === null ? UNKNOWN : evaluator.type, value)
-        return null
+        return true
       case 'block':
       case 'loop': {
         const { body, label } = action as ActionOf<'block'>
         this.#open(body, label)
-        return null
+        return true
       }
       case 'return next':
         this.#result.addNext(value)
-        return null
+        return true
       case 'diagnostics':
         this.#getDiagnostics(action as ActionOf<'diagnostics'>)
-        return null
+        return true
       case 'null':
-        return null
+        return true
       case 'raise again':
         throw this.#handledError('RAISE without parameters')
       case 'case not found':
         throw new SqlFailure('CASE_NOT_FOUND')
       default:
-        return undefined
+        return false
     }
   }
 
-  #performWaiting(action: PlAction): Routine<Jump | null> | Routine {
+  #performWaiting(action: PlAction): Routine {
     const evaluator = this.#evaluator
     switch (action.kind) {
       case 'sql':
@@ -242,16 +257,13 @@ export class Interpreter implements RunningCall {
     this.#list = outer
   }
 
-  /** Closes the lists up to the jump's target. Returns false if that is not above `base`. */
-  #follows(jump: Jump, base: OpenList | null): boolean {
-    while (this.#list !== base) {
-      const list = this.#list as OpenList
-      const isTarget = jump.kind !== 'return' && list.label === jump.label
-      if (isTarget && jump.kind === 'continue') list.next = list.body.length
-      else this.#close()
-      if (isTarget) return true
-    }
-    return false
+  /** Leaves the innermost list, or continues it if it is the loop that the jump names. */
+  #unwind(jump: Jump): void {
+    const list = this.#list as OpenList
+    const isTarget = jump.kind !== 'return' && list.label === jump.label
+    if (isTarget && jump.kind === 'continue') list.next = list.body.length
+    else this.#close()
+    if (isTarget) this.#jump = null
   }
 
   #declare({ variable, type }: ActionOf<'declare'>, from: SqlType, value: Value): void {
@@ -269,10 +281,10 @@ export class Interpreter implements RunningCall {
   }
 
   /** If the statements fail, their changes are undone and their locks released. Variables keep their values. */
-  *#try({ body, handlers, sqlstate, sqlerrm }: PlTry): Routine<Jump | null> {
+  *#try({ body, handlers, sqlstate, sqlerrm }: PlTry): Routine {
     const { run, variables, around } = this.#evaluator
     const outcome = yield* run.inSavepoint(this.#execute(body))
-    if (!(outcome instanceof RoutineError)) return outcome
+    if (!(outcome instanceof RoutineError)) return
     around.forget()
     const { code, message } = outcome.report
     const handler = handlers.find(({ states }) => states.some((state) => isCaught(state, code)))
@@ -285,7 +297,7 @@ export class Interpreter implements RunningCall {
     run.slice.weigh?.(bytes)
     this.#handled = outcome
     try {
-      return yield* this.#execute(handler.body)
+      yield* this.#execute(handler.body)
     } finally {
       this.#handled = outer
       run.memory.take(-bytes, MEMORY_OWNER)

@@ -34,7 +34,9 @@ function* overRange(evaluator: Evaluator, loop: LoopOf<'for range'>): Routine<It
   if (size <= 0) throw new SqlFailure('LOOP_STEP')
   const step = isReverse ? -size : size
   const count = Math.floor((to - from) / step) + 1
-  return { count, bytes: 0, assign: (index) => variables.declare(variable, INT, from + index * step) }
+  const target = { variable, field: null }
+  variables.declare(variable, INT, from)
+  return { count, bytes: 0, assign: (index) => variables.set(target, INT, from + index * step) }
 }
 
 function* overArray(evaluator: Evaluator, { array, targets, slice }: LoopOf<'foreach'>): Routine<Iterations> {

@@ -4,6 +4,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { detached } from '../../../sql/expression/compile.ts'
 import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import type { PlReference, PlVariable } from '../../../sql/plpgsql/syntax.ts'
+import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import { isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
 import { type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { weightOf } from '../../../sql/types/type-weight.ts'
@@ -22,6 +23,11 @@ const FIELD_FACTOR = 2 ** 18
 export class Variables implements Tuple {
   /** The current type in each slot. */
   readonly types: SqlType[] = []
+  typeChanges = 0
+  /** Set while an expression with routines is evaluated. */
+  calls: object | undefined = undefined
+  /** The last type whose value each variable took unchanged. */
+  readonly #accepted: (SqlType | null)[] = []
   readonly #declared: SqlType[] = []
   readonly #values: Value[] = []
   /** The memory of each value's contents. */
@@ -39,6 +45,7 @@ export class Variables implements Tuple {
       this.#declared.push(UNKNOWN)
       this.#values.push(null)
       this.#bytes.push(0)
+      this.#accepted.push(null)
     }
   }
 
@@ -74,15 +81,24 @@ export class Variables implements Tuple {
   /** Gives a variable its type, and a value that has that type already. */
   declare({ slot }: PlVariable, type: SqlType, value: Value): void {
     this.#declared[slot] = type
+    this.#accepted[slot] = type
     this.#put(slot, type, value, contentBytesOf(value))
   }
 
   set({ variable, field }: PlReference, from: SqlType, given: Value): void {
     if (field !== null) return this.#setField(variable, field, from, given)
     const { slot } = variable
+    if (typeof given === 'number' && from === this.#accepted[slot]) this.#values[slot] = given
+    else this.#setWhole(variable, from, given)
+  }
+
+  #setWhole(variable: PlVariable, from: SqlType, given: Value): void {
+    const { slot } = variable
     const declared = this.#declared[slot] as SqlType
     const type = keepsType(from, declared) ? from : declared
-    const value = this.#conversions.convert(given, from, type)
+    const isAccepted = isIdenticalType(from, type)
+    if (isAccepted) this.#accepted[slot] = from
+    const value = isAccepted ? given : this.#conversions.convert(given, from, type)
     if (value === null && variable.isRequired) throw new SqlFailure('VARIABLE_NOT_NULL', [variable.name])
     this.#store(slot, type, value)
   }
@@ -125,7 +141,6 @@ export class Variables implements Tuple {
 
   /** A value may be a part of a larger one, which it would keep in memory. So whatever is new gets copied. */
   #store(slot: number, type: SqlType, value: Value): void {
-    if (typeof value === 'number') return this.#put(slot, type, value, 0)
     const before = this.#values[slot] as Value
     if (!isList(value) || !isList(before) || value.length < before.length)
       return this.#put(slot, type, detached(value), contentBytesOf(value))
@@ -142,7 +157,10 @@ export class Variables implements Tuple {
   #put(slot: number, type: SqlType, value: Value, bytes: number): void {
     const before = this.types[slot] as SqlType
     let growth = bytes - (this.#bytes[slot] as number)
-    if (type !== before) growth += bytesOfType(type) - bytesOfType(before)
+    if (type !== before) {
+      growth += bytesOfType(type) - bytesOfType(before)
+      this.typeChanges++
+    }
     if (growth !== 0) this.#run.memory.take(growth, MEMORY_OWNER)
     if (bytes > 0) this.#run.slice.weigh?.(bytes)
     this.#bytes[slot] = bytes
