@@ -32,6 +32,10 @@ export function checkRow(
   context.meter?.charge(COST.column * shape.checks.length)
   for (const check of shape.checks) {
     if (passesCheck(row, check, context)) continue
+    if (check.domain !== undefined) {
+      const { name, constraint } = check.domain
+      throw new SqlFailure(constraint === '' ? 'DOMAIN_NOT_NULL' : 'DOMAIN_CHECK', [name, constraint])
+    }
     if (isPostgres) throw rowViolation('ROW_FAILS_CHECK', shape, check.name, row)
     throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
   }

@@ -4,6 +4,7 @@ import type { Evaluate } from '../../sql/expression/expression.ts'
 import { columnOf, keyTypesOf } from '../../sql/rows/layout.ts'
 import {
   type ColumnDefinition,
+  type DomainConstraint,
   type IndexDefinition,
   liveColumns,
   type StoredExpression,
@@ -25,6 +26,8 @@ export interface BoundExpression {
 export interface CheckShape extends BoundExpression {
   readonly name: string
   readonly isNotValid: boolean
+  /** F10: the names of the domain and of its constraint, which has none if it is NOT NULL. */
+  readonly domain: { readonly name: string; readonly constraint: string; readonly column: string } | undefined
 }
 
 export interface IndexShape {
@@ -121,15 +124,23 @@ function makeShape(table: TableDefinition): TableShape {
     ),
     checks: table.checks
       .filter(({ state }) => state !== 'failed')
-      .map(({ name, state, condition }) => ({
+      .map(({ name, state, condition, copyOf }) => ({
         name,
+        domain: copyOf && domainOf(columnOf(table, copyOf.column), copyOf),
         isNotValid: state === 'not valid',
         ...boundOf(condition),
       }))
-      // PostgreSQL tests checks in the order of their names.
-      .sort((a, b) => (table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0)),
+      // PostgreSQL tests domains first, and then the table's checks in the order of their names.
+      .sort((a, b) => {
+        if (a.domain || b.domain) return Number(!a.domain) - Number(!b.domain)
+        return table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0
+      }),
     indexes: table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition)),
   }
+}
+
+function domainOf(column: ColumnDefinition, { name }: DomainConstraint): CheckShape['domain'] {
+  return { name: column.domain?.name ?? '', constraint: name, column: column.name }
 }
 
 function indexShapeOf(table: TableDefinition, definition: IndexDefinition): IndexShape {

@@ -9,7 +9,7 @@ import { readPostgresBinary, splitBinaryArray } from '../../sql/types/postgres/b
 import { withFittedFields } from '../../sql/types/postgres/cast-value.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
 import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
-import type { SqlType } from '../../sql/types/sql-type.ts'
+import { type SqlType, withoutDomains } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import { type MessageReader, protocolViolation } from './message-reader.ts'
@@ -76,11 +76,11 @@ export class BindReader {
       const parts =
         typeof encoded === 'string' ? splitArrayText(encoded, type) : splitBinaryArray(encoded, type)
       this.#array = { element: type.element, encoded: parts, items: [] }
-      this.#values.push({ type, value: this.#array.items })
+      this.#values.push({ type: withoutDomains(type), value: this.#array.items })
       return true
     }
     const value = this.#decode(encoded, type)
-    this.#values.push({ type, value })
+    this.#values.push({ type: withoutDomains(type), value })
     if (typeof value === 'object' && !Buffer.isBuffer(value)) this.valueBytes += sizeOfValue(value)
     return true
   }

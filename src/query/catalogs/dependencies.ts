@@ -12,19 +12,28 @@ import {
   type TableDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { triggerDependencies } from '../../sql/schema/needed-objects.ts'
+import { triggerDependencies, typeDependency } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
-import type {
-  Dependency,
-  RoutineDefinition,
-  SequenceDefinition,
-  ViewDefinition,
+import {
+  type Dependency,
+  isUserType,
+  type RoutineDefinition,
+  type SequenceDefinition,
+  type ViewDefinition,
 } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
-import { isVectorOid, oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
-import { hasKind } from '../../sql/types/sql-type.ts'
+import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
+import { declaredOid, isVectorOid, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { type CatalogObjects, columnsOf, constrainedColumns, hasDefault, indexesOf } from './objects.ts'
+import {
+  type CatalogObjects,
+  columnsOf,
+  constrainedColumns,
+  hasDefault,
+  indexesOf,
+  relationsOf,
+} from './objects.ts'
 import { isPortable } from './portability.ts'
 
 type Address = readonly [catalog: CatalogName, oid: number, column?: number]
@@ -55,17 +64,35 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
       yield dependency(['pg_type', VECTOR_TYPE.arrayOid], ['pg_type', VECTOR_TYPE.oid], 'i')
       continue
     }
-    yield dependency([member.kind === 'enum' ? 'pg_type' : 'pg_class', oid], schema)
-    if (member.kind === 'enum') yield dependency(['pg_type', oid + 1], ['pg_type', oid], 'i')
-    else if (member.kind === 'sequence') yield* ofSequence(objects, member)
+    yield dependency([isUserType(member) ? 'pg_type' : 'pg_class', oid], schema)
+    if (member.kind === 'sequence') yield* ofSequence(objects, member)
     else {
-      for (const { id, type } of columnsOf({ member }))
-        if (hasKind(type, 'enum') || hasKind(type, 'vector'))
-          yield dependency(['pg_class', oid, id], ['pg_type', oidOfType(type)])
+      yield* ofType(objects, member)
       if (isTable(member)) yield* ofTable(objects, member)
       else if (member.kind === 'view') yield* ofView(objects, member)
     }
   }
+}
+
+function* ofType(objects: CatalogObjects, member: TypeOwner): Generator<SystemRow> {
+  const identity = typeIdentity(member)
+  const own: Address = ['pg_type', identity.oid]
+  const onType = (from: Address, type: SqlType): SystemRow[] =>
+    typeDependency(type) === 0 ? [] : [dependency(from, ['pg_type', declaredOid(type)])]
+  yield dependency(['pg_type', identity.arrayOid], own, 'i')
+  if (member.kind === 'domain') {
+    yield* onType(own, member.base)
+    yield* onObjects(objects, own, member.default?.dependsOn)
+    for (const check of member.checks) {
+      yield dependency(['pg_constraint', check.oid], own, 'a')
+      yield* onObjects(objects, ['pg_constraint', check.oid], check.condition.dependsOn)
+    }
+  }
+  const [relation] = relationsOf(member)
+  if (relation === undefined) return
+  const whole: Address = ['pg_class', relation.oid]
+  yield member.kind === 'composite' ? dependency(whole, own, 'i') : dependency(own, whole, 'i')
+  for (const { id, type } of columnsOf(relation)) yield* onType(['pg_class', relation.oid, id], type)
 }
 
 function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Generator<SystemRow> {
@@ -114,7 +141,6 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     if (!isPortable(stored)) yield dependency(from, rowType)
   }
 
-  yield dependency(rowType, ['pg_class', oid], 'i')
   for (const column of columnsOf({ member: table }).filter(hasDefault)) {
     const from: Address = ['pg_attrdef', objects.defaultOid(table, column.id)]
     yield dependency(from, ['pg_class', oid, column.id], column.generated === undefined ? 'a' : 'i')
@@ -149,6 +175,7 @@ function* onObjects(
   for (const { oid, column } of used) {
     if (objects.routine(oid) !== null) yield dependency(from, ['pg_proc', oid])
     const kind = objects.owner(oid)?.kind
-    if (kind !== undefined) yield dependency(from, [kind === 'enum' ? 'pg_type' : 'pg_class', oid, column])
+    if (kind !== undefined)
+      yield dependency(from, [isUserType({ kind }) ? 'pg_type' : 'pg_class', oid, column])
   }
 }

@@ -2,6 +2,7 @@
 
 import { isTable, type NamespaceMember, triggersOf } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { isUserType } from '../../sql/schema/objects.ts'
 import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
@@ -24,10 +25,13 @@ export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectD
   const add = (catalog: ObjectDescription['catalog'], oid = 0, text?: string, column = 0): void => {
     if (text !== undefined) found.push({ catalog, oid, column, text })
   }
-  if (object.kind === 'enum') add('pg_type', object.oid, object.comment)
+  if (isUserType(object)) add('pg_type', object.oid, object.comment)
+  if (object.kind === 'domain')
+    for (const check of object.checks) add('pg_constraint', check.oid, check.comment)
   else {
     for (const { oid, comment } of relationsOf(object)) add('pg_class', oid, comment)
-    for (const { id, comment } of columnsOf({ member: object })) add('pg_class', object.oid, comment, id)
+    for (const { id, comment } of columnsOf({ member: object }))
+      add('pg_class', relationsOf(object)[0]?.oid, comment, id)
     for (const { oid, comment } of constraintsOf(object)) add('pg_constraint', oid, comment)
   }
   if (isTable(object)) for (const { oid, comment } of triggersOf(object)) add('pg_trigger', oid, comment)

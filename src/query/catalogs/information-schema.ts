@@ -13,12 +13,17 @@ import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
-import { typeByOid } from '../../sql/schema/user-types.ts'
-import { builtinOf, isVectorOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
+import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
+import {
+  builtinOf,
+  declaredOid,
+  isVectorOid,
+  postgresTypeText,
+} from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { SchemaLookup } from './lookup.ts'
+import { nodeTree, SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -29,11 +34,12 @@ import {
 } from './objects.ts'
 import type { CatalogRows, RowParts } from './pg-catalog.ts'
 import { standardTriggerRows } from './trigger-rows.ts'
-import { COLLATIONS } from './type-rows.ts'
+import { COLLATIONS, domainChecks } from './type-rows.ts'
 
 export const informationSchemaRows: Readonly<
   Record<Exclude<keyof typeof INFORMATION_SCHEMA_COLUMNS, EmptyCatalogName>, CatalogRows>
 > = {
+  attributes,
   character_sets: () => [{ character_set_name: 'UTF8', character_repertoire: 'UCS', form_of_use: 'UTF8' }],
   check_constraints: checks,
   collations: (objects) =>
@@ -41,9 +47,12 @@ export const informationSchemaRows: Readonly<
       named(objects, 'collation', PG_CATALOG, name),
       { pad_attribute: 'NO PAD' },
     ]),
+  column_domain_usage: domainColumns,
   columns,
   constraint_column_usage: usedColumns,
   constraint_table_usage: constraintTables,
+  domain_constraints: domainConstraints,
+  domains,
   key_column_usage: keyColumns,
   referential_constraints: foreignKeys,
   parameters,
@@ -53,6 +62,7 @@ export const informationSchemaRows: Readonly<
   table_constraints: constraints,
   tables,
   triggers: standardTriggerRows,
+  user_defined_types: compositeTypes,
   view_table_usage: viewInputs,
   views,
 }
@@ -80,6 +90,9 @@ const NAME_COLUMNS = new Map(
     'view',
     'collation',
     'udt',
+    'attribute_udt',
+    'user_defined_type',
+    'domain',
     'type_udt',
     'specific',
     'routine',
@@ -147,20 +160,22 @@ function* viewInputs(objects: CatalogObjects): Generator<RowParts> {
   }
 }
 
-function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow[] {
-  const { kind } = type
+function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): SystemRow[] {
+  // A domain shows no facts of its base type.
+  const kind = type.domain === undefined ? type.kind : 'unknown'
   const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
-  const element = kind === 'array' ? type.element : type
+  const element = kind === 'array' ? elementOf(type) : type
   const { definitions, environment } = objects.reader
   const extension = element.kind === 'vector' ? vectorExtension(definitions, environment.database) : null
-  const namespace = (element.kind === 'enum' ? objects.owner(element.oid) : extension)?.namespace
-  const name = element.kind === 'enum' ? element.name : builtinOf(element)?.name
+  const owner = typeOwnerOf(definitions, declaredOid(element))
+  const namespace = (owner ?? extension)?.namespace
+  const name = owner?.name ?? builtinOf(element)?.name
   const digits = TIME_DIGITS[kind]
   const facts = {
     data_type:
       kind === 'array'
         ? 'ARRAY'
-        : kind === 'enum' || kind === 'vector'
+        : owner !== null || kind === 'vector'
           ? 'USER-DEFINED'
           : postgresTypeText(withoutModifiers(type)),
     character_maximum_length: kind === 'text' ? first : null,
@@ -171,7 +186,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow[] {
     numeric_scale: kind === 'numeric' ? second : kind.endsWith('int') ? 0 : null,
     datetime_precision: digits === undefined ? null : (first ?? digits),
   }
-  return [facts, named(objects, 'udt', namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`)]
+  return [facts, named(objects, prefix, namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`)]
 }
 
 function specificName(objects: CatalogObjects, { oid, namespace, name }: RoutineDefinition): SystemRow {
@@ -258,13 +273,14 @@ function* columns(objects: CatalogObjects): Generator<RowParts> {
     const { kind, namespace, name, member } = relation
     for (const column of kind === 'r' || kind === 'v' ? columnsOf(relation) : []) {
       const { generated, identity } = column
+      const domain = domainChain(objects.reader.definitions, column.type.domain?.oid).at(-1)
       const stored = hasDefault(column) ? (generated ?? column.default) : null
       const text = stored && isTable(member) ? lookup.storedText(stored, member, false) : null
       const facts = {
         column_name: column.name,
         ordinal_position: column.id,
         column_default: generated === undefined ? text : null,
-        is_nullable: yesOrNo(column.isNullable !== false),
+        is_nullable: yesOrNo(column.isNullable !== false && domain?.isNullable !== false),
         dtd_identifier: `${column.id}`,
         is_self_referencing: 'NO',
         is_identity: yesOrNo(identity !== undefined),
@@ -277,10 +293,61 @@ function* columns(objects: CatalogObjects): Generator<RowParts> {
         named(objects, 'table', namespace, name),
         facts,
         identityFacts(objects, column),
-        ...typeFacts(objects, column.type),
+        ...typeFacts(objects, domain?.base ?? column.type),
+        domain ? named(objects, 'domain', domain.namespace, domain.name) : {},
       ]
     }
   }
+}
+
+function* compositeTypes(objects: CatalogObjects): Generator<RowParts> {
+  const fixed = { user_defined_type_category: 'STRUCTURED', is_instantiable: 'YES' }
+  for (const { kind, namespace, name } of objects.members())
+    if (kind === 'composite') yield [named(objects, 'user_defined_type', namespace, name), fixed]
+}
+
+function* attributes(objects: CatalogObjects): Generator<RowParts> {
+  const fixed = { is_nullable: 'YES', is_derived_reference_attribute: 'NO' }
+  for (const relation of objects.relations())
+    for (const { id, name, type } of relation.kind === 'c' ? columnsOf(relation) : [])
+      yield [
+        named(objects, 'udt', relation.namespace, relation.name),
+        { attribute_name: name, ordinal_position: id, dtd_identifier: `${id}`, ...fixed },
+        ...typeFacts(objects, type, 'attribute_udt'),
+      ]
+}
+
+function* domains(objects: CatalogObjects): Generator<RowParts> {
+  const lookup = new SchemaLookup(objects)
+  for (const member of objects.members())
+    if (member.kind === 'domain')
+      yield [
+        named(objects, 'domain', member.namespace, member.name),
+        { domain_default: lookup.domainDefault(member).typdefault ?? null, dtd_identifier: '1' },
+        ...typeFacts(objects, member.base),
+      ]
+}
+
+function* domainConstraints(objects: CatalogObjects): Generator<RowParts> {
+  for (const { domain, name } of domainChecks(objects))
+    yield [
+      named(objects, 'constraint', domain.namespace, name),
+      named(objects, 'domain', domain.namespace, domain.name),
+      { is_deferrable: 'NO', initially_deferred: 'NO' },
+    ]
+}
+
+function* domainColumns(objects: CatalogObjects): Generator<RowParts> {
+  for (const relation of objects.relations())
+    for (const { name, type } of relation.kind === 'r' || relation.kind === 'v' ? columnsOf(relation) : []) {
+      const domain = type.domain && objects.owner(type.domain.oid)
+      if (domain)
+        yield [
+          named(objects, 'domain', domain.namespace, domain.name),
+          named(objects, 'table', relation.namespace, relation.name),
+          { column_name: name },
+        ]
+    }
 }
 
 function* sequences(objects: CatalogObjects): Generator<RowParts> {
@@ -349,6 +416,11 @@ function* checks(objects: CatalogObjects): Generator<RowParts> {
     const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
     yield [...constraintNames(objects, constraint), { check_clause }]
   }
+  for (const { domain, oid, name } of domainChecks(objects))
+    yield [
+      named(objects, 'constraint', domain.namespace, name),
+      { check_clause: `(${lookup.expressionText(nodeTree('check', oid), false)})` },
+    ]
   for (const check of notNullChecks(objects))
     yield [...constraintNames(objects, check), { check_clause: check.clause }]
 }

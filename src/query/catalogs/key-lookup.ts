@@ -10,6 +10,7 @@ import {
   type NamespaceMember,
 } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
+import { typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
 import { CATALOGS, type CatalogOwner, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
 
@@ -34,7 +35,11 @@ export function candidatesFor(
   if (type.kind === 'oid' && keys.some(isOpen)) return undefined
   const found = new Set<CatalogOwner>()
   const addOwner = (oid: number): void => {
-    const owner = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
+    const owner =
+      CATALOGS.get(oid) ??
+      definitions.tableByOid(oid) ??
+      definitions.objectByOid(oid) ??
+      typeOwnerOf(definitions, oid)
     if (owner !== null && (isMember(owner) || owner.kind === 'routine')) found.add(owner)
   }
   for (const key of keys) {
@@ -68,7 +73,12 @@ function nameIndexOf(definitions: Definitions): NameIndex {
     ...CATALOGS.values(),
     ...definitions.namespaces.flatMap(({ name }) => definitions.membersOf(name)),
   ]) {
-    for (const { name } of [member, ...relationsOf(member), ...constraintsOf(member)]) {
+    for (const { name } of [
+      member,
+      ...relationsOf(member),
+      ...constraintsOf(member),
+      ...(member.kind === 'domain' ? member.checks : []),
+    ]) {
       const members = index.get(name)
       if (members === undefined) index.set(name, [member])
       else if (members.at(-1) !== member) members.push(member)

@@ -2,6 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { refuseMissingCatalog } from '../../sql/binder/missing-catalogs.ts'
+import { valueTable } from '../../sql/ddl/domains.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type {
@@ -30,9 +31,10 @@ import {
   triggersOf,
 } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
-import { SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
+import { type DomainDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
 import {
   isVisible,
+  lookUp,
   lookUpIndex,
   lookUpNamespace,
   lookUpPrimaryKey,
@@ -56,9 +58,17 @@ import { catalogName } from '../../sql/types/postgres/type-names.ts'
 import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
 import { authorizeTypeName } from '../authorization.ts'
+import type { SystemRow } from '../system/system-row.ts'
 import { descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
-import { type CatalogIndex, CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
+import {
+  type CatalogIndex,
+  CatalogObjects,
+  DATABASE_OWNER,
+  indexesOf,
+  ROOT_OID,
+  relationsOf,
+} from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
 import { roleOid } from './roles.ts'
 import { RoutineLookup } from './routine-lookup.ts'
@@ -98,7 +108,8 @@ export class SchemaLookup implements CatalogLookup {
       const oid =
         lookUpRelation(reader, name)?.oid ??
         lookUpIndex(reader, name)?.index.oid ??
-        this.#primaryKeyNamed(name)
+        this.#primaryKeyNamed(name) ??
+        this.#compositeNamed(name)
       if (oid !== undefined && objects.relation(oid) !== undefined) return oid
       refuseMissingCatalog(reader, name)
       const written = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
@@ -146,6 +157,11 @@ export class SchemaLookup implements CatalogLookup {
       // Its position is in the name, not in the statement.
       throw new SqlFailure(error.code, error.values)
     }
+  }
+
+  #compositeNamed(name: QualifiedName): number | undefined {
+    const type = lookUp(this.#objects.reader, name, ({ kind }) => kind === 'composite')
+    return type === null ? undefined : relationsOf(type)[0]?.oid
   }
 
   #primaryKeyNamed(name: QualifiedName): number | undefined {
@@ -238,10 +254,23 @@ export class SchemaLookup implements CatalogLookup {
     return found?.text ?? null
   }
 
+  /** The columns of pg_type for the default of a domain. */
+  domainDefault(domain: DomainDefinition): SystemRow {
+    const typdefaultbin = nodeTree('default', domain.oid)
+    return domain.default ? { typdefaultbin, typdefault: this.expressionText(typdefaultbin, false) } : {}
+  }
+
   expressionText(tree: string, isPretty: boolean): string | null {
     const [, kind, oid, column] = /^\{(\w+) (\d{1,10}) (\d{1,5})\}$/.exec(tree) ?? []
     if (kind === 'defaults') return this.routineText(Number(oid), 'defaults')
     const table = this.#objects.owner(Number(oid ?? 0))
+    if (table?.kind === 'domain') {
+      const stored =
+        kind === 'default' ? table.default : table.checks.find((each) => each.oid === Number(oid))?.condition
+      return stored
+        ? this.storedText(stored, valueTable(table, this.#objects.reader.definitions), isPretty)
+        : null
+    }
     if (table === null || !isTable(table)) return null
     const index = table.indexes.find((each) => each.oid === Number(oid))
     const defaulted = table.columns.find(({ id }) => id === Number(column))
@@ -328,6 +357,9 @@ export class SchemaLookup implements CatalogLookup {
 
   constraintText(oid: number, isPretty: boolean): string | null {
     const owner = this.#objects.owner(oid)
+    const check = owner?.kind === 'domain' ? owner.checks.find((each) => each.oid === oid) : undefined
+    if (check !== undefined)
+      return `CHECK (${this.expressionText(nodeTree('check', oid), isPretty)})${check.isValid ? '' : ' NOT VALID'}`
     const found =
       owner === null ? undefined : this.#objects.constraintsOf(owner).find((each) => each.oid === oid)
     if (found === undefined) return null

@@ -13,6 +13,7 @@ import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
 import {
   type CheckDefinition,
   type ColumnDefinition,
+  columnType,
   type Definitions,
   type ForeignKeyDefinition,
   foreignKeysOf,
@@ -21,6 +22,7 @@ import {
   isTable,
   liveColumns,
   type NamespaceMember,
+  ownChecks,
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
@@ -39,6 +41,7 @@ import {
   type RoutineDefinition,
 } from '../../sql/schema/objects.ts'
 import {
+  COMPOSITE_OIDS,
   DEFAULT_DATABASE_OID,
   INDEX_OIDS,
   oidsFrom,
@@ -90,8 +93,8 @@ export interface CatalogRelation {
   readonly oid: number
   readonly namespace: string
   readonly name: string
-  /** The letter of pg_class.relkind: table, view, sequence or index. */
-  readonly kind: 'r' | 'v' | 'S' | 'i'
+  /** The letter of pg_class.relkind: table, view, sequence, index or composite type. */
+  readonly kind: 'r' | 'v' | 'S' | 'i' | 'c'
   readonly comment?: string | undefined
   /** For an index, its table. */
   readonly member: NamespaceMember
@@ -307,8 +310,10 @@ export const indexesOf = cached((member): readonly CatalogIndex[] => {
 })
 
 export const relationsOf = cached((member): readonly CatalogRelation[] => {
-  if (isTypeObject(member)) return []
   const { oid = 0, namespace, name, comment } = member
+  if (member.kind === 'composite')
+    return [{ oid: oid + COMPOSITE_OIDS.relation, namespace, name, kind: 'c', member }]
+  if (isTypeObject(member)) return []
   const isView = member.kind === 'view' || (member.kind === 'system' && oid >= FIRST_VIEW_OID)
   const kind = isView ? 'v' : member.kind === 'sequence' ? 'S' : 'r'
   const indexes = indexesOf(member).map(
@@ -330,7 +335,7 @@ export const constraintsOf = cached((member): readonly CatalogConstraint[] => {
       ? [{ oid, name, table, comment, kind: isPrimary ? 'p' : 'u', index }]
       : []
   })
-  const checks = table.checks.map(
+  const checks = ownChecks(table).map(
     (check): CatalogConstraint => ({ ...check, oid: check.oid ?? 0, table, kind: 'c', check }),
   )
   const foreignKeys = foreignKeysOf(table).map(
@@ -355,7 +360,8 @@ export function columnsOf({
   member,
   index,
 }: Pick<CatalogRelation, 'member' | 'index'>): readonly CatalogColumn[] {
-  if (member.kind === 'view') return member.columns.map((column, at) => ({ ...column, id: at + 1 }))
+  if (member.kind === 'view' || member.kind === 'composite')
+    return member.columns.map((column, at) => ({ ...column, id: at + 1 }))
   if (!isTable(member)) return SEQUENCE_COLUMNS
   if (index === undefined)
     return liveColumns(member).map((column) => ({ ...column, type: declaredType(column) }))
@@ -373,11 +379,16 @@ export function columnsOf({
   return columns.map(({ type }, at) => ({ id: at + 1, name: names[at] as string, type }))
 }
 
-/** The default of an identity column is not shown. */
+/** The default of an identity column is not shown, nor the copy of a domain's. */
 export function hasDefault(column: CatalogColumn): boolean {
-  return column.identity === undefined && Boolean(column.generated ?? column.default)
+  return (
+    column.identity === undefined && !column.hasDomainDefault && Boolean(column.generated ?? column.default)
+  )
 }
 
-function declaredType({ type, maxLength }: ColumnDefinition): SqlType {
-  return maxLength > 0 ? { kind: 'text', variant: 'varchar', modifiers: [maxLength] } : asPostgresType(type)
+function declaredType(column: ColumnDefinition): SqlType {
+  const { maxLength } = column
+  return maxLength > 0
+    ? { kind: 'text', variant: 'varchar', modifiers: [maxLength] }
+    : asPostgresType(columnType(column))
 }

@@ -2,12 +2,13 @@
 
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
-import { isTable } from '../../sql/schema/definition.ts'
+import { isTable, ownChecks } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
-import { TABLE_OIDS, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
+import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
+import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
-import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { mayReadSequence } from '../authorization.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
@@ -38,7 +39,15 @@ import { checkSchemaName } from './portability.ts'
 import { languageRows, routineRows } from './routine-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
 import { triggerRows } from './trigger-rows.ts'
-import { COLLATIONS, collationOf, enumRows, storageOf, typeRows } from './type-rows.ts'
+import {
+  COLLATIONS,
+  collationOf,
+  declaredModifier,
+  domainChecks,
+  enumRows,
+  storageOf,
+  typeRows,
+} from './type-rows.ts'
 
 /** A row, or several objects that each have some of its columns. Spreading them into one is several times slower. */
 export type RowParts = SystemRow | SystemRow[]
@@ -118,7 +127,7 @@ export const pgCatalogRows: Readonly<
   pg_timezone_abbrevs: zoneAbbreviationRows,
   pg_timezone_names: zoneNameRows,
   pg_trigger: triggerRows,
-  pg_type: typeRows,
+  pg_type: (objects) => typeRows(objects, new SchemaLookup(objects)),
   pg_views: viewView,
 }
 
@@ -166,7 +175,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       oid,
       relname: name,
       relnamespace: objects.namespaceOid(namespace),
-      reltype: table === null ? 0 : oid + TABLE_OIDS.rowType,
+      reltype: kind !== 'i' && isTypeOwner(member) ? typeIdentity(member).oid : 0,
       relowner: ROOT_OID,
       relam: kind === 'r' ? HEAP : kind !== 'i' ? 0 : relation.index?.isHash === true ? HASH : BTREE,
       reltuples: -1,
@@ -174,7 +183,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relpersistence: 'p',
       relkind: kind,
       relnatts: table?.columns.length ?? columnsOf(relation).length,
-      relchecks: table?.checks.length ?? 0,
+      relchecks: table === null ? 0 : ownChecks(table).length,
       relhasrules: kind === 'v',
       relhastriggers: table !== null && objects.hasTriggers(table),
       relispopulated: true,
@@ -202,13 +211,13 @@ function* attributes(objects: CatalogObjects): Generator<SystemRow> {
       yield {
         attrelid: relation.oid,
         attname: name,
-        atttypid: droppedIn === 0 ? oidOfType(type) : 0,
+        atttypid: droppedIn === 0 ? declaredOid(type) : 0,
         attstattarget: droppedIn === 0 ? -1 : 0,
         attlen: length,
         attnum: id,
-        attndims: type.kind === 'array' ? 1 : 0,
+        attndims: type.kind === 'array' && !type.domain ? 1 : 0,
         attcacheoff: -1,
-        atttypmod: modifierOf(type),
+        atttypmod: declaredModifier(type),
         attbyval: isByValue,
         attalign: alignment,
         attstorage: storage,
@@ -280,6 +289,11 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
 }
 
 function* constraints(objects: CatalogObjects): Generator<SystemRow> {
+  const common = { confupdtype: ' ', confdeltype: ' ', confmatchtype: ' ', conislocal: true }
+  for (const { domain, oid, name, isValid } of domainChecks(objects)) {
+    const own = { contype: 'c', contypid: domain.oid, convalidated: isValid, conbin: nodeTree('check', oid) }
+    yield { oid, conname: name, connamespace: objects.namespaceOid(domain.namespace), ...common, ...own }
+  }
   for (const constraint of objects.constraints()) {
     const { oid, name, kind, table } = constraint
     yield {
@@ -288,10 +302,7 @@ function* constraints(objects: CatalogObjects): Generator<SystemRow> {
       connamespace: objects.namespaceOid(table.namespace),
       contype: kind,
       conrelid: table.oid ?? 0,
-      confupdtype: ' ',
-      confdeltype: ' ',
-      confmatchtype: ' ',
-      conislocal: true,
+      ...common,
       conkey: constrainedColumns(constraint),
       ...ownColumns(objects, constraint),
     }

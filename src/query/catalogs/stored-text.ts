@@ -85,7 +85,11 @@ function print(
       column: (syntax) => {
         const bound = source.bound(syntax)
         const column = table.columns.find(({ id }) => bound.kind === 'column' && id === bound.column)
-        return { kind: 'column', type: bound.type, text: quoteIdentifier((column ?? unprintable()).name) }
+        return {
+          kind: 'column',
+          type: bound.type,
+          text: table.name === '' ? 'VALUE' : quoteIdentifier((column ?? unprintable()).name),
+        }
       },
       star: unprintable,
       subquery: unprintable,

@@ -1,12 +1,20 @@
 /** The rows of pg_type, pg_enum and pg_proc. */
 
-import { isTable } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
-import { TABLE_OIDS } from '../../sql/schema/oids.ts'
-import { builtinOf, builtinTypes, oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
-import { isPreferred } from '../../sql/types/postgres/cast-rules.ts'
+import type { DomainCheck, DomainDefinition } from '../../sql/schema/objects.ts'
+import { COMPOSITE_OIDS } from '../../sql/schema/oids.ts'
+import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
+import {
+  builtinOf,
+  builtinTypes,
+  declaredOid,
+  modifierOf,
+  oidOfType,
+  VECTOR_TYPE,
+} from '../../sql/types/postgres/builtin-types.ts'
+import { categoryOf, isPreferred } from '../../sql/types/postgres/cast-rules.ts'
 import { isHiddenFromProbes, missingTypes } from '../../sql/types/postgres/missing-types.ts'
-import type { SqlType } from '../../sql/types/sql-type.ts'
+import { hasDomain, type SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
@@ -103,7 +111,10 @@ function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
   ]
 }
 
-export function* typeRows(objects: CatalogObjects): Generator<SystemRow[]> {
+export function* typeRows(
+  objects: CatalogObjects,
+  texts: { domainDefault(domain: DomainDefinition): SystemRow },
+): Generator<SystemRow[]> {
   for (const { oid, name, isPseudo } of missingTypes) {
     const named = { oid, typname: name, typnamespace: objects.namespaceOid(PG_CATALOG) }
     if (isPseudo) yield [commonColumns({ kind: 'void' }), named, { typtype: 'p', typcategory: 'P' }]
@@ -132,14 +143,43 @@ export function* typeRows(objects: CatalogObjects): Generator<SystemRow[]> {
     } else if (member.kind === 'extension') {
       const { type, arrayOid: typarray, category: typcategory } = VECTOR_TYPE
       yield* withArray(type, { ...named, oid: VECTOR_TYPE.oid, typtype: 'b', typcategory, typarray })
-    } else if (isTable(member) && member.kind !== 'system') {
+    } else if (member.kind === 'domain') {
+      const { base } = member
+      yield* withArray(base, {
+        ...named,
+        oid,
+        typarray: oid + 1,
+        typtype: 'd',
+        typcategory: base.kind === 'record' ? 'C' : categoryOf(base),
+        typnotnull: !member.isNullable,
+        typbasetype: declaredOid(base),
+        typtypmod: declaredModifier(base),
+        typndims: base.kind === 'array' && !base.domain ? 1 : 0,
+        typcollation: collationOf(base),
+        ...texts.domainDefault(member),
+      })
+    } else if (isTypeOwner(member)) {
       const kind = { typtype: 'c', typcategory: 'C', typinput: procedureOid('record_in') ?? 0 }
+      const own = typeIdentity(member)
+      const typrelid = member.kind === 'composite' ? oid + COMPOSITE_OIDS.relation : oid
       yield* withArray(
         { kind: 'record', fields: [] },
-        { ...named, ...kind, oid: oid + TABLE_OIDS.rowType, typrelid: oid },
+        { ...named, ...kind, oid: own.oid, typarray: own.arrayOid, typrelid },
       )
     }
   }
+}
+
+/** The modifier of a base type belongs to its domain, and not to what uses the domain. */
+export function declaredModifier(type: SqlType): number {
+  return hasDomain(type) ? -1 : modifierOf(type)
+}
+
+export function* domainChecks(
+  objects: CatalogObjects,
+): Generator<DomainCheck & { readonly domain: DomainDefinition }> {
+  for (const domain of objects.members())
+    if (domain.kind === 'domain') for (const check of domain.checks) yield { ...check, domain }
 }
 
 export function* enumRows(objects: CatalogObjects): Generator<SystemRow> {

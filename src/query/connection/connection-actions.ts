@@ -101,7 +101,8 @@ function fetch(action: SyntaxOf<'fetch'>, call: ActionCall): void {
 }
 
 function prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): void {
-  const nulls = types.map((type) => `CAST(NULL AS ${type})`)
+  // A domain may refuse NULL, so the cast must not be evaluated.
+  const nulls = types.map((type) => `CASE WHEN false THEN CAST(NULL AS ${type}) END`)
   evaluate(nulls, call, (_row, columns) => {
     const oids = columns.map(({ type }) => oidOfType(type))
     // A substring would keep its whole message in memory.

@@ -53,15 +53,10 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   }
   if (ifExists && found === null) {
     const missing = messageResult(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
-    return confirmSchema(
-      host,
-      call,
-      (definitions) =>
-        lookUpRelation({ ...call, definitions }, name) ??
-        (isPostgres && findIndex({ ...call, definitions }, name)),
-      missing,
-      done,
-    )
+    const find = (definitions: Definitions): unknown =>
+      lookUpRelation({ ...call, definitions }, name) ??
+      (isPostgres && findIndex({ ...call, definitions }, name))
+    return confirmSchema(host, call, find, missing, done)
   }
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
     return confirmUnchanged(host, call, `${found.name} unchanged`, done)
@@ -86,6 +81,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   }
   checkStorage(host, after, at)
   if (!isAtLeast(call.actor.role, 'service')) {
+    if (addsDomainColumn(after)) authorizeTableUse(call.actor.role, table, 'alter', name.at)
     checkUserQuota(table, after, at)
     if (mayHaveShardedRows(host, table)) checkUnlockedInShards(host, table)
   }
@@ -108,6 +104,11 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     if (loss === null) return done(messageResult(message))
     done(messageResult(`${message}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss }))
   })
+}
+
+/** F10: that is no mere extension, because the constraints of a domain could block the writes of other users. */
+function addsDomainColumn({ columns, version }: TableDefinition): boolean {
+  return columns.some(({ domain, addedIn }) => domain !== undefined && addedIn === version)
 }
 
 /** As in PostgreSQL, ALTER TABLE can stand for ALTER INDEX, ALTER SEQUENCE and ALTER VIEW. */

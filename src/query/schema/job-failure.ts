@@ -2,7 +2,9 @@
 
 import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
+import { domainViolation } from '../../sql/ddl/domain-columns.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { notNullName } from '../../sql/schema/pending-change.ts'
 import { readOutcome } from '../../sql/write-format/outcome.ts'
@@ -29,6 +31,8 @@ export function asPostgresFailure(failure: SqlFailure, table: TableDefinition): 
   if (cause?.form.state.startsWith('22')) return cause
   if (!cause?.form.state.startsWith('23')) return new SqlFailure('ROW_NOT_EVALUATED', values).causedBy(cause)
   const isCheck = cause.code === 'OLD_ROW_VIOLATION' || cause.code === 'CHECK_VIOLATION'
+  const { copyOf } = table.checks.find(({ name }) => isCheck && name === cause.values[1]) ?? {}
+  if (copyOf !== undefined) return domainViolation(table, columnOf(table, copyOf.column).name, copyOf.name)
   const column = table.columns.find(({ name }) => isCheck && notNullName(name) === cause.values[1])
   return column === undefined ? failure : new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name])
 }

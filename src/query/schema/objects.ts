@@ -2,7 +2,7 @@
 
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
-import { userTypeNamed } from '../../sql/ddl/type-names.ts'
+import { domainNamed, userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
@@ -61,8 +61,9 @@ export function dropObjects(
   const { kind, names, ifExists, isCascade } = statement
   const oids = new Set<number>()
   for (const name of names) {
-    if (kind === 'drop type') {
-      if (!ifExists || lookUpType(name, call) !== null) oids.add(userTypeNamed(call, name, true).oid)
+    if (kind !== 'drop sequence') {
+      if (!ifExists || lookUpType(name, call) !== null)
+        oids.add((kind === 'drop type' ? userTypeNamed(call, name, true) : domainNamed(call, name)).oid)
     } else if (!ifExists || lookUpRelation(call, name) !== null) {
       const found = findRelation(call, name)
       if (found.kind !== 'sequence')
@@ -71,7 +72,7 @@ export function dropObjects(
       oids.add(found.oid)
     }
   }
-  const message = `Dropped ${oids.size} ${kind === 'drop type' ? 'type' : 'sequence'}(s)`
+  const message = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
   if (oids.size === 0) return confirmUnchanged(host, call, message, done)
   changeObjects(
     host,

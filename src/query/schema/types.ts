@@ -4,6 +4,7 @@ import { withAttributes } from '../../sql/ddl/composite-types.ts'
 import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
 import {
   changedLabels,
+  domainWithEnum,
   enumTypeOf,
   newLabels,
   tableWithEnum,
@@ -14,7 +15,7 @@ import { newTypeName, userTypeNamed, withTypeName } from '../../sql/ddl/type-nam
 import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { UserTypeChange } from '../../sql/parser/object-syntax.ts'
-import { usersOf } from '../../sql/schema/object-users.ts'
+import { allUsersOf, usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
@@ -22,6 +23,7 @@ import type { QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { nextVersion, replaced } from './change-schema.ts'
+import { replaceDomain } from './domains.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
 export const createType: RunnerOf<'create type'> = (host, call, statement, done) => {
@@ -43,6 +45,7 @@ export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }, 
   const old = userTypeNamed(call, name)
   const after = alteredType(call, old, change)
   if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
+  if (after.kind === 'domain') return replaceDomain(host, call, after, done)
   if (after.kind === 'enum') return replaceEnum(host, call, old, after, done)
   changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${old.name} altered`, done)
 }
@@ -83,6 +86,12 @@ function replaceEnum(
   const topics = usersOf(definitions, old.oid).flatMap((user) =>
     user.kind === 'topic' ? topicWithEnum(user, type) : [],
   )
-  const objects = [after, ...views, ...topics].map((object) => ({ oid: object.oid, after: object }))
+  const domains = allUsersOf(definitions, [old.oid, ...users.flatMap(({ oid }) => oid ?? [])]).flatMap(
+    (user) => (user.kind === 'domain' ? domainWithEnum(user, type) : []),
+  )
+  const objects = [after, ...domains, ...views, ...topics].map((object) => ({
+    oid: object.oid,
+    after: object,
+  }))
   changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
 }

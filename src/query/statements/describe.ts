@@ -15,6 +15,7 @@ import { queryOf } from '../../sql/parser/walk.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { hasKind, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { mayUseType } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
@@ -155,7 +156,8 @@ function declaredTypes(
       type !== null &&
       (!hasKind(type, 'vector') || vectorExtension(definitions, environment.database) !== null)
     )
-      return type
+      // A parameter is checked against a domain only where it is cast or assigned to it.
+      return withoutModifiers(type)
     throw new SqlFailure('UNKNOWN_TYPE_OID', [`${oid}`])
   })
 }

@@ -9,6 +9,7 @@ import {
   foreignKeysOf,
   type IndexDefinition,
   liveColumns,
+  ownChecks,
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
@@ -138,7 +139,7 @@ function* constraints(_host: QueryHost, definitions: Definitions, role: AccountR
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
       yield { ...constraintOf(table, name), constraint_type, ...always }
     }
-    for (const { name } of table.checks.filter(({ state }) => state === 'ready' || state === 'not valid'))
+    for (const { name } of ownChecks(table).filter(({ state }) => state === 'ready' || state === 'not valid'))
       yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
     for (const { name, timing } of foreignKeysOf(table)) {
       const is_deferrable = timing === 'immediate' ? 'NO' : 'YES'

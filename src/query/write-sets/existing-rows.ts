@@ -16,6 +16,7 @@ import { schemaOf } from '../../engine/write-plans/violations.ts'
 import { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { domainViolation } from '../../sql/ddl/domain-columns.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
@@ -83,6 +84,8 @@ function checkRows(run: TransactionWork, table: TableDefinition): WorkStep {
   return new TableWalk(run, table).eachRow(context, (row) => {
     const broken = checks.find((check) => !passesCheck(row, check, context))
     if (broken === undefined) return
+    if (broken.domain !== undefined)
+      throw domainViolation(table, broken.domain.column, broken.domain.constraint)
     const column = liveColumns(table).find(({ name }) => notNullName(name) === broken.name)
     throw column === undefined
       ? new SqlFailure('SOME_ROW_FAILS_CHECK', [schemaOf(table.namespace), table.name, broken.name])

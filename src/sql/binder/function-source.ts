@@ -1,6 +1,7 @@
 /** Binding of a function in FROM, which becomes a lateral subquery that expands one row. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
 import { binderOf } from '../expression-binder/bind.ts'
 import { bindBuiltInCall } from '../expression-binder/bind-call.ts'
 import { fieldAt } from '../expression-binder/bind-containers.ts'
@@ -127,6 +128,14 @@ function routineSource(found: BoundRoutineCall, syntax: SourceCallSyntax, scope:
   }
 }
 
+const POPULATING = /^jsonb?_populate_record(?:set)?$/
+
+/** If its first argument is NULL::record, such a function takes its fields from the column definition list. */
+function populating(call: SetCall, type: RowType): SetCall {
+  const args = call.args.map((arg, i): Expression => (i === 0 ? { ...arg, type } : arg))
+  return { ...call, args, columns: [{ name: call.name, type, length: 0 }] }
+}
+
 function withDefinitions(call: SetCall, syntax: SourceCallSyntax, scope: NameScope): SetCall {
   const [first, second] = call.columns
   const isAnonymous = second === undefined && first?.type.kind === 'record' && first.type.named === undefined
@@ -134,6 +143,7 @@ function withDefinitions(call: SetCall, syntax: SourceCallSyntax, scope: NameSco
   if (first === undefined) return { ...call, columns }
   if (!isAnonymous) return call
   const type = { kind: 'record', fields: columns } as const
+  if (isAnyRecord(first.type) && POPULATING.test(call.name)) return populating(call, type)
   if (isSameType(type, first.type)) return { ...call, columns: [{ ...first, type }] }
   throw new SqlFailure(
     'CALL_TYPES',

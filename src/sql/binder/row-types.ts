@@ -5,7 +5,7 @@
 
 import type { RelationRowType, WholeRow } from '../expression-binder/scope.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import { liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import { columnType, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { rowIdentityIn } from '../schema/user-types.ts'
 import { OPAQUE_FIELD } from '../types/sql-type.ts'
@@ -16,9 +16,9 @@ import type { Environment } from './statement.ts'
 type Fields = WholeRow['fields']
 
 export function tableFields(table: TableDefinition, relation: number): Fields {
-  return liveColumns(table).map(({ id, name, type }) => ({
-    name,
-    expression: columnAt(type, columnNumber(relation, id)),
+  return liveColumns(table).map((column) => ({
+    name: column.name,
+    expression: columnAt(columnType(column), columnNumber(relation, column.id)),
   }))
 }
 

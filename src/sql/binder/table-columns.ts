@@ -3,6 +3,7 @@
 import type { SqlEnvironment } from '../environment.ts'
 import {
   type ColumnDefinition,
+  columnType,
   DELETED_COLUMN,
   type Definitions,
   liveColumns,
@@ -49,10 +50,8 @@ export function tableColumns(table: TableDefinition, isPlain: boolean): readonly
   return isPlain ? columns : [...columns, ...SYSTEM_COLUMNS]
 }
 
-export function tableColumn(
-  table: TableDefinition,
-  { id, name, type, isNullable }: ColumnDefinition,
-): VisibleColumn {
+export function tableColumn(table: TableDefinition, definition: ColumnDefinition): VisibleColumn {
+  const { id, name, isNullable } = definition
   const isUnique = table.indexes.some(
     (index) =>
       index.isUnique &&
@@ -63,7 +62,7 @@ export function tableColumn(
   )
   const origin = table.oid === undefined ? undefined : { tableOid: table.oid, column: id }
   const isKey = table.primaryKey.includes(id)
-  return { column: id, name, type, isKey, isRequired: !isNullable, isUnique, origin }
+  return { column: id, name, type: columnType(definition), isKey, isRequired: !isNullable, isUnique, origin }
 }
 
 /** Only PostgreSQL's catalogs have it. pg_dump identifies an object by this column and its OID. */

@@ -20,6 +20,7 @@ import type {
 } from '../parser/query-syntax.ts'
 import { isExpanded, needsSelectList, valuesOf } from '../parser/walk.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { rowIdentityIn } from '../schema/user-types.ts'
 import { arbiterOf } from './arbiter.ts'
 import { assignedColumns, namedColumns, refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
@@ -112,10 +113,10 @@ class WriteBinder {
     relation = this.#environment.statement.newRelation(this.#isQuery),
   ): TableRow {
     const { table, at } = this.#syntax
-    return {
-      relation,
-      names: tableNames(this.#table, relation, this.#isPlain, { table, alias, columns: [], at }),
-    }
+    const { rowTypes, context } = this.#environment.statement
+    const names = tableNames(this.#table, relation, this.#isPlain, { table, alias, columns: [], at })
+    rowTypes.set(names, { name: table.name, named: rowIdentityIn(context.inputs.environment, this.#table) })
+    return { relation, names }
   }
 
   #withJoined({ names }: TableRow): SourceNames {

@@ -9,6 +9,7 @@ import {
   foreignKeysOf,
   type IndexDefinition,
   isPrimaryKeyName,
+  ownChecks,
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
@@ -36,7 +37,7 @@ export function dropConstraint(
   ddl: TableDdlContext,
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
-  const check = matchName(table.checks, name.text, dialect)
+  const check = matchName(ownChecks(table), name.text, dialect)
   if (check !== null) return { ...table, checks: table.checks.filter((each) => each !== check) }
   const key = matchName(foreignKeysOf(table), name.text, dialect)
   if (key !== null)
@@ -74,7 +75,7 @@ export function renameConstraint(
   { name, to }: { readonly name: Name; readonly to: Name },
   ddl: TableDdlContext,
 ): TableDefinition {
-  const found = matchName<Named>([...table.checks, ...foreignKeysOf(table)], name.text, 'postgres')
+  const found = matchName<Named>([...ownChecks(table), ...foreignKeysOf(table)], name.text, 'postgres')
   if (found !== null) {
     if (isConstraintName(table, to.text, 'postgres'))
       throw new SqlFailure('CONSTRAINT_EXISTS', [to.text], to.at)
@@ -108,7 +109,7 @@ export function validateConstraint(
   change: Parameters<typeof withAlteredKey>[1],
   ddl: TableDdlContext,
 ): TableDefinition {
-  const check = matchName(table.checks, change.name.text, ddl.inputs.environment.dialect)
+  const check = matchName(ownChecks(table), change.name.text, ddl.inputs.environment.dialect)
   if (check === null) return withAlteredKey(table, change, ddl)
   if (check.state !== 'not valid') return table
   const state = ddl.hasRows ? 'checking' : 'ready'

@@ -42,6 +42,7 @@ import { isClassicColumn, withPostgresType } from './column-type.ts'
 import {
   checkOrdered,
   clashingColumn,
+  columnDefault,
   columnNamed,
   declaredType,
   embeddingNamed,
@@ -54,11 +55,12 @@ import {
 import { type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
 import { columnConstraints, isSameTable } from './create-table.ts'
 import { isRelationName } from './default-names.ts'
+import { withDomainCopies, withoutDomainCopies } from './domain-columns.ts'
 import { withAlteredKey } from './foreign-keys.ts'
 import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
-import { storedDefault, valueForExistingRows } from './stored-expression.ts'
+import { valueForExistingRows } from './stored-expression.ts'
 import { withTriggerMode } from './triggers.ts'
 
 const SOME_LOST = 'some values might not fit'
@@ -94,6 +96,7 @@ export function alteredTable(
     said.set(change, step.said)
   }
   if (ddl.hasRows && !ddl.effects.isRewritten) altered = withNotNullChecks(table, altered, ddl)
+  altered = withDomainCopies(altered, ddl.definitions, ddl.hasRows ? 'of new columns' : 'none')
   const isChanged =
     altered.name !== table.name ||
     !isSameTable(table, altered) ||
@@ -255,7 +258,9 @@ export function withoutColumn(
       column.id === id ? { ...withoutField(column, 'generated'), ...gone } : column,
     ),
     indexes: table.indexes.map((index) => (indexedColumns(index).has(id) ? droppedIndex(index) : index)),
-    checks: table.checks.filter(({ condition }) => !columnsOf(condition.expression).has(id)),
+    checks: table.checks.filter(
+      ({ condition, copyOf }) => copyOf?.column !== id && !columnsOf(condition.expression).has(id),
+    ),
   }
   const derived = rest.columns.filter(({ generated }) => generated && columnsOf(generated.expression).has(id))
   const blocking = derived.find((column) => !isCascade || primaryKeyNeeds(table, column.id))
@@ -312,9 +317,10 @@ function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): St
   return { table: { ...renamed(table, to.text, dialect), ...key }, said: `RENAME TO ${to.text}` }
 }
 
-function changeType(table: TableDefinition, change: Of<'column type'>, ddl: TableDdlContext): Step {
+function changeType(given: TableDefinition, change: Of<'column type'>, ddl: TableDdlContext): Step {
   const dialect = dialectOf(ddl)
-  refuseSystemColumn(table, change.column, 'alter', dialect)
+  refuseSystemColumn(given, change.column, 'alter', dialect)
+  const table = withBaseType(given, columnNamed(given.columns, change.column, dialect))
   const column = columnNamed(table.columns, change.column, dialect)
   const declared = declaredType(change.column, change.type, ddl.inputs)
   const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
@@ -323,6 +329,15 @@ function changeType(table: TableDefinition, change: Of<'column type'>, ddl: Tabl
   if (change.isNullable === null) return { table: retyped, said }
   const { table: altered } = changeNullable(retyped, change.column, change.isNullable, dialect)
   return { table: altered, said: `${said}${change.isNullable ? ' NULL' : ' NOT NULL'}` }
+}
+
+function withBaseType(table: TableDefinition, { id, domain }: ColumnDefinition): TableDefinition {
+  if (domain === undefined) return table
+  const plain = withoutDomainCopies(table, id)
+  return {
+    ...plain,
+    columns: plain.columns.map((each) => (each.id === id ? withoutField(each, 'domain') : each)),
+  }
 }
 
 function withClassicType(
@@ -430,9 +445,15 @@ function changeDefault(
   refuseSystemColumn(table, name, 'alter', dialectOf(ddl))
   const column = columnNamed(table.columns, name, dialectOf(ddl))
   if (column.identity !== undefined || column.generated !== undefined) refuseGenerated(table, column, name.at)
-  const stored = value === null ? null : storedDefault({ expression: value, text }, column.type, ddl)
+  const stored = value === null ? null : columnDefault({ expression: value, text }, column, ddl)
   const said = `ALTER COLUMN ${column.name} ${value === null ? 'DROP' : 'SET'} DEFAULT`
-  return { table: withColumn(table, column.id, { default: stored }), said }
+  return {
+    table: withColumn(table, column.id, {
+      default: stored,
+      ...(column.domain && { hasDomainDefault: false }),
+    }),
+    said,
+  }
 }
 
 function refuseGenerated(table: TableDefinition, { name, identity }: ColumnDefinition, at: number): never {

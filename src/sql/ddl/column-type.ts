@@ -106,7 +106,7 @@ export function withPostgresType(
     ...(column.generated && { generated: converted(column.generated) }),
     ...(!keepsValues && { earlier: [], initial: null }),
   })
-  alterIdentitySequence({ ...column, type }, {}, ddl)
+  alterIdentitySequence({ ...column, ...declared }, {}, ddl)
   if (!isSameForm) return rebound(table, after, id, ddl)
   const retyped = (part: Expression): Expression | null =>
     part.kind === 'column' && part.column === id && isSameType(part.type, from) ? { ...part, type } : null

@@ -9,11 +9,22 @@ import { matchName, type Named, namedIn, namesClash } from '../names/name-match.
 import { plainCall } from '../parser/calls.ts'
 import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
-import type { ColumnSyntax } from '../parser/syntax.ts'
+import type { ColumnSyntax, WrittenExpression } from '../parser/syntax.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import type { StoredExpression } from '../schema/definition-parts.ts'
+import { domainChain } from '../schema/user-types.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
-import { elementOf, isComposite, isJsonPath, type SqlType, type TypeKind } from '../types/sql-type.ts'
+import {
+  elementOf,
+  hasDomain,
+  isComposite,
+  isJsonPath,
+  type SqlType,
+  type TypeKind,
+  withoutDomain,
+} from '../types/sql-type.ts'
+import { checkStorable, withDomainDefault } from './domain-columns.ts'
 import { checkColumnName } from './names.ts'
 import { type DdlContext, storedDefault } from './stored-expression.ts'
 
@@ -60,28 +71,48 @@ export function newColumn(
   const serial = isClassic ? undefined : SERIAL_TYPES.get(syntax.type.name)
   if (serial !== undefined && syntax.type.isArray)
     throw new SqlFailure('NOT_SUPPORTED', ['an array of serial', ''], at)
-  const declared =
+  const declared: ColumnDeclaration =
     serial === undefined ? declaredType(name, syntax.type, ddl.inputs) : { type: serial, maxLength: 0 }
   // In `classic`, generated numbers have 64 bits. In `postgres`, withGeneration() adds their default.
   const isSnowflake = isClassic && syntax.isGenerated
   const type: SqlType =
     isSnowflake && TOO_SMALL.includes(declared.type.kind) ? { kind: 'bigint' } : declared.type
   const value = isSnowflake ? plainCall('snowflake_id', [], at) : syntax.default
-  return {
+  const column: ColumnDefinition = {
     id: Math.max(0, ...others.map(({ id }) => id)) + 1,
     name: name.text,
     ...namedIn(dialect),
+    ...declared,
     type,
-    maxLength: declared.maxLength,
     earlier: [],
     isNullable: syntax.isNullable ?? true,
     isAlwaysGenerated: syntax.isAlwaysGenerated,
     default:
-      value === null ? null : storedDefault({ expression: value, text: syntax.defaultText }, type, ddl),
+      value === null
+        ? null
+        : columnDefault({ expression: value, text: syntax.defaultText }, { ...declared, type }, ddl),
     addedIn: version,
     initial: null,
     droppedIn: 0,
   }
+  return syntax.isGenerated || syntax.computed !== null
+    ? column
+    : withDomainDefault(column, ddl.inputs.definitions)
+}
+
+export type ColumnDeclaration = Pick<ColumnDefinition, 'type' | 'maxLength' | 'domain'>
+
+/** DEFAULT NULL is stored only where it overrides the default of a domain. */
+export function columnDefault(
+  written: WrittenExpression,
+  { type, domain }: ColumnDeclaration,
+  ddl: DdlContext,
+): StoredExpression | null {
+  const stored = storedDefault(written, type, ddl)
+  return (
+    stored ??
+    (domain === undefined ? null : { expression: { kind: 'value', type, index: 0 }, values: [null] })
+  )
 }
 
 /** Ignores dropped columns. */
@@ -149,11 +180,7 @@ export function embeddingNamed({ columns }: TableDefinition, name: Name, user: s
 }
 
 /** In `postgres`, a length limit is part of the type. */
-export function declaredType(
-  name: Name,
-  syntax: ColumnSyntax['type'],
-  scope: TypeScope,
-): Pick<ColumnDefinition, 'type' | 'maxLength'> {
+export function declaredType(name: Name, syntax: ColumnSyntax['type'], scope: TypeScope): ColumnDeclaration {
   const type = namedType(syntax, scope)
   const refuse = (why: string): never => {
     throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, type.kind.toUpperCase(), why], syntax.at)
@@ -165,6 +192,16 @@ export function declaredType(
       [`a column of the composite type ${postgresTypeText(type)}`, 'use jsonb, or a column for each field'],
       syntax.at,
     )
+  if (hasDomain(withoutDomain(type)))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['a column whose type is an array of a domain', 'use an array of the base type'],
+      syntax.at,
+    )
+  if (type.domain !== undefined && scope.definitions !== null) {
+    checkStorable(domainChain(scope.definitions, type.domain.oid), syntax.at)
+    return { type: withoutDomain(type), maxLength: 0, domain: type.domain }
+  }
   if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }
   if (type.kind === 'interval') refuse('store durations in a BIGINT column')
   return { type, maxLength: textLength(syntax) }

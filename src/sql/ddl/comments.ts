@@ -13,6 +13,7 @@ import {
   liveColumns,
   type NamespaceDefinition,
   type NamespaceMember,
+  ownChecks,
   primaryKeyName,
   type TableDefinition,
 } from '../schema/definition.ts'
@@ -27,8 +28,10 @@ import {
   type NameResolution,
 } from '../schema/resolver.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
+import { withChangedCheck } from './domains.ts'
 import { findRoutine } from './routine-names.ts'
 import { triggerNamed, withTrigger } from './triggers.ts'
+import { domainNamed } from './type-names.ts'
 
 export type Commented = NamespaceDefinition | TableDefinition | SchemaObject
 
@@ -66,6 +69,12 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
     }
     case 'constraint':
       return withConstraintComment(resolution, relationNamed(resolution, target.name), target.part, text)
+    case 'domain':
+      return noted(domainNamed(resolution, target.name), 'comment', text)
+    case 'domain constraint':
+      return withChangedCheck(domainNamed(resolution, target.name), target.part, (check) => [
+        noted(check, 'comment', text),
+      ])
     case 'type': {
       const type = lookUp(resolution, target.name, isUserType)
       if (type === null) throw new SqlFailure('TYPE_NOT_FOUND', [target.name.name], target.name.at)
@@ -137,7 +146,7 @@ function withConstraintComment(
   if (isTable(table)) {
     if (table.primaryKey.length > 0 && primaryKeyName(table) === name.text)
       return noted(table, 'primaryKeyComment', text)
-    const check = matchName(table.checks, name.text, environment.dialect)
+    const check = matchName(ownChecks(table), name.text, environment.dialect)
     if (check !== null) return { ...table, checks: notedIn(table.checks, check, 'comment', text) }
     const key = matchName(foreignKeysOf(table), name.text, environment.dialect)
     if (key !== null) return { ...table, foreignKeys: notedIn(foreignKeysOf(table), key, 'comment', text) }

@@ -8,12 +8,13 @@ import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { namedIn } from '../names/name-match.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
-import type {
-  CheckDefinition,
-  Definitions,
-  IndexDefinition,
-  IndexKeyDefinition,
-  TableDefinition,
+import {
+  type CheckDefinition,
+  type Definitions,
+  type IndexDefinition,
+  type IndexKeyDefinition,
+  ownChecks,
+  type TableDefinition,
 } from '../schema/definition.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -70,7 +71,7 @@ export function withConstraint(
     case 'check':
       if (name !== '') checkName({ text: name, at }, dialect)
       if (isConstraintName(table, name, dialect)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
-      if (table.checks.length >= limits.sqlChecks) {
+      if (ownChecks(table).length >= limits.sqlChecks) {
         throw new SqlFailure(
           'SCHEMA_LIMIT',
           ['CHECK constraints on a table', `${limits.sqlChecks}`, 'sqlChecks'],

@@ -14,6 +14,7 @@ import { withKeyIndexes } from '../schema/key-indexes.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { newColumn } from './columns.ts'
 import { type TableDdlContext, withConstraint, withPrimaryKey } from './constraints.ts'
+import { withDomainCopies } from './domain-columns.ts'
 import { withGeneration } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
@@ -77,7 +78,7 @@ export function newTable(
   }
   // A foreign key may reference any unique constraint of its own table.
   for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
-  return withKeyIndexes(definition, null, false)
+  return withKeyIndexes(withDomainCopies(definition, ddl.definitions, 'none'), null, false)
 }
 
 function isForeignKey({ kind }: ConstraintSyntax): boolean {

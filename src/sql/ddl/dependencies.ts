@@ -7,6 +7,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import {
   type ColumnDefinition,
+  columnType,
   type Definitions,
   isTable,
   liveColumns,
@@ -28,6 +29,7 @@ import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../sc
 import {
   type CompositeDefinition,
   type Dependency,
+  type DomainDefinition,
   isUserType,
   type SchemaObject,
   type TopicDefinition,
@@ -163,10 +165,19 @@ class Cascade {
     const current = replacement === undefined ? object : replacement.after
     if (current === null || !uses(current, gone)) return
     if (current.kind === 'topic') return this.#dropSources(current, gone)
+    if (current.kind === 'domain' && !uses({ ...current, checks: [] }, gone))
+      return this.#dropChecks(current, gone)
     if (current.kind === 'composite') return this.#dropAttributes(current, gone)
     if (current.kind !== 'sequence') this.#blame(describe(this.#definitions, { oid, column: 0 }), gone)
     this.#objects.set(oid, { oid, after: null })
     this.dropped.push({ oid, column: 0 })
+  }
+
+  #dropChecks(domain: DomainDefinition, gone: Dependency): void {
+    const lost = domain.checks.filter((check) => oidsIn(check.condition).includes(gone.oid))
+    for (const { name } of lost) this.#blame(`constraint ${name}`, gone)
+    const checks = domain.checks.filter((check) => !lost.includes(check))
+    this.#objects.set(domain.oid, { oid: domain.oid, after: { ...domain, checks } })
   }
 
   #dropAttributes(type: CompositeDefinition, gone: Dependency): void {
@@ -203,7 +214,10 @@ class Cascade {
       return result
     }
     const lost = liveColumns(current).filter(
-      (column) => typeDependency(column.type) === gone.oid || needs(column.generated),
+      (column) =>
+        typeDependency(column.type) === gone.oid ||
+        column.domain?.oid === gone.oid ||
+        needs(column.generated),
     )
     for (const { id, name } of lost)
       blame(`column ${name}`, this.dropped.push({ oid: table.oid ?? 0, column: id }))
@@ -262,7 +276,8 @@ function keepsNames(before: SchemaObject, after: SchemaObject): boolean {
 export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): boolean {
   return (
     after !== before &&
-    (after.maxLength !== before.maxLength || declaredType(after.type) !== declaredType(before.type))
+    (after.maxLength !== before.maxLength ||
+      declaredType(columnType(after)) !== declaredType(columnType(before)))
   )
 }
 

@@ -5,7 +5,7 @@ import type { Expression } from '../expression/expression.ts'
 import { NAME_BYTES } from '../names/name-match.ts'
 import type { EnumChange } from '../parser/object-syntax.ts'
 import type { StoredExpression, TableDefinition } from '../schema/definition.ts'
-import type { EnumDefinition, TopicDefinition } from '../schema/objects.ts'
+import type { DomainDefinition, EnumDefinition, TopicDefinition } from '../schema/objects.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
 
 type Labels = EnumDefinition['labels']
@@ -78,6 +78,14 @@ function storedWithEnum(stored: StoredExpression, changed: EnumType): StoredExpr
     return part.kind === 'call' ? { ...part, type, args: part.args.map(inExpression) } : { ...part, type }
   }
   return { ...stored, expression: inExpression(stored.expression) }
+}
+
+export function domainWithEnum(domain: DomainDefinition, changed: EnumType): DomainDefinition {
+  const checks = domain.checks.map((check) => ({
+    ...check,
+    condition: storedWithEnum(check.condition, changed),
+  }))
+  return { ...domain, default: domain.default && storedWithEnum(domain.default, changed), checks }
 }
 
 export function topicWithEnum(topic: TopicDefinition, changed: EnumType): TopicDefinition {

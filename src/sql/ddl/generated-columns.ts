@@ -71,7 +71,9 @@ function withSequence(
   })
 }
 
-function optionsFor({ type }: ColumnDefinition, options: SequenceOptions): TypedSequenceOptions {
+function optionsFor({ type, domain }: ColumnDefinition, options: SequenceOptions): TypedSequenceOptions {
+  if (domain !== undefined)
+    throw new SqlFailure('INVALID_ARGUMENT', ['identity column type must be smallint, integer, or bigint'])
   if (options.type === undefined && options.owner === undefined) return { ...options, type }
   throw new SqlFailure('CONFLICTING_CLAUSES', ['conflicting or redundant options'])
 }

@@ -6,14 +6,14 @@ import { namedType } from '../expression-binder/named-type.ts'
 import { matchName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
 import type { RoutineName, SignatureTypeSyntax } from '../parser/routine-syntax.ts'
-import { type Definitions, isTable, liveColumns } from '../schema/definition.ts'
+import { columnType, type Definitions, isTable, liveColumns } from '../schema/definition.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { RoutineDefinition, ViewColumn } from '../schema/objects.ts'
 import { type NameResolution, searchedFor } from '../schema/resolver.ts'
 import { PSEUDO_TYPES, pseudoTypeOf } from '../schema/routine-signature.ts'
 import { inputKey, isInput, visibleRoutines } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
-import { oidOfType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
 
 const MISSING_PSEUDO_TYPES =
   /^(any|any(compatible)?(multi)?range|cstring|internal|event_trigger|\w+_handler)$/
@@ -29,13 +29,13 @@ export function signatureTypeOid(resolution: NameResolution, syntax: SignatureTy
         : []
     const column = matchName<ViewColumn>(columns, syntax.column.text, 'postgres')
     if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [syntax.column.text], syntax.column.at)
-    return oidOfType(column.type)
+    return declaredOid(columnType(column))
   }
   const { name, namespace = PG_CATALOG, isArray, at } = syntax
   if (namespace === PG_CATALOG && !isArray && Object.hasOwn(PSEUDO_TYPES, name))
     return PSEUDO_TYPES[name as keyof typeof PSEUDO_TYPES]
   try {
-    return oidOfType(namedType(syntax, resolution))
+    return declaredOid(namedType(syntax, resolution))
   } catch (error) {
     const isMissing = error instanceof SqlFailure && MISSING_PSEUDO_TYPES.test(name)
     throw isMissing ? new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, ''], at) : error

@@ -28,6 +28,7 @@ import {
 } from '../schema/definition.ts'
 import type { GatewayExpression } from '../schema/definition-parts.ts'
 import { vectorExtension } from '../schema/extensions.ts'
+import { isUserType } from '../schema/objects.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
 import { withStandardSigns } from '../types/postgres/interval-input.ts'
 import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
@@ -113,11 +114,14 @@ function namesIn(
       ids.set(syntax.name, column)
       if (column !== undefined) found.push({ at: syntax.at, column })
     } else if (syntax.kind === 'cast') {
-      const type = elementOf(namedType(syntax.type, inputs))
+      const named = namedType(syntax.type, inputs)
+      const type = named.domain === undefined ? elementOf(named) : named
       const owner =
         type.kind === 'vector' && definitions ? vectorExtension(definitions, environment.database) : null
-      const oid = type.kind === 'enum' ? type.oid : owner?.oid
-      if (oid !== undefined) found.push({ at: syntax.type.at, oid })
+      const oid = type.domain?.oid ?? (type.kind === 'enum' ? type.oid : owner?.oid)
+      // The name of an array type, such as _mood, refers to the next OID.
+      const offset = type !== named && !syntax.type.isArray && owner === null ? 1 : 0
+      if (oid !== undefined) found.push({ at: syntax.type.at, oid: oid + offset })
     } else if (syntax.kind === 'call' && syntax.name === 'nextval' && definitions !== null) {
       let [name] = syntax.args
       while (name?.kind === 'cast') name = name.operand
@@ -178,6 +182,7 @@ export function withCurrentNames(
     if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
     const object = definitions.objectByOid(oid ?? 0) ?? definitions.tableByOid(oid ?? 0)
     if (object === null) return undefined
+    if (isUserType(object) && object.oid !== oid) return `${printer.qualified(object)}[]`
     return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
   })
 }

@@ -8,6 +8,7 @@ import { sequenceConstant } from '../expression-binder/bind-sequence-call.ts'
 import { castTo, coerce, resolveUnknown } from '../expression-binder/coerce.ts'
 import {
   evaluateHoisted,
+  hasCall,
   hoist,
   isFrozen,
   rewriteExpression,
@@ -44,6 +45,8 @@ import { sourceOf } from './source-text.ts'
 export interface DdlContext {
   readonly inputs: StatementInputs
   readonly context: StatementContext
+  /** F10: the check of a domain reaches replicas only if a column has that domain. */
+  readonly isDomainCheck?: boolean
 }
 
 /** Returns null for DEFAULT NULL, which is the same as no default. */
@@ -191,7 +194,7 @@ function keep(
   expression: Expression,
   written: WrittenExpression,
   table: TableDefinition | null,
-  { inputs, context }: DdlContext,
+  { inputs, context, isDomainCheck }: DdlContext,
   what: string,
 ): StoredExpression {
   // The stored form would keep the fields that the type has today.
@@ -206,7 +209,14 @@ function keep(
     hoist(inIntervalStyle(withTransactionTime(expression), 'postgres'), taken),
     'UTC',
   )
-  if (!isFrozen(kept)) {
+  // Domains that test each other could recurse without end.
+  if (hasCall(kept, (call) => call.function === FUNCTION.domainCheck))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`a cast to a domain in ${what}`, 'cast to its base type'],
+      written.expression.at,
+    )
+  if (!isDomainCheck && !isFrozen(kept)) {
     const hint = 'its result may differ between nodes; supply the value in the statement instead'
     throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], written.expression.at)
   }

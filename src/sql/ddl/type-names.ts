@@ -6,7 +6,7 @@ import type { QualifiedName } from '../names/object-name.ts'
 import type { TypeNameChange } from '../parser/object-syntax.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import { type Definitions, isTable } from '../schema/definition.ts'
-import { isUserType, type UserTypeDefinition } from '../schema/objects.ts'
+import { type DomainDefinition, isUserType, type UserTypeDefinition } from '../schema/objects.ts'
 import { creationNamespace, type NameResolution } from '../schema/resolver.ts'
 
 /** Throws SqlFailure unless the name is that of an enum, a composite type or a domain. */
@@ -26,6 +26,12 @@ export function userTypeNamed(
     [name.name, 'a type of its own', `It belongs to ${owner}.`],
     name.at,
   )
+}
+
+export function domainNamed(resolution: NameResolution, name: QualifiedName): DomainDefinition {
+  const found = userTypeNamed(resolution, name)
+  if (found.kind === 'domain') return found
+  throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a domain', ''], name.at)
 }
 
 export function checkTypeNameFree(definitions: Definitions, namespace: string, { text, at }: Name): void {

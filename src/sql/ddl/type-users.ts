@@ -6,13 +6,25 @@
 import { bindStoredView } from '../binder/stored-view.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
-import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
-import { usersOf } from '../schema/object-users.ts'
-import { isUserType, type SchemaObject, type ViewColumn, type ViewDefinition } from '../schema/objects.ts'
+import {
+  columnType,
+  type Definitions,
+  isTable,
+  liveColumns,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { allUsersOf } from '../schema/object-users.ts'
+import {
+  type DomainDefinition,
+  isUserType,
+  type SchemaObject,
+  type ViewColumn,
+  type ViewDefinition,
+} from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
-import { isSameType } from '../types/compatibility.ts'
+import { isIdenticalType, isSameType } from '../types/compatibility.ts'
 import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
 import { withChange } from './schema-draft.ts'
 
@@ -31,8 +43,7 @@ export function checkTypeUsers(
   }
   for (const { id, after } of tables) note(definitions.tableById(id), after)
   for (const { oid, after } of change.objects ?? []) note(definitions.objectByOid(oid), after)
-  for (const oid of reached) for (const user of usersOf(definitions, oid)) reached.add(user.oid)
-  const users = [...reached].flatMap((oid) => definitions.objectByOid(oid) ?? [])
+  const users = allUsersOf(definitions, reached)
   const isAffected = (user: SchemaObject): boolean =>
     isUserType(user) || (user.kind === 'view' && mayHaveComposites(definitions, user))
   const changed = users.some(isAffected) ? withChange(definitions, { ...change, tables }) : null
@@ -48,6 +59,7 @@ export function checkTypeUsers(
   for (const before of users.filter(isAffected)) {
     const after = changed.objectByOid(before.oid)
     if (after !== null && isTypeOwner(after)) definedType(after, changed)
+    if (after?.kind === 'domain') checkDomainFields(after, definitions, changed)
     if (before.kind !== 'view' || after?.kind !== 'view' || before.text !== after.text) continue
     const columns = columnsIn(definitions, before)
     if (columns === null || columns === columnsIn(changed, after)) continue
@@ -57,6 +69,14 @@ export function checkTypeUsers(
       hint,
     ])
   }
+}
+
+/** The expressions of a domain have the fields that its base type had when they were bound. */
+function checkDomainFields(domain: DomainDefinition, before: Definitions, after: Definitions): void {
+  if (domain.checks.length === 0 && domain.default === undefined) return
+  if (isIdenticalType(currentType(domain.base, before), currentType(domain.base, after))) return
+  const hint = `drop the checks and the default of the domain ${domain.name} first`
+  throw new SqlFailure('NOT_SUPPORTED', ['changing the fields of the base type of a domain', hint])
 }
 
 type Definition = TableDefinition | SchemaObject
@@ -69,7 +89,9 @@ function mayHaveComposites(definitions: Definitions, { hasComposites, dependsOn 
 /** A text that changes with the name or the fields of the definition's type. */
 function shapeText(definition: Definition): string {
   if (!('columns' in definition)) return ''
-  const columns = isTable(definition) ? liveColumns(definition) : definition.columns
+  const columns = isTable(definition)
+    ? liveColumns(definition).map((column) => ({ name: column.name, type: columnType(column) }))
+    : definition.columns
   return `${definition.namespace}\0${definition.name}\0${columnsText(columns)}`
 }
 

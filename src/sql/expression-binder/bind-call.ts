@@ -16,7 +16,7 @@ import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/quer
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { TEXT } from '../types/sql-type.ts'
+import { TEXT, withoutDomain } from '../types/sql-type.ts'
 import { fieldAt } from './bind-containers.ts'
 import {
   bindRoutineCall,
@@ -144,7 +144,8 @@ export function bindBuiltInCall(
       args: operands,
       at,
     }
-    return coerce(call, nullIfType(must(bound[0], 'argument').type, type), 'explicit', at, inputs)
+    const result = withoutDomain(nullIfType(must(bound[0], 'argument').type, type))
+    return coerce(call, result, 'explicit', at, inputs)
   }
   // As a cast, date('today') is fixed when a definition is created.
   const isDateLiteral = name === 'date' && args[0]?.kind === 'literal'

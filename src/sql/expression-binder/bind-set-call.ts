@@ -11,6 +11,7 @@ import type { TypeSyntax } from '../types/type-syntax.ts'
 import { castArguments, dialectOf, refuseCall, resultOf, unifyColumn } from './call.ts'
 import { bindAsJson, withOneJsonType } from './classic-json.ts'
 import { coerce } from './coerce.ts'
+import { withDomainChecks } from './domain-check.ts'
 import { assume, type StatementInputs } from './inputs.ts'
 import { namedType } from './named-type.ts'
 import { resolve } from './overloads.ts'
@@ -61,7 +62,7 @@ export function bindSetCall(
   }))
   return {
     name,
-    callee,
+    callee: name.includes('_record') ? withDomainChecks(callee) : callee,
     args: cast,
     columns,
     rows: estimatedRows(name, bound, inputs),

@@ -13,7 +13,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { readInterval } from '../types/interval.ts'
 import { readPostgresInterval } from '../types/postgres/interval-input.ts'
-import { type ArrayType, BOOLEAN, type SqlType, TEXT } from '../types/sql-type.ts'
+import { BOOLEAN, hasPart, identityOf, type SqlType, TEXT } from '../types/sql-type.ts'
 import { bindAny } from './bind-any.ts'
 import { bindAsAttribute, bindCall } from './bind-call.ts'
 import {
@@ -380,11 +380,16 @@ class ExpressionBinder implements Binder {
 
   #cast({ operand, type, isTry, at }: Of<'cast'>): Expression {
     const { inputs } = this.scope
-    if (operand.kind === 'array' && type.isArray && this.#isPostgres)
-      return bindArray(this, operand, (namedType(type, inputs) as ArrayType).element)
     if (type.name === 'text' && !type.isArray) this.#castToText = operand
+    const array = operand.kind === 'array' && this.#isPostgres ? namedType(type, inputs) : null
+    if (operand.kind === 'array' && array?.kind === 'array' && array.variant === undefined) {
+      const items = bindArray(this, operand, array.element)
+      return array.domain === undefined ? items : coerce(items, array, 'explicit', at, inputs)
+    }
     const value = /^jsonb?$/.test(type.name) ? bindAsJson(this, operand) : this.bind(operand)
     const target = namedType(type, inputs)
+    if (isTry && hasPart(target, (part) => identityOf(part) !== undefined))
+      throw new SqlFailure('NOT_SUPPORTED', ['TRY_CAST to a domain or composite type', ''], at)
     const cast = coerce(value, target, 'explicit', at, inputs)
     const length = inputs.environment.dialect === 'classic' ? textLength(type) : 0
     // A cast truncates a string that is too long, unlike an assignment to a column.

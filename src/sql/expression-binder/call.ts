@@ -27,7 +27,7 @@ import { readDecimal } from '../types/decimal.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { typeText } from '../types/print.ts'
-import { isJsonPath, type SqlType, TEXT, type TypeKind } from '../types/sql-type.ts'
+import { isJsonPath, type SqlType, TEXT, type TypeKind, withoutDomain } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
 import {
@@ -187,13 +187,17 @@ export function callOf(
   )
 }
 
+const PASSED_ON: readonly ParameterType[] = ['same', 'record', 'anyelement', 'anynonarray', 'anycompatible']
+
 export function resultOf(
   signature: FunctionSignature,
   args: readonly Expression[],
   inputs: StatementInputs,
 ): SqlType {
+  // A computed value need not satisfy the domain of its operand.
+  const isPassedOn = (at: number): boolean => PASSED_ON.includes(parameterAt(signature, at))
   return signature.result(
-    args.map(({ type }) => type),
+    args.map(({ type }, at) => (type.domain === undefined || isPassedOn(at) ? type : withoutDomain(type))),
     (argument) => constantOf(args[argument], inputs),
   )
 }

@@ -85,6 +85,9 @@ export function coerce(
 ): Expression {
   const from = expression.type
   if (from === type) return expression
+  // `classic` knows only the base types of domains.
+  if (type.domain !== undefined && inputs?.environment.dialect !== 'postgres')
+    return coerce(expression, withoutDomain(type), how, at, inputs)
   if (type.kind === 'record' || type.kind === 'array' || type.domain !== undefined) {
     if (isIdenticalType(from, type)) return expression
     if (isComposite(elementOf(type)) || (type.domain ?? elementOf(type).domain) !== undefined)

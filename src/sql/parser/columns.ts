@@ -16,9 +16,8 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
 const SERIALS = new Set(['serial', 'serial2', 'serial4', 'serial8', 'smallserial', 'bigserial'])
 
-export function parseColumn(reader: TokenReader): ColumnSyntax {
-  const { at } = reader
-  const name = reader.newName('a column name')
+export function parseColumn(reader: TokenReader, name = reader.newName('a column name')): ColumnSyntax {
+  const { at } = name
   const type = parseType(reader)
   // P26: a compression method has no effect.
   if (reader.dialect === 'postgres' && reader.take('compression'))

@@ -152,6 +152,7 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'index':
     case 'sequence':
     case 'type':
+    case 'domain':
       return { kind, name: reader.qualified('a name') }
     case 'schema':
     case 'database':
@@ -170,8 +171,10 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'constraint': {
       const part = reader.name('a constraint name')
       reader.expect('on')
-      if (reader.is('domain') && reader.peek() !== 'is' && reader.peek() !== '.')
-        reader.unsupported('a domain')
+      if (reader.is('domain') && reader.peek() !== 'is' && reader.peek() !== '.') {
+        reader.advance()
+        return { kind: 'domain constraint', name: reader.qualified(), part }
+      }
       return { kind, name: reader.qualified(), part }
     }
     default:

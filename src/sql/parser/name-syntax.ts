@@ -7,8 +7,15 @@ import type { RoutineName } from './routine-syntax.ts'
 /** The object of COMMENT ON or OWNER TO. For a column, constraint or trigger, `name` is that of its table. */
 export type ObjectName =
   | RoutineName
-  | { readonly kind: 'table' | 'view' | 'index' | 'sequence' | 'type'; readonly name: QualifiedName }
-  | { readonly kind: 'column' | 'constraint' | 'trigger'; readonly name: QualifiedName; readonly part: Name }
+  | {
+      readonly kind: 'table' | 'view' | 'index' | 'sequence' | 'type' | 'domain'
+      readonly name: QualifiedName
+    }
+  | {
+      readonly kind: 'column' | 'constraint' | 'domain constraint' | 'trigger'
+      readonly name: QualifiedName
+      readonly part: Name
+    }
   | { readonly kind: 'schema' | 'database' | 'extension'; readonly name: Name }
 
 export interface CreateViewSyntax extends Positioned {

@@ -81,4 +81,5 @@ export type ObjectStatementSyntax =
       ))
   | (Named & { readonly kind: 'alter type'; readonly change: UserTypeChange })
   | (Dropping & { readonly kind: 'drop type' })
+  | (Dropping & { readonly kind: 'drop domain' })
   | (Named & { readonly kind: 'alter index'; readonly ifExists: boolean; readonly to: Name })

@@ -1,4 +1,4 @@
-/** Grammar of the statements about sequences and index names, and of DROP TYPE. */
+/** Grammar of the statements about sequences and index names, and of DROP TYPE and DROP DOMAIN. */
 
 import type { SequenceChange } from './object-syntax.ts'
 import { parseValue } from './options.ts'
@@ -34,7 +34,7 @@ export function parseObjectStatement(reader: TokenReader): StatementSyntax | nul
     if (!reader.takeAll('rename to')) reader.unsupported(`ALTER INDEX … ${reader.word.toUpperCase()}`)
     return { kind: 'alter index', name, ifExists, to: reader.name(), at }
   }
-  for (const kind of ['drop sequence', 'drop type'] as const) {
+  for (const kind of ['drop sequence', 'drop type', 'drop domain'] as const) {
     if (!reader.takeAll(kind)) continue
     const ifExists = reader.takeAll('if exists')
     return { kind, ifExists, names: parseTables(reader), isCascade: parseCascade(reader), at }

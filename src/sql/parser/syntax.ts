@@ -10,7 +10,7 @@ import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
 import type { ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
-import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
+import type { ObjectStatementSyntax, SequenceOptions, TypeNameChange } from './object-syntax.ts'
 import type {
   ExpressionSyntax,
   Literal,
@@ -224,6 +224,22 @@ export interface UserChange extends Positioned {
   readonly value: string
 }
 
+/** A domain is declared like a column. */
+export interface CreateDomainSyntax extends Positioned {
+  readonly kind: 'create domain'
+  readonly name: QualifiedName
+  readonly declaration: ColumnSyntax
+}
+
+export type DomainChange =
+  | TypeNameChange
+  | { readonly kind: 'default'; readonly value: WrittenExpression | null }
+  | { readonly kind: 'nullable'; readonly isNullable: boolean }
+  | { readonly kind: 'add constraint'; readonly constraint: ConstraintSyntax }
+  | { readonly kind: 'drop constraint'; readonly name: Name; readonly ifExists: boolean }
+  | { readonly kind: 'validate constraint'; readonly name: Name }
+  | { readonly kind: 'rename constraint'; readonly name: Name; readonly to: Name }
+
 export type StatementSyntax = Positioned &
   (
     | { readonly kind: 'select'; readonly query: QuerySyntax }
@@ -244,6 +260,12 @@ export type StatementSyntax = Positioned &
     | SetConstraintsSyntax
     | CreateTableSyntax
     | ObjectStatementSyntax
+    | CreateDomainSyntax
+    | (Positioned & {
+        readonly kind: 'alter domain'
+        readonly name: QualifiedName
+        readonly change: DomainChange
+      })
     | NameStatementSyntax
     | RoutineStatementSyntax
     | TopicStatementSyntax

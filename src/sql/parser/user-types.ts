@@ -1,5 +1,7 @@
 /** Grammar of the statements that create and alter user-defined types. */
 
+import { parseColumn, parseConstraint } from './columns.ts'
+import { parseWritten } from './indexes.ts'
 import type {
   AttributeChange,
   AttributeSyntax,
@@ -9,7 +11,7 @@ import type {
 } from './object-syntax.ts'
 import type { Name } from './query-syntax.ts'
 import { takeOwner } from './schema-objects.ts'
-import type { StatementSyntax } from './syntax.ts'
+import type { DomainChange, StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation, parseType } from './types.ts'
@@ -20,6 +22,14 @@ export function parseTypeStatement(reader: TokenReader): StatementSyntax | null 
   if (reader.dialect !== 'postgres') return null
   if (reader.takeAll('alter type'))
     return { kind: 'alter type', name: reader.qualified('a type name'), change: parseTypeChange(reader), at }
+  if (reader.takeAll('create domain')) return parseDomain(reader, at)
+  if (reader.takeAll('alter domain'))
+    return {
+      kind: 'alter domain',
+      name: reader.qualified('a domain name'),
+      change: parseDomainChange(reader),
+      at,
+    }
   if (!reader.takeAll('create type')) return null
   const head = { kind: 'create type', name: reader.qualified('a type name'), at } as const
   if (reader.takeAll('as enum'))
@@ -91,4 +101,37 @@ function parseEnumChange(reader: TokenReader): EnumChange {
   const isBefore = reader.take('before')
   const neighbor = isBefore || reader.take('after') ? { label: reader.quoted('a label'), isBefore } : null
   return { kind: 'add value', label, ifNotExists, neighbor }
+}
+
+function parseDomain(reader: TokenReader, at: number): StatementSyntax {
+  const name = reader.qualified('a domain name')
+  reader.take('as')
+  const declaration = parseColumn(reader, { text: name.name, at: name.at })
+  if (
+    declaration.isPrimaryKey ||
+    declaration.isUnique ||
+    declaration.isGenerated ||
+    declaration.computed !== null
+  )
+    reader.fail('a domain can have only DEFAULT, NOT NULL and CHECK')
+  return { kind: 'create domain', name, declaration, at }
+}
+
+function parseDomainChange(reader: TokenReader): DomainChange {
+  if (reader.takeAll('set default')) return { kind: 'default', value: parseWritten(reader) }
+  if (reader.takeAll('drop default')) return { kind: 'default', value: null }
+  if (reader.takeAll('set not null')) return { kind: 'nullable', isNullable: false }
+  if (reader.takeAll('drop not null')) return { kind: 'nullable', isNullable: true }
+  if (reader.take('add')) return { kind: 'add constraint', constraint: parseConstraint(reader) }
+  if (reader.takeAll('validate constraint')) return { kind: 'validate constraint', name: reader.name() }
+  if (reader.takeAll('drop constraint')) {
+    const [ifExists, name] = [reader.takeAll('if exists'), reader.name()]
+    parseCascade(reader)
+    return { kind: 'drop constraint', name, ifExists }
+  }
+  if (!reader.takeAll('rename constraint'))
+    return parseNameChange(reader) ?? reader.fail('an action is expected')
+  const name = reader.name()
+  reader.expect('to')
+  return { kind: 'rename constraint', name, to: reader.name() }
 }

@@ -9,19 +9,23 @@ import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environme
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
 import {
+  columnType,
   type Definitions,
   type ForeignKeyDefinition,
   foreignKeysOf,
   liveColumns,
   type NamespaceDefinition,
+  ownChecks,
   type TableDefinition,
 } from '../schema/definition.ts'
 import { definingOid } from '../schema/extensions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
-import { isIdentitySequence } from '../schema/object-users.ts'
+import { dependenciesOf, isIdentitySequence } from '../schema/object-users.ts'
 import type {
+  CompositeDefinition,
   DatabaseDefinition,
+  DomainDefinition,
   EnumDefinition,
   ExtensionDefinition,
   SchemaObject,
@@ -29,11 +33,13 @@ import type {
   ViewDefinition,
 } from '../schema/objects.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
+import { hasPart, isComposite } from '../types/sql-type.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
+import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
 
 export interface ObjectDdl {
   readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key' | 'check'
@@ -107,23 +113,33 @@ export class SchemaDdl {
     for (const extension of this.#all('extension')) yield this.#extension(extension)
     for (const type of this.#all('enum')) yield this.#enum(type)
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
+    const domains = this.#all('domain')
+    const hasFields = ({ base }: DomainDefinition): boolean => hasPart(base, isComposite)
+    for (const domain of inDependencyOrder(domains.filter((each) => !hasFields(each))))
+      yield this.#type(domain)
     for (const table of this.#definitions.tables) yield this.table(table)
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
     for (const table of this.#definitions.tables) yield* this.notValidChecks(table)
-    for (const view of inDependencyOrder(this.#all('view'))) yield this.#view(view)
+    for (const object of inDependencyOrder([
+      ...this.#all('composite'),
+      ...domains.filter(hasFields),
+      ...this.#all('view'),
+    ]))
+      yield object.kind === 'view' ? this.#view(object) : this.#type(object)
+    for (const domain of domains) yield* this.#notValidDomainChecks(domain)
   }
 
   table(table: TableDefinition): ObjectDdl {
     const sequences = this.#owned.get(table.oid ?? 0) ?? []
     const [columns, indexes, expressions] = [liveColumns(table), liveIndexes(table), expressionsOf(table)]
-    const types = columns.map(({ type }) => typeDependency(type)).filter((oid) => oid !== 0)
+    const types = columns.map((column) => typeDependency(columnType(column))).filter((oid) => oid !== 0)
     const parts = [table, ...columns, ...indexes, ...table.checks]
     const isPostgres =
       parts.some(({ dialect }) => dialect === 'postgres') ||
       columns.some(({ type }) => isPostgresOnly(type) || 'variant' in type || 'modifiers' in type) ||
       expressions.some(({ source }) => source !== undefined) ||
-      sequences.length > 0 ||
+      sequences.length + types.length > 0 ||
       table.primaryKeyIncluded !== undefined ||
       databaseOf(table.namespace) !== DEFAULT_DATABASE
     const dialect = isPostgres ? 'postgres' : 'classic'
@@ -178,7 +194,7 @@ export class SchemaDdl {
   notValidChecks(table: TableDefinition): ObjectDdl[] {
     const { namespace } = table
     const printer = new DdlPrinter(this.#definitions, 'postgres', databaseOf(namespace))
-    return table.checks
+    return ownChecks(table)
       .filter(({ state }) => state === 'not valid')
       .map(({ oid = 0, name, condition, comment }) => {
         const [target, constraint] = [printer.qualified(table), `CONSTRAINT ${printName(name)}`]
@@ -276,6 +292,31 @@ export class SchemaDdl {
     return this.#member(type, [`CREATE ${target} AS ENUM (${labels})`, ...commentOn(target, type.comment)])
   }
 
+  #type(type: CompositeDefinition | DomainDefinition): ObjectDdl {
+    const printer = new DdlPrinter(this.#definitions, 'postgres', databaseOf(type.namespace))
+    const statements =
+      type.kind === 'domain'
+        ? domainStatements(type, printer, this.#definitions)
+        : compositeStatements(type, printer)
+    return this.#member(
+      type,
+      statements,
+      dependenciesOf(type).map(({ oid }) => oid),
+    )
+  }
+
+  #notValidDomainChecks(domain: DomainDefinition): ObjectDdl[] {
+    return domain.checks
+      .filter((check) => !check.isValid)
+      .map((check) => ({
+        ...this.#member(
+          { ...check, kind: 'check', namespace: domain.namespace },
+          notValidStatements(domain, check, this.#postgres, this.#definitions),
+        ),
+        dependsOn: [domain.oid],
+      }))
+  }
+
   #sequence(sequence: SequenceDefinition): ObjectDdl {
     const { owner, type, comment } = sequence
     const columns = owner === undefined ? [] : (this.#definitions.tableByOid(owner.oid)?.columns ?? [])
@@ -324,16 +365,16 @@ export class SchemaDdl {
 }
 
 /** CREATE OR REPLACE VIEW can make a view depend on a younger one. */
-function inDependencyOrder(views: readonly ViewDefinition[]): ViewDefinition[] {
-  const waiting = new Map(views.map((view) => [view.oid, view]))
-  const ordered: ViewDefinition[] = []
+function inDependencyOrder<Item extends SchemaObject>(objects: readonly Item[]): Item[] {
+  const waiting = new Map(objects.map((object) => [object.oid, object]))
+  const ordered: Item[] = []
   const visit = (oid: number): void => {
-    const view = waiting.get(oid)
-    if (view === undefined) return
+    const object = waiting.get(oid)
+    if (object === undefined) return
     waiting.delete(oid)
-    for (const dependency of view.dependsOn) visit(dependency.oid)
-    ordered.push(view)
+    for (const dependency of dependenciesOf(object)) visit(dependency.oid)
+    ordered.push(object)
   }
-  for (const { oid } of views) visit(oid)
+  for (const { oid } of objects) visit(oid)
   return ordered
 }

@@ -1,10 +1,12 @@
 /** DDL generation for tables: the statements that recreate a definition with its indexes and comments. */
 
+import { withoutDomainCopies } from '../ddl/domain-columns.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { printName } from '../names/print-name.ts'
 import type { LikeSyntax } from '../parser/syntax.ts'
 import {
   type ColumnDefinition,
+  columnType,
   type IndexDefinition,
   liveColumns,
   primaryKeyName,
@@ -60,7 +62,7 @@ export class TableDdl {
   /** `sequences` are those that the table's columns own. */
   constructor(printer: DdlPrinter, table: TableDefinition, sequences: readonly SequenceDefinition[]) {
     this.#printer = printer
-    this.#table = table
+    this.#table = withoutDomainCopies(table)
     this.#name = printer.qualified(table)
     this.#sequences = sequences
   }
@@ -171,8 +173,8 @@ export class TableDdl {
   }
 
   #columnDefinition(column: ColumnDefinition): string {
-    const { name, type, maxLength, isNullable, generated, identity } = column
-    const typeName = maxLength === 0 ? this.#printer.type(type) : columnTypeText(column)
+    const { name, maxLength, isNullable, generated, identity } = column
+    const typeName = maxLength === 0 ? this.#printer.type(columnType(column)) : columnTypeText(column)
     const head = `${printName(name)} ${typeName}${isNullable ? '' : ' NOT NULL'}`
     if (generated !== undefined) return `${head} GENERATED ALWAYS AS (${this.#expression(generated)}) STORED`
     const sequence = this.#sequences.find(({ oid }) => isIdentitySequence(oid, column))

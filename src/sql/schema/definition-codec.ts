@@ -4,6 +4,7 @@ import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
+import type { TypeIdentity } from '../types/sql-type.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import {
@@ -12,6 +13,7 @@ import {
   COMPRESSIONS,
   type ColumnDefinition,
   type Compression,
+  type DomainConstraint,
   type ForeignKeyDefinition,
   foreignKeysOf,
   type IndexDefinition,
@@ -143,6 +145,11 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   generated: [8, STORED],
   identity: [9, oneOf(['always', 'by default'])],
   metric: [10, oneOf(VECTOR_METRICS)],
+  domain: [
+    11,
+    recordOf<TypeIdentity>({ oid: [1, U32], arrayOid: [2, U32], owner: [3, U32], name: [4, STRING] }),
+  ],
+  hasDomainDefault: [12, BOOLEAN],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   ...NUMBERED,
@@ -155,7 +162,10 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   operatorClasses: [15, listOf(STRING), 'note'],
   isHidden: [14, BOOLEAN],
 }
-const CHECK_FIELDS: TaggedFields<CheckDefinition> = NUMBERED
+const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
+  ...NUMBERED,
+  copyOf: [8, recordOf<DomainConstraint>({ column: [1, U32], oid: [2, U32], name: [3, STRING] })],
+}
 
 export function encodeNamespace(definition: NamespaceDefinition): Buffer {
   const writer = new ByteWriter()

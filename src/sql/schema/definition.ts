@@ -8,7 +8,7 @@
 
 import type { Dialect } from '../environment.ts'
 import type { Named } from '../names/name-match.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import type { SqlType, TypeIdentity } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type {
   GatewayExpression,
@@ -71,6 +71,10 @@ export interface ColumnDefinition extends Described {
   readonly identity?: 'always' | 'by default'
   /** How vector_search() scores this embedding; the default is the cosine. From cluster version 16 on. */
   readonly metric?: VectorMetric
+  /** F10: `type` is the base type of this domain. From cluster version 17 on. */
+  readonly domain?: TypeIdentity
+  /** `default` is a hidden copy of the domain's. */
+  readonly hasDomainDefault?: boolean
 }
 
 export interface IndexDefinition extends Numbered {
@@ -121,6 +125,15 @@ export interface CheckDefinition extends Numbered {
    */
   readonly state: 'checking' | 'ready' | 'failed' | 'not valid'
   readonly problem: string
+  /** F10: it is a hidden copy of a constraint of a column's domain. From cluster version 17 on. */
+  readonly copyOf?: DomainConstraint
+}
+
+export interface DomainConstraint {
+  readonly column: number
+  /** For NOT NULL, these are 0 and ''. */
+  readonly oid: number
+  readonly name: string
 }
 
 /** P12. Its own table is the child. From cluster version 13 on. */
@@ -361,6 +374,16 @@ export function withoutPending(table: TableDefinition): TableDefinition {
 /** The columns that are not dropped, in the order of SELECT *. */
 export function liveColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
   return columns.filter(({ droppedIn }) => droppedIn === 0)
+}
+
+/** The type as queries and catalogs show it. A write needs only the base type, because the table checks the domain. */
+export function columnType({ type, domain }: Pick<ColumnDefinition, 'type' | 'domain'>): SqlType {
+  return domain === undefined ? type : { ...type, domain }
+}
+
+/** Without the copies of domain constraints. */
+export function ownChecks({ checks }: TableDefinition): readonly CheckDefinition[] {
+  return checks.filter(({ copyOf }) => copyOf === undefined)
 }
 
 /** The definition after TRUNCATE: no entries of dropped indexes are left to remove. */

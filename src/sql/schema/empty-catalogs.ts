@@ -85,33 +85,8 @@ export const EMPTY_CATALOG_COLUMNS = {
 } as const
 
 export const EMPTY_INFORMATION_COLUMNS = {
-  attributes: `udt_catalog name, udt_schema name, udt_name name, attribute_name name, ordinal_position int4,
-    attribute_default, is_nullable yes_or_no, data_type, character_maximum_length int4, character_octet_length int4,
-    character_set_catalog name, character_set_schema name, character_set_name name, collation_catalog name,
-    collation_schema name, collation_name name, numeric_precision int4, numeric_precision_radix int4,
-    numeric_scale int4, datetime_precision int4, interval_type, interval_precision int4, attribute_udt_catalog name,
-    attribute_udt_schema name, attribute_udt_name name, scope_catalog name, scope_schema name, scope_name name,
-    maximum_cardinality int4, dtd_identifier name, is_derived_reference_attribute yes_or_no`,
-  column_domain_usage: `domain_catalog name, domain_schema name, domain_name name, table_catalog name,
-    table_schema name, table_name name, column_name name`,
-  domain_constraints: `constraint_catalog name, constraint_schema name, constraint_name name, domain_catalog name,
-    domain_schema name, domain_name name, is_deferrable yes_or_no, initially_deferred yes_or_no`,
-  domains: `domain_catalog name, domain_schema name, domain_name name, data_type, character_maximum_length int4,
-    character_octet_length int4, character_set_catalog name, character_set_schema name, character_set_name name,
-    collation_catalog name, collation_schema name, collation_name name, numeric_precision int4,
-    numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, interval_type,
-    interval_precision int4, domain_default, udt_catalog name, udt_schema name, udt_name name, scope_catalog name,
-    scope_schema name, scope_name name, maximum_cardinality int4, dtd_identifier name`,
   foreign_tables: `foreign_table_catalog name, foreign_table_schema name, foreign_table_name name,
     foreign_server_catalog name, foreign_server_name name`,
-  user_defined_types: `user_defined_type_catalog name, user_defined_type_schema name, user_defined_type_name name,
-    user_defined_type_category, is_instantiable yes_or_no, is_final yes_or_no, ordering_form, ordering_category,
-    ordering_routine_catalog name, ordering_routine_schema name, ordering_routine_name name, reference_type,
-    data_type, character_maximum_length int4, character_octet_length int4, character_set_catalog name,
-    character_set_schema name, character_set_name name, collation_catalog name, collation_schema name,
-    collation_name name, numeric_precision int4, numeric_precision_radix int4, numeric_scale int4,
-    datetime_precision int4, interval_type, interval_precision int4, source_dtd_identifier name,
-    ref_dtd_identifier name`,
 } as const
 
 export type EmptyCatalogName = keyof typeof EMPTY_CATALOG_COLUMNS | keyof typeof EMPTY_INFORMATION_COLUMNS
@@ -166,10 +141,5 @@ export const EMPTY_CATALOG_OIDS: Readonly<Record<EmptyCatalogName, number>> = {
   pg_ts_template: 3764,
   pg_user_mapping: 1418,
   pg_user_mappings: 12327,
-  attributes: 13245,
-  column_domain_usage: 13280,
-  domain_constraints: 13310,
-  domains: 13320,
   foreign_tables: 13541,
-  user_defined_types: 13463,
 }

@@ -45,6 +45,7 @@ export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const needed = new Set([
     ...liveColumns(table).flatMap((column) => [
       typeDependency(column.type),
+      column.domain?.oid ?? 0,
       ...oidsIn(column.default),
       ...oidsIn(column.generated),
     ]),

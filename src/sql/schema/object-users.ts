@@ -57,6 +57,13 @@ export const usersOf = reverseIndex(
   (object) => new Set(dependenciesOf(object).map(({ oid }) => oid)),
 )
 
+/** The objects with these OIDs, and all that depend on them or on the tables with these OIDs, directly or not. */
+export function allUsersOf(definitions: Definitions, oids: Iterable<number>): readonly SchemaObject[] {
+  const reached = new Set(oids)
+  for (const oid of reached) for (const user of usersOf(definitions, oid)) reached.add(user.oid)
+  return [...reached].flatMap((oid) => definitions.objectByOid(oid) ?? [])
+}
+
 /** The sequences that the table's columns own. */
 export function ownedSequences(
   definitions: Definitions,

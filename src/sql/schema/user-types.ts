@@ -5,6 +5,7 @@ import { declaredOid, typeOfOid } from '../types/postgres/builtin-types.ts'
 import { isComposite, type RowType, type SqlType, type TypeIdentity } from '../types/sql-type.ts'
 import { checkWeight, tooManyFields } from '../types/type-weight.ts'
 import {
+  columnType,
   type Definitions,
   isTable,
   liveColumns,
@@ -30,7 +31,7 @@ const VIEW_ROW_OFFSET = 0x4000_0000
 const ROW_ARRAY_OFFSET = 0x6000_0000
 
 /** The most types that may be defined in terms of each other in a chain. */
-const DEEPEST_TYPE = 32
+export const DEEPEST_TYPE = 32
 
 /** System tables have no row types. */
 export function isTypeOwner(member: NamespaceMember | SchemaObject): member is TypeOwner {
@@ -97,7 +98,7 @@ function buildType(owner: TypeOwner, definitions: Definitions, depth: number): S
   if (owner.kind === 'domain')
     return { ...currentType(owner.base, definitions, depth), domain: typeIdentity(owner) }
   const fields = isTable(owner)
-    ? liveColumns(owner).map(({ name, type }) => ({ name, type }))
+    ? liveColumns(owner).map((column) => ({ name: column.name, type: columnType(column) }))
     : owner.columns.map(({ name, type }) => ({ name, type: currentType(type, definitions, depth) }))
   return { kind: 'record', fields, ...(owner.kind !== 'system' && { named: typeIdentity(owner) }) }
 }

@@ -146,6 +146,14 @@ export function withoutDomain(type: SqlType): SqlType {
   return base
 }
 
+/** The same for its elements and fields too. It is the type of a value that has not been checked. */
+export function withoutDomains(given: SqlType): SqlType {
+  const type = withoutDomain(given)
+  if (type.kind === 'array' && hasDomain(type)) return { ...type, element: withoutDomains(type.element) }
+  if (type.kind !== 'record' || !hasDomain(type)) return type
+  return { ...type, fields: type.fields.map((field) => ({ ...field, type: withoutDomains(field.type) })) }
+}
+
 /** Whether it is a composite type or a row type. */
 export function isComposite(type: SqlType): type is RowType & { readonly named: TypeIdentity } {
   return type.kind === 'record' && type.named !== undefined

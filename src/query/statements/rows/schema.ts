@@ -5,6 +5,7 @@ import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, alterTable, createIndex, dropIndex } from '../../schema/alter-table.ts'
 import { comment, owner } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
+import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
 import { dropObjects } from '../../schema/objects.ts'
@@ -184,6 +185,19 @@ export const SCHEMA_ROWS = {
   'drop type': {
     ...OBJECT,
     role: ['dba', 'DROP TYPE'],
+    audit: { targets: ({ names }) => names },
+    run: dropObjects,
+  },
+  'create domain': {
+    ...OBJECT,
+    role: ['service', 'create domains'],
+    audit: { ...BY_NAME, of: 'new object' },
+    run: createDomain,
+  },
+  'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
+  'drop domain': {
+    ...OBJECT,
+    role: ['dba', 'DROP DOMAIN'],
     audit: { targets: ({ names }) => names },
     run: dropObjects,
   },

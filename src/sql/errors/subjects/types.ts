@@ -14,6 +14,12 @@ export const typeErrors = {
     fields: { detail: '{1}' },
   },
   INVALID_TYPE_DEFINITION: { number: 3603, state: '42P16', text: '{0}' },
+  INVALID_BASE_TYPE: { number: 3604, state: '42804', text: '"{0}" is not a valid base type for a domain' },
+  COLUMN_FAILS_DOMAIN: {
+    number: 3605,
+    state: '23514',
+    text: 'column "{0}" of table "{1}" contains values that violate the new constraint',
+  },
   DOMAIN_NOT_NULL: { number: 3601, state: '23502', text: 'domain {0} does not allow null values' },
   DOMAIN_CHECK: {
     number: 3602,

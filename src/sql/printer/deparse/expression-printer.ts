@@ -374,10 +374,11 @@ export class ExpressionPrinter implements TermPrinter {
       return build.cast({ ...this.term(operand), type: UNKNOWN }, type)
     if (operand.kind !== 'array' || type.kind !== 'array') return build.cast(this.term(operand), type)
     if (operand.items.length === 0) return build.cast(build.array([], withoutModifiers(type.element)), type)
-    return build.array(
+    const array = build.array(
       this.terms(operand.items).map((item) => build.cast(item, type.element)),
       type.element,
     )
+    return type.domain === undefined ? array : build.cast(array, type)
   }
 
   /** An element, a slice or a field. */

@@ -4,7 +4,7 @@ import type { SqlEnvironment } from '../../environment.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import type { RoutineDefinition } from '../../schema/objects.ts'
 import { isSameType } from '../../types/compatibility.ts'
-import { asPostgresType } from '../../types/postgres/builtin-types.ts'
+import { asPostgresType, declaredOid } from '../../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText, readPostgresText } from '../../types/postgres/text-form.ts'
 import {
@@ -109,11 +109,18 @@ export class TermBuilder {
   coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
     const typed = this.typed(term, type)
     if (typed.isRow && isComposite(type)) return this.cast(typed, type)
-    if (elementOf(typed.type).kind === 'record' || isSameType(baseOf(typed.type), baseOf(type))) return typed
+    if (
+      elementOf(typed.type).kind === 'record' ||
+      (isSameType(baseOf(typed.type), baseOf(type)) && typed.type.domain?.oid === type.domain?.oid)
+    )
+      return typed
     // Replicas cannot cast text to a path, so a check with that cast could not be restored here.
     const isInView = this.#inputs.environment.dependsOn !== undefined
     if (isJsonPath(type) && typed.kind !== 'constant' && !isInView) return typed
-    return { ...this.cast(typed, baseOf(type)), isImplicit: canCast(typed.type, type, 'implicit') }
+    return {
+      ...this.cast(typed, type.domain ? type : baseOf(type)),
+      isImplicit: canCast(typed.type, type, 'implicit'),
+    }
   }
 
   /** The operand of an implicit cast that is not shown. It keeps the parentheses that the cast would give it. */
@@ -123,11 +130,13 @@ export class TermBuilder {
 
   cast(term: PrintedTerm, type: SqlType): PrintedTerm {
     const operand = this.typed(term, type)
-    if (isSameType(asPostgresType(operand.type), type)) return operand
+    if (isSameType(asPostgresType(operand.type), type) && declaredOid(operand.type) === declaredOid(type))
+      return operand
     if (operand.isRow && isComposite(type))
       return { kind: 'atom', type, text: [operand.text, '::', this.style.type(type)] }
     const kind = isConversion(operand.type, type) ? 'conversion' : 'relabeling'
-    const bare = isSameType(operand.type, baseOf(type)) ? operand.bare : undefined
+    const bare =
+      type.domain === undefined && isSameType(operand.type, baseOf(type)) ? operand.bare : undefined
     const text = [bare ?? this.enclosed(this.operand(operand, { kind })), '::', this.style.type(type)]
     return { kind, type, text, operand }
   }

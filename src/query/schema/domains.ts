@@ -1,0 +1,67 @@
+/** CREATE and ALTER DOMAIN (F10). */
+
+import { must } from '../../lib/assert.ts'
+import { tablesUsing } from '../../sql/ddl/dependencies.ts'
+import { checkCopiedBytes, withDomainCopies } from '../../sql/ddl/domain-columns.ts'
+import { alteredDomain, newDomain } from '../../sql/ddl/domains.ts'
+import { withChange } from '../../sql/ddl/schema-draft.ts'
+import { domainNamed } from '../../sql/ddl/type-names.ts'
+import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
+import { allUsersOf } from '../../sql/schema/object-users.ts'
+import type { DomainDefinition } from '../../sql/schema/objects.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { ddlContext, nextVersion, replaced } from './change-schema.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
+
+export const createDomain: RunnerOf<'create domain'> = (host, call, statement, done) => {
+  if (call.environment.clusterVersion < USER_TYPES_LEVEL) return done(refusedWith('UPGRADING'))
+  const after = newDomain(statement, call, ddlContext(host, call, null))
+  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`, done)
+}
+
+/** The domain and the copies in all tables change in one transaction, which validates their rows under locks. */
+export const alterDomain: RunnerOf<'alter domain', ReadDeps> = (
+  host,
+  given,
+  { name, change },
+  done,
+  { reads },
+) => {
+  const run = (call: StatementCall, end: StatementCallback): void => {
+    const old = domainNamed(call, name)
+    const after = alteredDomain(old, change, call, ddlContext(host, call, null))
+    if (after === old) return confirmUnchanged(host, call, `Domain ${old.name} unchanged`, end)
+    replaceDomain(host, call, after, end)
+  }
+  inSchemaTransaction(host, reads, given, run, done)
+}
+
+export function replaceDomain(
+  host: QueryHost,
+  call: StatementCall,
+  after: DomainDefinition,
+  done: StatementCallback,
+): void {
+  const { definitions } = call
+  // The domains that are based on it are replaced by themselves, which locks them against new columns.
+  const domains = [
+    after,
+    ...allUsersOf(definitions, [after.oid]).filter(({ kind, oid }) => kind === 'domain' && oid !== after.oid),
+  ]
+  const objects = domains.map((domain) => ({ oid: domain.oid, after: domain }))
+  const users = [...new Set(domains.flatMap(({ oid }) => tablesUsing(definitions, oid)))]
+  const busy = users.find(isBeingChanged)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  const changed = must(withChange(definitions, { objects }), 'schema with the domain')
+  checkCopiedBytes(users, changed, 'sqlSchemaBytes')
+  const tables = users.map((table) =>
+    replaced(table, withDomainCopies(nextVersion(table), changed, 'of old columns')),
+  )
+  changeObjects(host, call, { tables, objects }, `Domain ${after.name} altered`, done)
+}
