@@ -169,9 +169,14 @@ SELECT x FROM generate_series(1, 9) g, traced('l', g) x WHERE x > 1 LIMIT 1;
 --> x integer
 --> 2
 
+SELECT nullif(id, 1) + traced('z', id) FROM t ORDER BY id LIMIT traced('m', 2) FOR UPDATE;
+--> ?column? integer
+--> NULL
+--> 4
+
 SELECT string_agg(what, ' ' ORDER BY id) FROM trace;
 --> string_agg text
---> w1 w2 s2 w3 w4 s4 f1 f2 a2 c2 n1 i3 e1 e2 l1 l2
+--> w1 w2 s2 w3 w4 s4 f1 f2 a2 c2 n1 i3 e1 e2 l1 l2 m2 z1 z2
 
 -- A join calls a stable routine for each row, and not for each pair of rows.
 CREATE TABLE many AS SELECT generate_series(1, 20) id;

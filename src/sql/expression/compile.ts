@@ -77,10 +77,41 @@ function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate
     return LONG_KINDS.has(kind) ? charged(arg, call, at) : arg
   })
   const callee = functionOf(call.function)
-  const compiled = callee.compile(call, given, compile)
+  const compiled = skipsEffects(call) ? withAllArguments(call, given) : callee.compile(call, given, compile)
   const evaluate = callee.stability === 'always' || callee.waits ? compiled : kept(compiled)
   if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate, call.type)
   return call.args.some(({ type }) => LONG_KINDS.has(type.kind)) ? withShortResult(evaluate) : evaluate
+}
+
+const CONDITIONALS = new Set<number>([
+  FUNCTION.and,
+  FUNCTION.or,
+  FUNCTION.case,
+  FUNCTION.switch,
+  FUNCTION.coalesce,
+])
+
+/** Most functions stop at their first NULL argument, whereas PostgreSQL still calls a routine in a later one. */
+function skipsEffects({ function: number, args }: CallExpression): boolean {
+  if (CONDITIONALS.has(number) || functionOf(number).waits) return false
+  return args.some((arg, at) => at > 0 && hasVolatileRoutine(arg))
+}
+
+function hasVolatileRoutine(part: Expression): boolean {
+  return (
+    part.kind === 'call' && (part.function === FUNCTION.volatileRoutine || part.args.some(hasVolatileRoutine))
+  )
+}
+
+/** The function gets its arguments as the columns of a row. */
+function withAllArguments(call: CallExpression, args: readonly Evaluate[]): Evaluate {
+  const columns = call.args.map(({ type }, column): Expression => ({ kind: 'column', type, column }))
+  const own = call.args.map((arg, at) => (arg.kind === 'column' ? (columns[at] as Expression) : arg))
+  const evaluate = functionOf(call.function).compile({ ...call, args: own }, columns.map(compile), compile)
+  return (row, frame) => {
+    const values = args.map((arg) => arg(row, frame))
+    return evaluate({ at: (column) => values[column] as Value }, frame)
+  }
 }
 
 /** Charges for what `call` is about to do with its long argument `at`. */

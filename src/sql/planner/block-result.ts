@@ -3,7 +3,7 @@
 import type { BoundQuery, NamedExpression } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
-import { callsVolatileRoutine, hasSubquery } from '../expression-binder/hoist.ts'
+import { callsVolatileRoutine, hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { isMovable, partition } from './conjuncts.ts'
 import { planFrom, withLateJoins } from './from-clause.ts'
 import { planGroups } from './grouping.ts'
@@ -144,11 +144,15 @@ function planSorted(query: BoundQuery, outputs: Outputs, rows: OrderedPlan, plan
   return expandsLast ? expanded(node, expansions) : node
 }
 
+const NO_LIMIT = { limit: null, offset: null }
+
 function planLimit(query: BoundQuery, { keys }: Outputs, input: PlanNode): PlanNode {
   const { items, limit, offset, withTies, take, marks, write } = query
   const { rows, cost } = input
   let node = input
-  if (marks.length > 0) node = { kind: 'lock', input: node, marks, limit, offset, rows, cost }
+  // A volatile count must be evaluated only once. The limit then tells the lock how many rows it wants.
+  const counts = [limit, offset].some((one) => one && isVolatile(one)) ? NO_LIMIT : { limit, offset }
+  if (marks.length > 0) node = { kind: 'lock', input: node, marks, ...counts, rows, cost }
   if (write !== null) {
     const key = marks[0]?.key ?? null
     node = { kind: 'write', input: node, write, key, isReturning: items.length > 0, rows, cost }
