@@ -136,6 +136,22 @@ SELECT array_agg(id ORDER BY id), pg_trigger_depth() FROM seat;
 --> array_agg integer[] | pg_trigger_depth integer
 --> {4,5,6,7} | 0
 
+-- A trigger sees the last value that its own row has drawn, and a stable one sees no row of its statement.
+CREATE TABLE ticket (id serial, drawn bigint);
+CREATE FUNCTION note_draw() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.drawn := currval('ticket_id_seq'); RETURN NEW; END $$;
+CREATE FUNCTION sees_none() RETURNS trigger STABLE LANGUAGE plpgsql AS $$ BEGIN ASSERT NOT EXISTS (TABLE ticket); RETURN NULL; END $$;
+CREATE TRIGGER a BEFORE INSERT ON ticket FOR EACH ROW EXECUTE FUNCTION note_draw();
+CREATE TRIGGER b AFTER INSERT ON ticket EXECUTE FUNCTION sees_none();
+INSERT INTO ticket SELECT nextval('ticket_id_seq') FROM generate_series(1, 3) RETURNING *;
+--> id integer | drawn bigint
+--> 1 | 1
+--> 2 | 2
+--> 3 | 3
+CREATE FUNCTION run_argument() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN EXECUTE TG_ARGV[0]; RETURN NULL; END $$;
+CREATE TRIGGER c BEFORE TRUNCATE ON ticket EXECUTE FUNCTION run_argument('DROP TABLE seat');
+TRUNCATE ticket, seat;
+--> error 55006
+
 -- Foreign key actions fire triggers, also through a table that has none.
 CREATE TABLE team (id int PRIMARY KEY);
 CREATE TABLE member (id int PRIMARY KEY REFERENCES team ON DELETE CASCADE ON UPDATE CASCADE);

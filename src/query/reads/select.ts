@@ -178,8 +178,8 @@ function readTables(
 ): void {
   const { call } = run
   const { executor, transaction, control } = call
-  const { routines } = run.plan.uses
-  const end = routines === undefined ? done : shareSnapshot(run, done)
+  const { routines, stableTriggers } = run.plan.uses
+  const end = routines === undefined && !stableTriggers ? done : shareSnapshot(run, done)
   const own = executor.snapshot
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || storedSystemTable(table, call.actor))
@@ -241,7 +241,7 @@ function shareSnapshot(
   done: (outcome: SqlReadOutcome) => void,
 ): typeof done {
   const areVolatile = [...(plan.uses.routines ?? [])].every(({ volatility }) => volatility === 'volatile')
-  if (areVolatile || executor.routine?.snapshot) return done
+  if ((areVolatile && !plan.uses.stableTriggers) || executor.routine?.snapshot) return done
   const snapshot = new SharedSnapshot()
   executor.snapshot = snapshot
   return (outcome) => {

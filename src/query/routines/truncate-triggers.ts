@@ -9,6 +9,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { type RunnerOf, type RunStatement, type TransactionCall, tableOf, withNewestSchema } from '../call.ts'
 import { declined } from '../routing/route.ts'
 import type { ReadDeps } from '../scans/reads.ts'
+import { checkUnused } from '../schema/draft-change.ts'
 import { truncate } from '../schema/tables.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
@@ -26,6 +27,7 @@ export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = (host, call,
     return empty(call, done)
   const { transaction } = call
   if (transaction === null) return done(declined('transaction'))
+  checkUnused({ ...call, transaction }, { tables })
   const holder = holderOf(transaction.host, call.session)
   const missing = tables
     .map(({ oid }) => objectLock(must(oid, 'OID of a table'), 'exclusive'))
@@ -51,10 +53,16 @@ function* betweenTriggers(
   work: RunStatement,
 ): Routine<StatementResult> {
   const triggers = new TriggerRun(call, yield* triggerWaiter(call, run.ready))
+  const { control } = call
+  // F5: the tables are in use for the triggers, but not for the statement that empties them.
+  const used = changes.map(({ table }) => ({ relation: table, use: 'write to', at: -1 }) as const)
   try {
+    control.relations = used
     const events: EventTriggers[] = []
     for (const change of changes) events.push(yield* triggers.begin(change))
+    control.relations = []
     const [result] = yield* run.withCall({ ...call.parsed, values: call.parameters }, work)
+    control.relations = used
     for (const event of events) yield* triggers.end(event)
     yield* triggers.fireQueued()
     return must(result, 'result of TRUNCATE')

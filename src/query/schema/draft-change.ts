@@ -123,7 +123,10 @@ export function draftChange(
 }
 
 /** F5: a routine cannot change a table that its callers are reading or writing. Throws SqlFailure. */
-function checkUnused({ control, definitions }: TransactionCall, { tables }: PlannedChange): void {
+export function checkUnused(
+  { control, definitions }: TransactionCall,
+  { tables }: { readonly tables: readonly { readonly id: number }[] },
+): void {
   for (const table of tables.flatMap(({ id }) => definitions.tableById(id) ?? [])) {
     if (control.isInside(({ relations }) => relations.some(({ relation }) => relation.oid === table.oid)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])

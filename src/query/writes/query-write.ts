@@ -8,7 +8,6 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { mayUseTables } from '../../sql/plpgsql/table-use.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
@@ -165,15 +164,13 @@ function execute(
   const { transaction } = call
   const { state } = transaction
   const largeTable = isLarge ? must(prepared.plan.write, 'write').table.id : null
-  const { routines } = prepared.plan.uses
-  const isRowByRow = routines !== undefined && mayUseTables(transaction.schema.newest, routines)
   let current: TriggerWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
     const store = new TransactionWriter(deps, call, frame.context, query, largeTable)
-    current = new TriggerWriter(call, store, isRowByRow)
+    current = new TriggerWriter(call, store, prepared.plan.uses)
     if (onTooLate !== undefined)
       store.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), prepared.plan.locked)
     if (store.tableLocks?.isTooLate) throw new SqlFailure('CANCELED')

@@ -43,6 +43,7 @@ import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
+import type { RunControl } from '../runtime/run-control.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { excessOf } from '../transactions/transaction.ts'
@@ -110,6 +111,7 @@ export class TransactionWriter {
   readonly #call: TransactionCall
   readonly #context: StatementContext
   readonly #memory: QueryMemory
+  readonly #relations: RunControl['relations']
   readonly #counts = new Map<RowOperation, number>()
   /** By storage key. As in PostgreSQL, one statement writes a row only once. */
   readonly #written = new Set<ByteString>()
@@ -134,6 +136,7 @@ export class TransactionWriter {
     this.#foundWrites = call.transaction.state.writeSet
     this.#deps = deps
     this.#call = call
+    this.#relations = call.control.relations
     this.#context = context
     this.requests = new QueryRequests(deps.reads.paused, call, query)
     this.#memory = deps.reads.memory.open(call.options.principal)
@@ -153,6 +156,12 @@ export class TransactionWriter {
   }
 
   beginWrite(write: RowOperation): void {
+    const { control } = this.#call
+    // F5: no query names the table of an action, but nested statements must not change its definition either.
+    if (
+      !control.relations.some(({ relation, use }) => relation.oid === write.table.oid && use === 'write to')
+    )
+      control.relations = [...control.relations, { relation: write.table, use: 'write to', at: -1 }]
     if (write.verb !== 'insert') this.#changing.set(write.table.id, write)
     if (write.table.id === this.#largeTable) this.#call.transaction.batchedTable = write.table
   }
@@ -186,6 +195,7 @@ export class TransactionWriter {
   /** A canceled query can end while a request is unanswered. `done` is called once nothing can change the write set. */
   close(done: () => void): void {
     this.#memory.release()
+    this.#call.control.relations = this.#relations
     if (this.isLarge) this.#call.transaction.batchedTable = null
     this.requests.close(done)
   }

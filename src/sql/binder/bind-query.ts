@@ -5,7 +5,7 @@ import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
-import { eventsOfWrite, firesTriggers } from './fired-triggers.ts'
+import { noteTriggers } from './fired-triggers.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
 import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'
@@ -68,7 +68,7 @@ function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): Boun
     if (syntax.kind !== 'query') {
       const write = bindWrite(syntax, environment, first, 'query')
       const { definitions, inputs } = statement.context
-      if (firesTriggers(definitions, eventsOfWrite(write))) inputs.uses.triggers = true
+      noteTriggers(definitions, write, inputs.uses)
       const block = { ...writeBlock(write, statement), with: tables }
       return { query: statement.complete(block, first, syntax.at), items: write.returning }
     }

@@ -1,6 +1,7 @@
 /** Trigger matching (F3): which triggers a write fires, on its own table and through foreign key actions. */
 
 import { columnsOf } from '../expression/expression.ts'
+import type { ExpressionUses } from '../expression-binder/inputs.ts'
 import {
   type Definitions,
   type ForeignKeyDefinition,
@@ -11,6 +12,7 @@ import {
   triggersOf,
 } from '../schema/definition.ts'
 import type { TriggerEvent } from '../schema/definition-parts.ts'
+import { routineOf } from '../schema/routines.ts'
 import type { BoundWrite } from './bound-write.ts'
 import type { RowOperation } from './write-operation.ts'
 
@@ -21,6 +23,8 @@ export interface TableEvent {
   /** The ids of the columns that an update assigns. */
   readonly assigned: readonly number[]
 }
+
+type TriggerTest = (trigger: TriggerDefinition) => boolean
 
 export function eventsOfWrite(write: BoundWrite): readonly TableEvent[] {
   return eventsOf(write, write.verb === 'insert' ? write.conflict?.update?.assignments : write.assignments)
@@ -69,14 +73,30 @@ function updatesAny({ table, assigned }: TableEvent, columns: readonly number[])
   })
 }
 
-export function firesTriggers(definitions: Definitions, changes: readonly TableEvent[]): boolean {
-  return (
-    changes.some((change) => firedTriggers(change).length > 0) || actionsFireTriggers(definitions, changes)
+/** Records the triggers that the write can fire. */
+export function noteTriggers(definitions: Definitions, write: BoundWrite, uses: ExpressionUses): void {
+  const changes = eventsOfWrite(write)
+  const fires = (holds: TriggerTest): boolean =>
+    changes.flatMap(firedTriggers).some(holds) || actionsFireTriggers(definitions, changes, holds)
+  if (!fires(() => true)) return
+  uses.triggers = true
+  const isStable = (oid: number): boolean =>
+    (routineOf(definitions, oid)?.volatility ?? 'volatile') !== 'volatile'
+  if (
+    fires(
+      ({ routine, condition }) =>
+        isStable(routine) || (condition?.dependsOn ?? []).some(({ oid }) => isStable(oid)),
+    )
   )
+    uses.stableTriggers = true
 }
 
 /** Follows the foreign key actions that the changes can cause, including those of pending keys. */
-export function actionsFireTriggers(definitions: Definitions, changes: readonly TableEvent[]): boolean {
+export function actionsFireTriggers(
+  definitions: Definitions,
+  changes: readonly TableEvent[],
+  holds: TriggerTest = () => true,
+): boolean {
   const reached = changes.filter(({ event }) => event !== 'insert')
   const followed = new Set<string>()
   // The loop visits what it adds.
@@ -85,7 +105,7 @@ export function actionsFireTriggers(definitions: Definitions, changes: readonly 
       for (const key of [...foreignKeysOf(table), ...(table.pending?.foreignKeys ?? [])]) {
         const change = key.parent === parent.table.oid ? actionOf(parent, table, key) : null
         if (change === null || followed.has(`${key.oid} ${parent.event}`)) continue
-        if (firedTriggers(change).length > 0) return true
+        if (firedTriggers(change).some(holds)) return true
         followed.add(`${key.oid} ${parent.event}`)
         reached.push(change)
       }

@@ -73,6 +73,8 @@ export interface ExpressionUses {
   notifications?: true
   /** F3: one of its writes can fire a trigger. */
   triggers?: true
+  /** F5: the function or condition of such a trigger shares the statement's snapshot. */
+  stableTriggers?: true
   /** It names `_seq`, which a row gets only at its commit. */
   rowVersions?: true
   /** It reads pg_stat_activity, or calls a function on another connection. */

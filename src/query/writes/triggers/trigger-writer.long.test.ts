@@ -1,4 +1,4 @@
-/** Triggers on the routes and at the limits that PostgreSQL lacks. trigger-firing.sql has the answers that it shares. */
+/** Triggers on the routes and at the limits that PostgreSQL lacks. trigger-firing.sql has the other cases. */
 import assert from 'node:assert/strict'
 import { after, type TestContext, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'

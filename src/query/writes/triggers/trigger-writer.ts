@@ -16,6 +16,8 @@ import {
   type TargetRow,
 } from '../../../sql/executor/operators/row-writer.ts'
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
+import type { ExpressionUses } from '../../../sql/expression-binder/inputs.ts'
+import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { ROW_KEY_COLUMN } from '../../../sql/schema/definition.ts'
 import type { Tuple } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
@@ -25,9 +27,10 @@ import { enforceKeys } from './key-actions.ts'
 import { type QueuedEvent, TriggerRun } from './trigger-run.ts'
 
 export class TriggerWriter implements RowWriter {
-  readonly isRowByRow: boolean
-  readonly #call: TransactionCall
+  isRowByRow: boolean
   readonly store: TransactionWriter
+  readonly #call: TransactionCall
+  readonly #drawsValues: boolean
   /** Null until the statement reaches a table with triggers. */
   #triggers: TriggerRun | null = null
   /** Those of the writes that are in progress on such tables. The last one of an upsert is its update. */
@@ -37,10 +40,15 @@ export class TriggerWriter implements RowWriter {
   /** The row whose BEFORE triggers are running, or else those that are being inserted. It locates an error. */
   current: readonly NewRowValues[] = []
 
-  constructor(call: TransactionCall, store: TransactionWriter, isRowByRow = false) {
+  constructor(
+    call: TransactionCall,
+    store: TransactionWriter,
+    { routines, sequences }: Readonly<ExpressionUses> = {},
+  ) {
     this.#call = call
     this.store = store
-    this.isRowByRow = isRowByRow
+    this.isRowByRow = routines !== undefined && mayUseTables(call.transaction.schema.newest, routines)
+    this.#drawsValues = sequences === true
   }
 
   get isLarge(): boolean {
@@ -75,7 +83,10 @@ export class TriggerWriter implements RowWriter {
     this.#events.set(write, events)
     // The BEFORE triggers of an upsert's two operations alternate.
     const alternates = events.length > 1 && events.every(({ beforeRow }) => beforeRow.length > 0)
-    return alternates || events.some(({ beforeRow }) => beforeRow.some(({ mayUseTables }) => mayUseTables))
+    const usesTables = events.some(({ beforeRow }) => beforeRow.some((trigger) => trigger.mayUseTables))
+    // Such a trigger may ask for the last value of a sequence.
+    this.isRowByRow ||= usesTables && this.#drawsValues
+    return alternates || usesTables
   }
 
   *endWrite(write: RowOperation): Pauses {
