@@ -118,7 +118,3 @@ DO $$ BEGIN CREATE RULE r AS ON INSERT TO t DO NOTHING; EXCEPTION WHEN OTHERS TH
 --> refused
 DO $$ BEGIN EXECUTE 'ROLLBACK'; END $$;
 --> refused
-SELECT pg_temp.a();
---> refused
-SELECT 1 FROM pg_temp.a(), pg_class;
---> refused

@@ -59,7 +59,7 @@ function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlBo
     return exists ? { variable, field } : null
   }
   const all = parse(routine.body, 'postgres')
-  const statements = all.map((written) => {
+  const statements = all.map((written, index) => {
     const references: PlReference[] = []
     const resolve: ResolveVariable = (given, isRow) => {
       const path = isRow ? [...given, '*'] : given
@@ -75,6 +75,7 @@ function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlBo
     const needsOneRow =
       written === all.at(-1) && !routine.returnsSet && typeOfOid(routine.typeOid)?.kind !== 'void'
     return {
+      index,
       parsed: needsOneRow ? withLimit(parsed, 1) : parsed,
       references,
       expression: onlyExpressionOf(parsed),
