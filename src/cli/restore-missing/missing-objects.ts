@@ -1,11 +1,12 @@
 /**
- * Restore of dropped databases, namespaces, enums, sequences and views, and of the counters of sequences. They are
- * matched by name, and one that exists keeps its definition.
+ * Restore of dropped databases, namespaces, types, sequences, views, routines and triggers, and of the counters of
+ * sequences. They are matched by name, and one that exists keeps its definition.
  */
 
 import { foldName } from '../../sql/names/name-match.ts'
 import {
   isAddedAfterRows,
+  isCreatedAfterTables,
   nextValueAt,
   type ObjectDdl,
   type SchemaDdl,
@@ -50,19 +51,14 @@ export class MissingObjects {
     )
   }
 
-  /** Creates what is missing apart from views and constraints. With `isNamed`, only what those in `gone` need. */
+  /** Creates what is missing and can precede the tables. With `isNamed`, only what those in `gone` need. */
   async beforeTables(gone: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const { sql, node } = this.#task
     const schemas = (await sql.rows('SELECT schema_name FROM information_schema.schemata')).map(
       ([name]) => name ?? '',
     )
     if (node.definitions.objects.length > 0) await this.#read()
-    const needed = new Set(
-      withDependencies(
-        this.#all,
-        gone.flatMap(({ oid = -1 }) => this.#tables.get(oid) ?? []),
-      ),
-    )
+    const needed = this.#neededBy(gone)
     for (const object of this.#all) {
       const { kind, name } = object
       if (kind === 'namespace') {
@@ -75,7 +71,7 @@ export class MissingObjects {
         const statements = isPublic ? [aliasStatement(ALIAS_OFF), ...object.statements] : object.statements
         if (isWanted && !isThere) await this.#create(`namespace ${name}`, { ...object, statements })
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
-      } else if (kind !== 'table' && kind !== 'view' && !isAddedAfterRows(object)) {
+      } else if (kind !== 'table' && !isCreatedAfterTables(object) && !isAddedAfterRows(object)) {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
         if (!needed.has(object) && (isNamed || sequence?.owner !== undefined)) continue
@@ -93,8 +89,23 @@ export class MissingObjects {
     }
   }
 
-  async views(): Promise<void> {
-    for (const object of this.#all) if (object.kind === 'view') await this.#createIfMissing(object)
+  /** Only the tables in `recreated` get their triggers back. With `isNamed`, it creates only what those need. */
+  async afterTables(recreated: readonly TableDefinition[], isNamed: boolean): Promise<void> {
+    const needed = this.#neededBy(recreated)
+    for (const object of this.#all) {
+      const isWanted = needed.has(object) || (!isNamed && object.kind !== 'trigger')
+      if (isWanted && (isCreatedAfterTables(object) || object.kind === 'trigger'))
+        await this.#createIfMissing(object)
+    }
+  }
+
+  /** The tables, their triggers, and all that these depend on. */
+  #neededBy(tables: readonly TableDefinition[]): ReadonlySet<ObjectDdl> {
+    const oids = new Set(tables.map(({ oid = -1 }) => oid))
+    const own = this.#all.filter(({ kind, oid, dependsOn: [table = 0] }) =>
+      oids.has(kind === 'trigger' ? table : oid),
+    )
+    return new Set(withDependencies(this.#all, own))
   }
 
   /** A cluster that is too old for these objects refuses the query, and then each of them with its own message. */

@@ -109,7 +109,7 @@ export class MissingTables {
       return found === null || (found !== 'taken' && !isSameTable(known(table), found))
     })
     await this.#addConstraints(new Set(recreated.map(({ oid }) => oid)))
-    if (!isNamed) await this.#objects.views()
+    await this.#objects.afterTables(recreated, isNamed)
     this.#task.users.noteSkipped()
   }
 

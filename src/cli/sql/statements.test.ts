@@ -31,6 +31,11 @@ const cases = [
     'BEGIN;\nSELECT 1; SAVEPOINT a;\nROLLBACK TO a;\nEND; BEGIN; END;',
     ['1: BEGIN;', '2: SELECT 1;', '2: SAVEPOINT a;', '3: ROLLBACK TO a;', '4: END;', '4: BEGIN; END;'],
   ],
+  [
+    'a function with a list of statements',
+    'CREATE PROCEDURE p() BEGIN ATOMIC\nSELECT CASE WHEN a THEN 1 END;\nEND; SELECT 2;',
+    ['1: CREATE PROCEDURE p() BEGIN ATOMIC\nSELECT CASE WHEN a THEN 1 END;\nEND;', '3: SELECT 2;'],
+  ],
   ['an open list', "SELECT (';',\n", ["1: SELECT (';',"]],
   ['an open transaction', 'START TRANSACTION;\nSELECT 1;', ['1: START TRANSACTION;\nSELECT 1;']],
   ['what is no SQL', 'SELECT \u0001;\nSELECT 1;', ['1: SELECT \u0001;', '2: SELECT 1;']],

@@ -126,6 +126,8 @@ export class StatementReader {
     let first = this.#first
     let statements = this.#statements
     for (let at = 0; at < tokens.count; at++) {
+      if (first === 'create' && this.#wordAt(at) === 'begin') at = this.#bodyEnd(at)
+      if (at === tokens.count) return -1
       if (tokens.kinds[at] !== SYMBOL || tokens.slice(at) !== ';') {
         first ??= this.#wordAt(at)
         opening ??= first
@@ -150,6 +152,16 @@ export class StatementReader {
       this.#statements = statements
     }
     return -1
+  }
+
+  /** The END of a BEGIN ATOMIC at this token, or the token count if it is still missing. Any other BEGIN ends at once. */
+  #bodyEnd(begin: number): number {
+    const tokens = this.#tokens
+    if (begin + 1 === tokens.count || this.#wordAt(begin + 1) !== 'atomic') return begin
+    // Unlike the END of a CASE, it is where a statement would start.
+    for (let at = begin + 2; at < tokens.count; at++)
+      if (this.#wordAt(at) === 'end' && (at === begin + 2 || tokens.slice(at - 1) === ';')) return at
+    return tokens.count
   }
 
   #wordAt(token: number): string {

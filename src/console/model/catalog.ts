@@ -44,6 +44,11 @@ export interface RelationLink extends RelationName {
   readonly onDelete: string
 }
 
+export interface NamedDefinition {
+  readonly name: string
+  readonly definition: string
+}
+
 export interface Relation extends RelationName {
   /** Only administrators can tell a stream table from a user table. */
   readonly kind: 'table' | 'user table' | 'stream table' | 'view'
@@ -53,8 +58,13 @@ export interface Relation extends RelationName {
   readonly columns: readonly RelationColumn[]
   /** The primary key, which may be empty. */
   readonly key: readonly string[]
-  readonly indexes: readonly { readonly name: string; readonly definition: string }[]
-  readonly constraints: readonly { readonly name: string; readonly definition: string }[]
+  readonly indexes: readonly NamedDefinition[]
+  readonly constraints: readonly NamedDefinition[]
+  readonly triggers: readonly (NamedDefinition & { readonly isEnabled: boolean })[]
+  /** The functions that its triggers or its query call. */
+  readonly functions: readonly NamedDefinition[]
+  /** The domains and composite types of its columns. */
+  readonly types: readonly NamedDefinition[]
   readonly references: readonly RelationLink[]
   readonly referrers: readonly RelationLink[]
 }
@@ -78,6 +88,22 @@ const INDEXES = `SELECT indexname::text, indexdef FROM pg_catalog.pg_indexes
 const CONSTRAINTS = `SELECT conname::text, pg_get_constraintdef(oid, true), contype::text,
     ${columnNames('conrelid', 'conkey')}
   FROM pg_catalog.pg_constraint k WHERE conrelid = $1 ORDER BY strpos('pufc', contype::text), 1`
+const TRIGGERS = `SELECT tgname::text, pg_get_triggerdef(oid, true), (tgenabled IN ('O', 'A'))::text
+  FROM pg_catalog.pg_trigger WHERE tgrelid = $1 AND NOT tgisinternal ORDER BY 1`
+/** The rule of a view has the OID of the view. */
+const FUNCTIONS = `SELECT oid::regprocedure::text, pg_get_functiondef(oid) FROM pg_catalog.pg_proc WHERE oid IN (
+    SELECT tgfoid FROM pg_catalog.pg_trigger WHERE tgrelid = $1
+    UNION SELECT refobjid FROM pg_catalog.pg_depend WHERE objid = $1) ORDER BY 1`
+const TYPES = `SELECT format_type(t.oid, NULL), CASE t.typtype
+      WHEN 'd' THEN concat_ws(' ', format_type(t.typbasetype, t.typtypmod), 'DEFAULT ' || t.typdefault,
+        CASE WHEN t.typnotnull THEN 'NOT NULL' END,
+        (SELECT string_agg(pg_get_constraintdef(k.oid, true), ' ' ORDER BY k.conname) FROM pg_catalog.pg_constraint k
+          WHERE k.contypid = t.oid))
+      ELSE (SELECT concat('(', string_agg(format('%I %s', f.attname, format_type(f.atttypid, f.atttypmod)), ', '
+          ORDER BY f.attnum), ')')
+        FROM pg_catalog.pg_attribute f WHERE f.attrelid = t.typrelid AND f.attnum > 0 AND NOT f.attisdropped) END
+  FROM pg_catalog.pg_type t WHERE t.typtype IN ('c', 'd')
+    AND t.oid IN (SELECT atttypid FROM pg_catalog.pg_attribute WHERE attrelid = $1) ORDER BY 1`
 const REFERENCES = linksQuery(['conrelid', 'conkey'], ['confrelid', 'confkey'])
 const REFERRERS = linksQuery(['confrelid', 'confkey'], ['conrelid', 'conkey'])
 /** The schema `public` of the main database is the namespace `default`, unless one is named `public`. */
@@ -136,16 +162,20 @@ export async function readRelation(
   const about = (sql: string) => run({ sql, params: [oid] })
   const namespace = database === MAIN_DATABASE ? schema : `${database}.${schema}`
   const names = [namespace, table, namespace === 'public' ? 'default' : namespace]
-  const [columns, indexes, constraints, references, referrers, types] = await Promise.all([
-    about(COLUMNS),
-    run({ sql: INDEXES, params: [schema, table] }),
-    about(CONSTRAINTS),
-    about(REFERENCES),
-    about(REFERRERS),
-    isAdministrator === 'true' ? run({ sql: TABLE_TYPE, params: names }) : [],
-  ])
+  const [columns, indexes, constraints, references, referrers, triggers, functions, types, kinds] =
+    await Promise.all([
+      about(COLUMNS),
+      run({ sql: INDEXES, params: [schema, table] }),
+      about(CONSTRAINTS),
+      about(REFERENCES),
+      about(REFERRERS),
+      about(TRIGGERS),
+      about(FUNCTIONS),
+      about(TYPES),
+      isAdministrator === 'true' ? run({ sql: TABLE_TYPE, params: names }) : [],
+    ])
   // Other accounts are not told the size of a table that holds the rows of several users.
-  const type = types[0]?.[0] ?? (size === null ? 'user' : 'shared')
+  const type = kinds[0]?.[0] ?? (size === null ? 'user' : 'shared')
   const named = ([name, definition]: readonly CellValue[]) => ({
     name: `${name}`,
     definition: `${definition}`,
@@ -158,6 +188,9 @@ export async function readRelation(
     key: JSON.parse(constraints.find(([, , kind]) => kind === 'p')?.[3] ?? '[]'),
     indexes: indexes.map(named),
     constraints: constraints.map(named),
+    triggers: triggers.map((row) => ({ ...named(row), isEnabled: row[2] === 'true' })),
+    functions: functions.map(named),
+    types: types.map(named),
     references: references.map(linkOf),
     referrers: referrers.map(linkOf),
   }

@@ -17,6 +17,8 @@ import {
   type NamespaceDefinition,
   ownChecks,
   type TableDefinition,
+  type TriggerDefinition,
+  triggersOf,
 } from '../schema/definition.ts'
 import { definingOid } from '../schema/extensions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
@@ -28,12 +30,14 @@ import type {
   DomainDefinition,
   EnumDefinition,
   ExtensionDefinition,
+  RoutineDefinition,
   SchemaObject,
   SequenceDefinition,
   ViewDefinition,
 } from '../schema/objects.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
+import { routineDdl, triggerDdl } from './code-ddl.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
@@ -42,7 +46,7 @@ import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } 
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
 
 export interface ObjectDdl {
-  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key' | 'check'
+  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key' | 'check' | 'trigger'
   /** 0 in a schema from before cluster version 12. */
   readonly oid: number
   /** '' for a database or a namespace. */
@@ -63,9 +67,14 @@ export interface ObjectDdl {
 
 export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
 
-/** Whether it is a constraint that is added after the rows of its table, which is the first that it depends on. */
+/** Whether it is a constraint or trigger. It is added after the rows of its table, which is the first that it depends on. */
 export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
-  return kind === 'foreign key' || kind === 'check'
+  return kind === 'foreign key' || kind === 'check' || kind === 'trigger'
+}
+
+/** Whether objects of this kind can need tables, and no table needs them. */
+export function isCreatedAfterTables({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
+  return kind === 'view' || kind === 'routine'
 }
 
 /** The value that would be drawn next, if the sequence had no bounds. */
@@ -121,13 +130,12 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
     for (const table of this.#definitions.tables) yield* this.notValidChecks(table)
-    for (const object of inDependencyOrder([
-      ...this.#all('composite'),
-      ...domains.filter(hasFields),
-      ...this.#all('view'),
-    ]))
-      yield object.kind === 'view' ? this.#view(object) : this.#type(object)
+    const late = [...this.#all('composite'), ...domains.filter(hasFields), ...this.#all('routine'), ...this.#all('view')]
+    for (const object of inDependencyOrder(late))
+      yield object.kind === 'view' ? this.#view(object) : object.kind === 'routine' ? this.#routine(object) : this.#type(object)
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
+    for (const table of this.#definitions.tables)
+      for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
   }
 
   table(table: TableDefinition): ObjectDdl {
@@ -326,6 +334,24 @@ export class SchemaDdl {
     return this.#member(sequence, [create, ...commentOn(target, comment)])
   }
 
+  #routine(routine: RoutineDefinition): ObjectDdl {
+    const { name, statements } = routineDdl(this.#definitions, routine)
+    return this.#member(
+      { ...routine, name },
+      statements,
+      routine.dependsOn.map(({ oid }) => oid),
+    )
+  }
+
+  #trigger(table: TableDefinition, trigger: TriggerDefinition): ObjectDdl {
+    const { name, statements } = triggerDdl(this.#definitions, table, trigger)
+    const { oid = 0, routine, condition } = trigger
+    return {
+      ...this.#member({ kind: 'trigger', oid, namespace: table.namespace, name }, statements),
+      dependsOn: [table.oid ?? 0, routine, ...(condition?.dependsOn ?? []).map((each) => each.oid)],
+    }
+  }
+
   /** The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema. */
   #inSearchPath({ dependsOn, searchPath, namespace }: ViewDefinition, create: string): string {
     const schemas = dependsOn.flatMap(({ oid }) => {
@@ -364,17 +390,17 @@ export class SchemaDdl {
   }
 }
 
-/** CREATE OR REPLACE VIEW can make a view depend on a younger one. */
-function inDependencyOrder<Item extends SchemaObject>(objects: readonly Item[]): Item[] {
-  const waiting = new Map(objects.map((object) => [object.oid, object]))
-  const ordered: Item[] = []
-  const visit = (oid: number): void => {
-    const object = waiting.get(oid)
-    if (object === undefined) return
-    waiting.delete(oid)
-    for (const dependency of dependenciesOf(object)) visit(dependency.oid)
-    ordered.push(object)
+/** An object can come to depend on a younger one. A chain of routines can be too long for recursion. */
+function inDependencyOrder<Item extends SchemaObject>(
+  items: readonly Item[],
+): ReadonlySet<Item> {
+  const unvisited = new Map(items.map((item) => [item.oid, item]))
+  const ordered = new Set<Item>()
+  const stack = items.toReversed()
+  for (let item = stack.pop(); item !== undefined; item = stack.pop()) {
+    if (unvisited.delete(item.oid))
+      stack.push(item, ...dependenciesOf(item).flatMap(({ oid }) => unvisited.get(oid) ?? []).reverse())
+    else ordered.add(item)
   }
-  for (const { oid } of objects) visit(oid)
   return ordered
 }

@@ -26,8 +26,9 @@ const WITHOUT_EFFECT = [
   /^SET (?:default_table\w+ = |standard_conforming_strings = on$)|^(?:RE)?SET SESSION AUTHORIZATION\b/,
   /^(?:BEGIN|START TRANSACTION|COMMIT|END)$/i,
   /^SELECT (?:\* FROM )?pg_catalog\.(?:pg_restore_\w+_stats|lo_open|lowrite|lo_close|lo_unlink)\(/,
-  new RegExp(`^ALTER TABLE ${DUMPED_NAME} (?:DIS|EN)ABLE TRIGGER ALL$`),
 ]
+/** Foreign keys are checked at each commit in any case, so only a table's own triggers are turned off. */
+const ALL_TRIGGERS = new RegExp(`^(ALTER TABLE ${DUMPED_NAME} (?:DIS|EN)ABLE TRIGGER) ALL$`)
 
 export function postgresDump(): DumpFormat {
   const survey = new PostgresSurvey()
@@ -119,7 +120,11 @@ class PostgresDumpReader implements DumpReader {
       records.push({ ...record, lacks: 'a large object' })
     else if (!WITHOUT_EFFECT.some((pattern) => pattern.test(text)))
       for (const adapted of this.#survey.adapted(statement, context))
-        records.push({ ...adapted, isCleanup: CLEANUP.test(text) })
+        records.push({
+          ...adapted,
+          text: adapted.text.replace(ALL_TRIGGERS, '$1 USER'),
+          isCleanup: CLEANUP.test(text),
+        })
   }
 
   #beginCopy({ line, text }: LexedStatement, records: DumpRecords): void {

@@ -24,7 +24,7 @@ export interface Omission {
   readonly consequence: string
 }
 
-const UNSUPPORTED_STATES = /^(?:0A000|(?!42P01|42P04|42P06|42P07|42P16|42710|42701)42)/
+const UNSUPPORTED_STATES = /^(?:0A000|(?!42P01|42P04|42P06|42P07|42P16|42710|42701|42723)42)/
 /** Dumps write keywords in upper case, and names in lower case or in quotes. */
 const SUBJECT = new RegExp(
   `^(?:CREATE|ALTER|COMMENT|REFRESH|SELECT)(?: [A-Z]+)* (?:pg_catalog\\.setval\\(')?(${NAME})`,
@@ -33,10 +33,11 @@ const INDEXED = new RegExp(`^CREATE (?:UNIQUE )?INDEX ${NAME} ON (?:ONLY )?(${NA
 const IDENTITY_SEQUENCE = new RegExp(`^ALTER TABLE .*\\s+SEQUENCE NAME (${NAME})`)
 const ATTRIBUTE = /^COMMENT ON |^ALTER .* OWNER TO \S+$/
 /** These can refer to tables that are not part of the dump. */
-const REFERRING = /^CREATE (?:OR REPLACE )?VIEW |^ALTER TABLE .* FOREIGN KEY /s
+const REFERRING = /^CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER) |^ALTER TABLE .* FOREIGN KEY /s
 const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
 /** Objects of these kinds can have the name of a table. */
 const SHARES_NAMES = /\b(?:TRIGGER|POLICY|RULE|INDEX)\b/
+const ROUTINE = /^CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE) /
 const SETVAL = /^SELECT pg_catalog\.setval\(/
 
 /** The objects that were left out, which later statements may need. */
@@ -96,7 +97,7 @@ export class SchemaRestorer {
         line: 0,
       })
     for (let { text } = statement; ; ) {
-      const refusal = reworded((await this.#session.run(text, context)).refusal)
+      const refusal = reworded(await this.#execute(text, context))
       if (refusal === null && /^CREATE DATABASE .*(?:LOCALE|COLLATE) = '(?!C'|C\.|POSIX')/.test(text))
         this.#tally.warn(`Line ${line}: the locale is not supported, so text is sorted by its bytes`)
       if (refusal === null) return 'done'
@@ -119,6 +120,15 @@ export class SchemaRestorer {
         return unsupported(refusal)
       text = smaller.text
     }
+  }
+
+  /** A dump has its functions before the tables that they use. The check of a body still reveals unsupported features. */
+  async #execute(text: string, context: FileContext): Promise<SqlRefusal | null> {
+    const { refusal } = await this.#session.run(text, context)
+    if (refusal === null || !ROUTINE.test(text) || !/^(?:42(?!601|723)|3F|22)/.test(refusal.state))
+      return refusal
+    const unchecked = `SET check_function_bodies = off; ${text}\n; RESET check_function_bodies`
+    return (await this.#session.run(unchecked, context)).refusal
   }
 
   /** Whether the statement has failed only because there is nothing for it to do. */

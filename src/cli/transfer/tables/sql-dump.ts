@@ -8,7 +8,12 @@ import { printName } from '../../../sql/names/print-name.ts'
 import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/printer/describe.ts'
 import { printText } from '../../../sql/printer/expression.ts'
-import { isAddedAfterRows, type ObjectDdl, withDependencies } from '../../../sql/printer/object-ddl.ts'
+import {
+  isAddedAfterRows,
+  isCreatedAfterTables,
+  type ObjectDdl,
+  withDependencies,
+} from '../../../sql/printer/object-ddl.ts'
 import { ALIAS_OFF, aliasStatement } from '../../../sql/schema/namespace-names.ts'
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
@@ -75,7 +80,8 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     }
   }
   for (const object of newer)
-    if (!['table', 'view'].includes(object.kind) && !isAddedAfterRows(object)) yield script.text(object)
+    if (object.kind !== 'table' && !isCreatedAfterTables(object) && !isAddedAfterRows(object))
+      yield script.text(object)
   for (const one of tables) {
     const object = find('table', one.namespace, one.name)
     const generated = object === undefined ? await alwaysGenerated(link, one) : []
@@ -86,13 +92,13 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
     yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined, script)
   }
-  for (const object of newer) if (object.kind === 'view') yield `\n${script.text(object)}`
+  for (const object of newer) if (isCreatedAfterTables(object)) yield `\n${script.text(object)}`
   yield* countersOf(link, newer, script)
   // They come last, because a foreign key fails if its parent is missing, or if the tables changed during the export.
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
 }
 
-/** All objects, or the constraints of `tables` and the objects that they need. */
+/** All objects, or the constraints and triggers of `tables` and the objects that they need. */
 function wantedObjects(
   all: readonly DumpedObject[],
   tables: readonly TransferTable[] | null,
@@ -104,7 +110,8 @@ function wantedObjects(
   const keys = all.filter(
     ({ kind, dependsOn }) => isAddedAfterRows({ kind }) && wanted.some(({ oid }) => oid === dependsOn[0]),
   )
-  return [...withDependencies(all, wanted), ...keys]
+  const triggers = keys.filter(({ kind }) => kind === 'trigger')
+  return [...new Set([...withDependencies(all, [...wanted, ...triggers]), ...keys])]
 }
 
 /** The counters are read after the rows, so that none is behind a value that was exported. */

@@ -1,20 +1,31 @@
-/** The structure of a table or view: its columns, indexes and constraints, and the tables that reference it. */
+/** The structure of a table or view: its columns, indexes, constraints and triggers, and the tables that reference it. */
 import type { ComponentChildren } from 'preact'
-import { type Relation, type RelationColumn, type RelationLink, shortType } from '../../model/catalog.ts'
+import {
+  type NamedDefinition,
+  type Relation,
+  type RelationColumn,
+  type RelationLink,
+  shortType,
+} from '../../model/catalog.ts'
 import { Icon } from '../../ui/icon.tsx'
 import { Badge, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 import { tableHref } from './address.ts'
 
-const QUERY_CHARACTERS = 200_000
+const SOURCE_CHARACTERS = 200_000
 
-const DEFINITIONS: readonly TableColumn<Relation['indexes'][number]>[] = [
+const DEFINITIONS: readonly TableColumn<NamedDefinition>[] = [
   { title: 'Name', kind: 'code', cell: ({ name }) => <Text of={name} /> },
   { title: 'Definition', kind: 'wide', cell: ({ definition }) => <Text of={definition} /> },
+]
+const TRIGGERS: readonly TableColumn<Relation['triggers'][number]>[] = [
+  ...DEFINITIONS,
+  { title: 'Enabled', cell: ({ isEnabled }) => (isEnabled ? 'yes' : 'no') },
 ]
 
 export function Structure({ database, relation }: { database: string; relation: Relation }) {
   const { columns, indexes, constraints, references, referrers, key, comment, query } = relation
+  const { triggers, functions, types } = relation
   const linkTo = (link: RelationLink) => (
     <a key={link.name} href={tableHref(database, link, { view: 'structure' })}>
       <Text of={`${link.schema}.${link.table} (${link.otherColumns.join(', ')})`} />
@@ -58,21 +69,34 @@ export function Structure({ database, relation }: { database: string; relation: 
         </p>
       )}
       <Part title="Columns" columns={ofColumns} rows={columns} />
+      {types.length > 0 && <Part title="Types" columns={DEFINITIONS} rows={types} />}
       {query === null ? (
         <>
           <Part title="Indexes" columns={DEFINITIONS} rows={indexes} />
           <Part title="Constraints" columns={DEFINITIONS} rows={constraints} />
         </>
       ) : (
-        <section>
-          <h3>Query</h3>
-          <pre>
-            <Text of={query} hasLines max={QUERY_CHARACTERS} />
-          </pre>
-        </section>
+        <Source title="Query" text={query} />
       )}
       {referrers.length > 0 && <Part title="Referenced by" columns={ofReferrers} rows={referrers} />}
+      {triggers.length > 0 && <Part title="Triggers" columns={TRIGGERS} rows={triggers} />}
+      {functions.map(({ name, definition }) => (
+        <Source key={name} title={`Function ${name}`} text={definition} />
+      ))}
     </div>
+  )
+}
+
+function Source({ title, text }: { title: string; text: string }) {
+  return (
+    <section>
+      <h3>
+        <Text of={title} />
+      </h3>
+      <pre>
+        <Text of={text} hasLines max={SOURCE_CHARACTERS} />
+      </pre>
+    </section>
   )
 }
 

@@ -1,0 +1,70 @@
+/** DDL generation for routines and triggers. The statements are valid under any search path. */
+
+import { must } from '../../lib/assert.ts'
+import { withCurrentNames } from '../ddl/source-text.ts'
+import { printName } from '../names/print-name.ts'
+import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
+import { databaseOf } from '../schema/namespace-names.ts'
+import { type RoutineDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
+import { pseudoTypeOf } from '../schema/routine-signature.ts'
+import { isInput, routineOf } from '../schema/routines.ts'
+import { typeByOid } from '../schema/user-types.ts'
+import { DdlPrinter } from './expression-ddl.ts'
+import { RoutinePrinter } from './routine-text.ts'
+import { commentOn } from './table-ddl.ts'
+import { triggerText } from './trigger-text.ts'
+
+interface CodeDdl {
+  /** It is unique in the namespace, and so includes a routine's input types or a trigger's table. */
+  readonly name: string
+  readonly statements: readonly string[]
+}
+
+const MODE_ACTIONS = { disabled: 'DISABLE', replica: 'ENABLE REPLICA', always: 'ENABLE ALWAYS' } as const
+
+export function routineDdl(definitions: Definitions, routine: RoutineDefinition): CodeDdl {
+  const printer = new DdlPrinter(definitions, 'postgres', databaseOf(routine.namespace))
+  const name = printer.qualified(routine)
+  const type = (oid: number): string =>
+    pseudoTypeOf(oid)?.name ?? printer.type(must(typeByOid(definitions, oid), 'type in a signature'))
+  const inputs = routine.parameters.filter(isInput).map(({ typeOid }) => type(typeOid))
+  // With the modes, the list cannot be taken for one that includes the outputs of another overload.
+  const target = `ROUTINE ${name}(${inputs.map((input) => `IN ${input}`).join(', ')})`
+  const create = atomically([
+    // The body may name objects that are created later, or that no longer exist.
+    'SET LOCAL check_function_bodies = off',
+    new RoutinePrinter(routine, { name, type, expression: (text) => text }).definition('CREATE').trimEnd(),
+    ...(routine.author === SERVICE_AUTHOR ? [`ALTER ${target} OWNER TO ${SERVICE_ROLE}`] : []),
+  ])
+  return {
+    name: `${routine.name}(${inputs.join(', ')})`,
+    statements: [create, ...commentOn(target, routine.comment)],
+  }
+}
+
+export function triggerDdl(
+  definitions: Definitions,
+  table: TableDefinition,
+  trigger: TriggerDefinition,
+): CodeDdl {
+  const { name, mode, condition, comment } = trigger
+  const printer = new DdlPrinter(definitions, 'postgres')
+  const [own, target] = [`TRIGGER ${printName(name)}`, printer.qualified(table)]
+  const create = triggerText(trigger, table, {
+    table: target,
+    routine: printer.qualified(must(routineOf(definitions, trigger.routine), 'function of a trigger')),
+    condition: condition === undefined ? null : withCurrentNames(condition, table, definitions),
+  })
+  return {
+    name: `${name} on ${table.name}`,
+    statements: [
+      mode === 'origin' ? create : atomically([create, `ALTER TABLE ${target} ${MODE_ACTIONS[mode]} ${own}`]),
+      ...commentOn(`${own} ON ${target}`, comment),
+    ],
+  }
+}
+
+/** Code must never run with another owner or mode than it had, not even between two statements of a restore. */
+function atomically(statements: readonly string[]): string {
+  return ['BEGIN', ...statements, 'COMMIT'].join(';\n')
+}
