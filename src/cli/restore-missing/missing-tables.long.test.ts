@@ -18,6 +18,7 @@ import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { parseFileRef } from '../../sql/types/file-ref.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { FIXTURE_CODE, FIXTURE_CODE_ANSWER, FIXTURE_CODE_USE } from '../../testing/postgres/fixture-code.ts'
 import {
   FIXTURE_DEFINITIONS,
   fillFixtureSchema,
@@ -270,6 +271,21 @@ test('P3: the objects of postgres are recreated with their names, comments and c
     runOn(node)(text.startsWith('SELECT *') ? `SELECT t::text FROM (${text}) t` : text, choice)
   assert.deepEqual(await fixtureContents(asText(running)), await fixtureContents(asText(backup)))
   assert.deepEqual((await bring()).made, [])
+})
+
+test('F1: routines and types are recreated, and triggers after the rows of their tables', async () => {
+  const postgres = { dialect: 'postgres' } as const
+  for (const node of [backup, running]) await runOn(node)(`DROP TABLE shop.log; ${FIXTURE_CODE}`, postgres)
+  // One overload of days() stays.
+  await runOn(running)(
+    'DROP TYPE code.ranked CASCADE; DROP TABLE code.tasks CASCADE; DROP FUNCTION code.note',
+    postgres,
+  )
+  const { notes, counts } = await bring()
+  assert.deepEqual([notes, counts.failed], [[], 0])
+  assert.deepEqual(await running.rows(FIXTURE_DEFINITIONS), await backup.rows(FIXTURE_DEFINITIONS))
+  assert.deepEqual((await bring()).made, [])
+  assert.deepEqual(await runOn(running)(FIXTURE_CODE_USE, postgres), [[FIXTURE_CODE_ANSWER]])
 })
 
 test('P6: a counter that is behind the restored rows is advanced, and one that is ahead stays', async () => {

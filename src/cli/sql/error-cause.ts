@@ -22,5 +22,5 @@ export function causeOf({ cause, message }: Pick<SqlApiError, 'cause' | 'message
   return { name, feature: pattern?.exec(message)?.[1] }
 }
 
-export const DUPLICATE_STATES = /^(?:42P04|42P06|42P07|42710|42701)$/
+export const DUPLICATE_STATES = /^(?:42P04|42P06|42P07|42710|42701|42723)$/
 export const MISSING_STATES = /^(?:42P01|3F000|3D000|42704)$/

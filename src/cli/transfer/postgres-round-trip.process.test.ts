@@ -1,7 +1,9 @@
 /** Tests that the types and objects of the `postgres` dialect survive an export and an import, in every format. */
+
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { rowsOf } from '../../testing/clients/sql-request.ts'
+import { FIXTURE_CODE, FIXTURE_CODE_ANSWER, FIXTURE_CODE_USE } from '../../testing/postgres/fixture-code.ts'
 import {
   FIXTURE_DEFINITIONS,
   fillFixtureSchema,
@@ -32,6 +34,12 @@ let target: typeof source
 before(async () => {
   ;[source, target] = await Promise.all([open(), open()])
   await fillFixtureSchema(source.run)
+  await source.run(FIXTURE_CODE, POSTGRES)
+  await source.run(
+    `SET search_path = code; ALTER PROCEDURE add_task OWNER TO kvorum_service;
+    CREATE FUNCTION longest() RETURNS numeric BEGIN ATOMIC SELECT 1; SELECT days(max(hours)) FROM tasks; END`,
+    POSTGRES,
+  )
 })
 after(() => Promise.all(clusters.map((cluster) => cluster.close())))
 
@@ -40,6 +48,9 @@ test('P3: a SQL dump recreates every object, row and counter', async () => {
   assert.deepEqual(errorsOf(await target.files.import(source.files.path('all.sql'))), [])
   assert.deepEqual(await target.run(FIXTURE_DEFINITIONS, {}), await source.run(FIXTURE_DEFINITIONS, {}))
   assert.deepEqual(await fixtureContents(target.run), await fixtureContents(source.run))
+  assert.deepEqual(await target.run(FIXTURE_CODE_USE, POSTGRES), [[FIXTURE_CODE_ANSWER]])
+  const owner = "SELECT proowner::regrole::text, code.longest()::text FROM pg_proc WHERE proname = 'add_task'"
+  assert.deepEqual(await target.run(owner, POSTGRES), [['kvorum_service', '0.25']])
 })
 
 for (const format of ['csv', 'jsonl', 'parquet']) {

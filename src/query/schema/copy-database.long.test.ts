@@ -6,6 +6,7 @@ import { ROOT } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import { OBJECT_KINDS } from '../../sql/schema/object-codec.ts'
 import { checkAllTables } from '../../testing/engine/table-invariants.ts'
+import { FIXTURE_CODE, FIXTURE_CODE_ANSWER, FIXTURE_CODE_USE } from '../../testing/postgres/fixture-code.ts'
 import { fillFixtureSchema } from '../../testing/postgres/fixture-schema.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -56,6 +57,7 @@ const KINDS: Record<string, readonly [create: string, query?: string, answer?: s
     "SELECT v <-> '[3]'::vector FROM t",
     '2',
   ],
+  routine: [FIXTURE_CODE, FIXTURE_CODE_USE, FIXTURE_CODE_ANSWER],
   topic: ['CREATE TOPIC events'],
   user: ['CREATE USER TABLE t (id int PRIMARY KEY)'],
   stream: ['CREATE STREAM TABLE t (id int) WITH (ttl_seconds = 60)'],

@@ -20,11 +20,24 @@ import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
 import type { Schema } from '../../sql/schema/schema.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
+import { confirmSchema } from './change-schema.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 import { checkRoutineBody } from './routine-check.ts'
+
+/** F25: a dump names these roles, so that restoring it gives no routine more privileges than it had. */
+const OWNERS: ReadonlyMap<string, number> = new Map([
+  ['root', ROOT_AUTHOR],
+  [SERVICE_ROLE, SERVICE_AUTHOR],
+])
+const OWNER_IGNORED = {
+  severity: 'WARNING',
+  code: '01000',
+  message: `the owner is unchanged: only an administrator can change it, and only to root or ${SERVICE_ROLE}`,
+} as const
 
 export const createRoutine: RunnerOf<'create routine'> = (host, call, statement, done) => {
   const { definitions, environment, actor, session } = call
@@ -65,8 +78,10 @@ export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, targ
   const old = findRoutine(call, target)
   const after = altered(call, old, change)
   const message = `Altered ${word} ${routineLabel(call.definitions, old)}`
-  if (after === old) confirmUnchanged(host, call, message, done)
-  else changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
+  if (after !== old) return changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
+  const isIgnored = change.kind === 'owner' && OWNERS.get(change.to.text) !== old.author
+  const outcome = messageResult(message, isIgnored ? OWNER_IGNORED : undefined)
+  confirmSchema(host, call, (definitions) => definitions.objectByOid(old.oid), outcome, done)
 }
 
 export const dropRoutine: RunnerOf<'drop routine'> = (
@@ -92,8 +107,7 @@ function altered(call: StatementCall, old: RoutineDefinition, change: RoutineCha
     )
   const { text, at } = change.to
   if (change.kind === 'owner') {
-    // F25: a dump names these two roles, so that restoring it gives no code more privileges than it had.
-    const author = text === SERVICE_ROLE ? SERVICE_AUTHOR : text === 'root' ? ROOT_AUTHOR : old.author
+    const author = OWNERS.get(text) ?? old.author
     return author === old.author || !isAtLeast(actor.role, 'dba') ? old : { ...old, author }
   }
   const after =

@@ -1,4 +1,5 @@
 /** Tests of the console's logic that needs no browser: its SQL on an in-process node, its files and its key tree. */
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Principal, ROOT } from '../../api/execute.ts'
@@ -18,6 +19,7 @@ import {
 } from '../../console/model/rows.ts'
 import { jsonTokens } from '../../console/text/json.ts'
 import { must } from '../../lib/assert.ts'
+import { FIXTURE_CODE } from '../postgres/fixture-code.ts'
 import { type RowList, SqlNode } from '../queries/sql-node.ts'
 
 async function open(setup: string, table = 't') {
@@ -40,6 +42,25 @@ async function open(setup: string, table = 't') {
   const first = async () => must((await page())[0], 'row')
   return { node, run, runAs, sql, relation, page, cells, first }
 }
+
+test('the structure of a relation has its triggers, functions and types', async () => {
+  const { run, relation: view } = await open(`${FIXTURE_CODE}; CREATE VIEW t AS SELECT code.ranking() AS r`)
+  const table = must(await readRelation(run, 'kvorum', { schema: 'code', table: 'tasks' }), 'table')
+  assert.deepEqual(
+    table.triggers.map(({ name, isEnabled }) => `${name} ${isEnabled}`),
+    ['noted true', 'paused false'],
+  )
+  assert.deepEqual(
+    [table, view].map(({ functions, types }) => [
+      ...functions.map(({ name }) => name),
+      ...types.map(({ definition }) => definition),
+    ]),
+    [
+      ['code.note()', 'integer DEFAULT 1 CHECK (VALUE > 0)'],
+      ['code.ranking(code.state,numeric)', '(rank bigint, task code.tasks)'],
+    ],
+  )
+})
 
 describe('the rows of a table', () => {
   test('values of every type are written and read exactly, also as keys', async () => {

@@ -1,4 +1,5 @@
 /** Tests restores of what the real pg_dump and sqlite3 write, by comparing the rows with those of the source. */
+
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -6,6 +7,11 @@ import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { startPostgres } from '../../../testing/bench/postgres.ts'
+import {
+  FIXTURE_CODE,
+  FIXTURE_CODE_ANSWER,
+  FIXTURE_CODE_USE,
+} from '../../../testing/postgres/fixture-code.ts'
 import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
 import { until } from '../../../testing/processes/wait.ts'
 import { testDirectory } from '../../../testing/test-directory.ts'
@@ -34,7 +40,7 @@ const SHOP_ROWS = `SELECT * FROM shop."User" ORDER BY id; SELECT * FROM shop.ord
 const FILMS = `
 CREATE DOMAIN year AS int CHECK (VALUE > 1900);
 CREATE FUNCTION next(n int) RETURNS int LANGUAGE sql BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
-CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN new; END; $$;
+CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE c CURSOR FOR SELECT 1; BEGIN RETURN new; END; $$;
 CREATE TABLE film (id int PRIMARY KEY DEFAULT next(1), made year, words tsvector, title text CHECK (title ~ '^A'));
 CREATE INDEX ON film USING gin (words); CREATE VIEW sequels AS SELECT next(id) FROM film;
 CREATE TRIGGER film BEFORE UPDATE ON film FOR EACH ROW EXECUTE FUNCTION touch();
@@ -103,7 +109,12 @@ before(async () => {
   assert.ok(started !== null, 'PostgreSQL 15 must be installed')
   source = started
   files = new Workbench(folder, cluster.node(0).options.redisPort)
-  for (const [name, schema] of Object.entries({ shop: SHOP, films: FILMS, ledger: LEDGER })) {
+  for (const [name, schema] of Object.entries({
+    shop: SHOP,
+    films: FILMS,
+    ledger: LEDGER,
+    code: FIXTURE_CODE,
+  })) {
     await psql(inPostgres('postgres'), '-c', `CREATE DATABASE ${name}`)
     await psql(inPostgres(name), '-c', schema)
   }
@@ -146,6 +157,14 @@ test('P23: a dump restores by psql, by pg_restore and by kvorum import', async (
   }
 })
 
+test('F1: an import creates functions before their tables, and honors --disable-triggers', async () => {
+  const schema = await dump('code', '--create', '--schema-only')
+  const rows = await dump('code', '--data-only', '--disable-triggers')
+  assert.deepEqual(errorsOf(await files.import(files.write('code.sql', schema + rows))), [])
+  for (const url of [inPostgres('code'), inKvorum('code')])
+    assert.equal(await psql(url, '-c', FIXTURE_CODE_USE), `${FIXTURE_CODE_ANSWER}\n`)
+})
+
 test('P26: what is unsupported is listed with its line before anything changes', async () => {
   const text = await dump('films', '--inserts')
   const path = files.write('films.sql', text)
@@ -155,19 +174,9 @@ test('P26: what is unsupported is listed with its line before anything changes',
   assert.deepEqual(
     dry.errors.map(({ line = 0 }) => text.split('\n')[line - 1]?.trim().split(' ', 3).join(' ')),
     [
-      ...['CREATE DOMAIN public.year', 'CREATE FUNCTION public.next(n', 'CREATE FUNCTION public.touch()'],
-      ...[
-        'PARTITION BY RANGE',
-        'id integer DEFAULT',
-        'made public.year,',
-        'words tsvector,',
-        'CONSTRAINT film_title_check CHECK',
-      ],
-      ...[
-        'CREATE VIEW public.sequels',
-        'INHERITS (public.film);',
-        ...Array(4).fill('CREATE TABLE public.short'),
-      ],
+      'CREATE FUNCTION public.touch()',
+      ...['PARTITION BY RANGE', 'id integer DEFAULT', 'words tsvector,', 'CONSTRAINT film_title_check CHECK'],
+      ...['INHERITS (public.film);', ...Array(3).fill('CREATE TABLE public.short')],
       ...['ALTER TABLE ONLY', 'CREATE INDEX film_words_idx', 'CREATE TRIGGER film', 'REVOKE USAGE ON'],
     ],
   )

@@ -1,4 +1,5 @@
 /** Test of pg_dump, which must write the same for Kvorum as for PostgreSQL. */
+
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,6 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { OWN_FUNCTIONS } from '../../../query/catalogs/portability.ts'
 import { callableNames } from '../../../sql/functions/function-table.ts'
+import { FIXTURE_CODE } from '../../postgres/fixture-code.ts'
 import { PROGRAMS, runApplication, skipWithoutApplication } from '../applications.ts'
 import { DRIVERS } from './drivers.ts'
 import { runOnce, type TestEndpoint, withKvorum, withPostgres } from './servers.ts'
@@ -44,6 +46,7 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
   for (const server of [kvorum, postgres]) {
     await runOnce({ ...server, admin: 'root' }, 'postgres', 'CREATE DATABASE shop')
     await runFile(server, 'shop', `${PROGRAMS}postgres/pg-dump.sql`)
+    await run('psql', server, '-Xq', '-c', FIXTURE_CODE, 'shop')
   }
 
   for (const options of [
@@ -56,6 +59,12 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
       assert.equal(await dump(kvorum, ...args), await dump(postgres, ...args)),
     )
   }
+
+  await t.test('psql describes routines and triggers alike', async () => {
+    const commands = ['\\df+ code.*', '\\sf code.ranking', '\\sf code.days(integer)', '\\d code.tasks']
+    const args = ['-X', ...commands.flatMap((command) => ['-c', command]), 'shop']
+    assert.equal(await run('psql', kvorum, ...args), await run('psql', postgres, ...args))
+  })
 
   await t.test('a parallel restore into PostgreSQL has the same schema and rows', async () => {
     await run('pg_dump', kvorum, '-Fc', '-f', `${directory}/shop.dump`, 'shop')

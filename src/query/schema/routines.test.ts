@@ -1,0 +1,108 @@
+/** Tests of routines as schema objects, where PostgreSQL is no reference: account roles, limits and upgrades. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { AccountRole } from '../../engine/accounts/account.ts'
+import { limits } from '../../protocol/limits.ts'
+import { ROUTINES_LEVEL } from '../../sql/environment.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { until } from '../../testing/programs/server.mjs'
+import { TestAccount } from '../../testing/queries/accounts.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+/** The session answers with its rows, or with the SQLSTATE of an error. */
+function sessionOn(node: SqlNode, role: AccountRole = 'dba'): (text: string) => Promise<string> {
+  const session = new LocalSession(node, { principal: new TestAccount(`a_${role}`, role).principal })
+  return async (text) => {
+    const answer = await session.query(text)
+    return 'error' in answer ? `${answer.error.C}` : answer.rows.join(' ')
+  }
+}
+
+const OWNERS = 'SELECT proname, pg_get_userbyid(proowner) FROM pg_proc WHERE oid >= 16384 ORDER BY 1'
+
+test('F25: services change only their own routines, and accounts see only those that they may call', async () => {
+  const node = new SqlNode()
+  const [admin, service, user] = [sessionOn(node), sessionOn(node, 'service'), sessionOn(node, 'user')]
+  assert.equal(await user('CREATE FUNCTION f() RETURNS int RETURN 1'), '42501')
+  await service('CREATE FUNCTION theirs() RETURNS int SECURITY DEFINER RETURN 1')
+  await admin(`CREATE FUNCTION roots() RETURNS int RETURN theirs();
+    CREATE SHARED TABLE secrets (id int PRIMARY KEY) WITH (access_level = 'dba');
+    CREATE FUNCTION hidden() RETURNS SETOF secrets LANGUAGE sql AS 'TABLE secrets';
+    CREATE OR REPLACE FUNCTION theirs() RETURNS int SECURITY DEFINER RETURN 2`)
+  for (const text of [
+    'CREATE OR REPLACE FUNCTION roots() RETURNS int RETURN 2',
+    'ALTER FUNCTION roots SECURITY DEFINER',
+    "COMMENT ON FUNCTION roots IS 'mine'",
+    'DROP FUNCTION roots',
+    'DROP FUNCTION theirs CASCADE',
+    'CREATE FUNCTION f(secrets.id%TYPE) RETURNS int RETURN 1',
+    'CREATE FUNCTION f(secrets) RETURNS int RETURN 1',
+    'DROP FUNCTION f(secrets.id%TYPE)',
+    'CREATE FUNCTION f(int = (NULL::secrets).missing) RETURNS int RETURN 1',
+    'CREATE FUNCTION f() RETURNS int RETURN (SELECT missing FROM secrets)',
+    "CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT missing FROM secrets'",
+  ])
+    assert.equal(await service(text), '42501', text)
+  await service('ALTER FUNCTION theirs OWNER TO root')
+  assert.equal(await service(OWNERS), 'roots,root theirs,kvorum_service')
+  assert.equal(await user(OWNERS), 'roots,root')
+  assert.equal(await user(`SELECT pg_get_functiondef(${await admin("SELECT 'theirs'::regproc::oid")})`), '')
+  await admin('ALTER FUNCTION roots OWNER TO kvorum_service')
+  assert.equal(await service('DROP FUNCTION theirs CASCADE'), '')
+  assert.equal(await admin(OWNERS), 'hidden,root')
+})
+
+test('P21: an uncommitted routine is invisible, and holds its name, schema and types', async () => {
+  const node = new SqlNode()
+  const [first, second] = [sessionOn(node), sessionOn(node)]
+  const create = 'CREATE FUNCTION s.f(e) RETURNS int RETURN 1'
+  await first("CREATE SCHEMA s; CREATE TYPE e AS ENUM ('a')")
+  await first(`BEGIN; ${create}`)
+  assert.equal(await second(OWNERS), '')
+  const waiting = [create, 'DROP TYPE e', 'DROP SCHEMA s'].map((text) => sessionOn(node)(text))
+  await until(
+    'all wait',
+    async () => (await second('SELECT count(*) FROM pg_locks WHERE NOT granted')) === '3' || null,
+  )
+  await first('COMMIT')
+  assert.deepEqual(await Promise.all(waiting), ['42723', '2BP01', '2BP01'])
+})
+
+test('F1: what the stored text of a routine names cannot be renamed', async () => {
+  const run = sessionOn(new SqlNode())
+  await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TABLE t (used int, other int); CREATE VIEW v AS SELECT 1 n;
+    CREATE FUNCTION f(mood = 'sad') RETURNS int RETURN (SELECT used + n FROM t, v)`)
+  for (const change of [
+    'TABLE t RENAME TO u',
+    'TABLE t RENAME used TO x',
+    'VIEW v RENAME n TO x',
+    "TYPE mood RENAME VALUE 'sad' TO 'x'",
+  ])
+    assert.equal(await run(`ALTER ${change}`), '0A000', change)
+  for (const change of [
+    'TABLE t RENAME other TO x',
+    "TYPE mood RENAME VALUE 'fine' TO 'x'",
+    'TYPE mood RENAME TO x',
+  ])
+    assert.equal(await run(`ALTER ${change}; SELECT f() IS NULL`), 't', change)
+})
+
+test('R20: the length, inputs and overloads of a routine are limited', async () => {
+  const run = sessionOn(new SqlNode())
+  const create = (inputs: number, body = ''): string =>
+    `CREATE OR REPLACE PROCEDURE p(${Array(inputs).fill('int')}) LANGUAGE sql AS '${body}';`
+  assert.equal(await run(create(0, ' '.repeat(limits.sqlRoutineLength + 1))), '54000')
+  assert.equal(await run(create(limits.sqlRoutineInputs + 1)), '54023')
+  assert.equal(
+    await run(Array.from({ length: limits.sqlRoutineOverloads }, (_, n) => create(n)).join('')),
+    '',
+  )
+  assert.deepEqual([await run(create(limits.sqlRoutineOverloads)), await run(create(0))], ['54000', ''])
+})
+
+test('R7: no routine is stored while a node may not know the format', async () => {
+  const run = sessionOn(new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 }))
+  assert.equal(await run('CREATE FUNCTION f() RETURNS int RETURN 1'), '0A000')
+  assert.equal(await run('DROP FUNCTION IF EXISTS f(tsvector)'), '')
+})

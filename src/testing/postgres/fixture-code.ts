@@ -1,0 +1,36 @@
+/** A schema with routines, triggers, domains and composite types, for round trips through dumps, exports and copies. */
+
+/** PostgreSQL accepts it too. Several objects use one that is younger, or that is not on the default search path. */
+export const FIXTURE_CODE = `CREATE SCHEMA code;
+  SET search_path = code;
+  CREATE TYPE state AS ENUM ('open', 'done');
+  CREATE DOMAIN effort AS integer DEFAULT 1 CHECK (VALUE > 0);
+  CREATE FUNCTION open_tasks() RETURNS bigint LANGUAGE sql AS 'SELECT 0';
+  CREATE TABLE tasks (id integer PRIMARY KEY, hours effort, state state DEFAULT 'open');
+  CREATE TABLE history (line text PRIMARY KEY);
+  INSERT INTO tasks VALUES (1, 2);
+  CREATE TYPE ranked AS (rank bigint, task tasks);
+  CREATE FUNCTION days(hours integer) RETURNS numeric IMMUTABLE STRICT RETURN round(hours / 8.0, 2);
+  CREATE FUNCTION days(task tasks) RETURNS numeric LANGUAGE sql AS 'SELECT code.days(task.hours)';
+  CREATE FUNCTION ranking(wanted state = 'open'::state, minimum numeric = days(1)) RETURNS SETOF ranked
+    LANGUAGE sql STABLE ROWS 5 SECURITY DEFINER SET search_path = code, public
+    AS 'SELECT rank() OVER (ORDER BY hours), t FROM tasks t WHERE state = wanted AND days(t) >= minimum';
+  CREATE VIEW agenda AS SELECT r.rank, days(r.task) AS days FROM ranking() r;
+  CREATE OR REPLACE FUNCTION open_tasks() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM code.agenda';
+  CREATE PROCEDURE add_task(id integer) LANGUAGE sql AS 'INSERT INTO code.tasks VALUES (id)';
+  CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $body$
+    DECLARE task code.tasks%ROWTYPE := NEW;
+    BEGIN INSERT INTO code.history VALUES (TG_ARGV[0] || $$; $$ || task.id); RETURN NULL; END $body$;
+  CREATE TRIGGER noted AFTER INSERT OR UPDATE OF state ON tasks FOR EACH ROW WHEN (days(NEW.id) > 0)
+    EXECUTE FUNCTION note('it''s new');
+  CREATE TRIGGER paused AFTER INSERT ON tasks FOR EACH ROW EXECUTE FUNCTION note('paused');
+  ALTER TABLE tasks DISABLE TRIGGER paused;
+  COMMENT ON FUNCTION days(tasks) IS 'an overload';
+  COMMENT ON TRIGGER noted ON tasks IS 'a trigger';
+  RESET search_path`
+
+/** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
+export const FIXTURE_CODE_USE = `CALL code.add_task(2);
+  SELECT concat_ws(' / ', code.open_tasks(), (SELECT sum(days) FROM code.agenda), string_agg(line, ','))
+  FROM code.history`
+export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2"
