@@ -100,7 +100,11 @@ function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Genera
   yield dependency(from, ['pg_namespace', objects.namespaceOid(routine.namespace)])
   for (const oid of new Set([routine, ...routine.parameters].map(({ typeOid }) => typeOid)))
     if (oid >= FIRST_OID || isVectorOid(oid)) yield dependency(from, ['pg_type', oid])
-  yield* onObjects(objects, from, routine.namedInText)
+  yield* onObjects(
+    objects,
+    from,
+    routine.namedInText?.filter(({ oid }) => oid !== routine.oid),
+  )
 }
 
 function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition): Generator<SystemRow> {

@@ -41,7 +41,7 @@ import {
   lookUpRelation,
   searchedFor,
 } from '../../sql/schema/resolver.ts'
-import { inputKey, lookUpRoutines, routineOf } from '../../sql/schema/routines.ts'
+import { routineOf } from '../../sql/schema/routines.ts'
 import { isTypeOwner, typeIdentity, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import {
   builtinTypes,
@@ -297,7 +297,7 @@ export class SchemaLookup implements CatalogLookup {
         name === UUID_FUNCTION
           ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
           : this.#vectorQualifier(name, type) + quoteIdentifier(name),
-      routine: (routine) => this.#qualified(routine),
+      routine: (routine) => this.#routines.calledName(routine),
       operator: (symbol, type) => {
         const qualifier = this.#vectorQualifier(symbol, type)
         return qualifier === '' ? symbol : `OPERATOR(${qualifier}${symbol})`
@@ -398,12 +398,9 @@ export class SchemaLookup implements CatalogLookup {
   ): PrintedTriggerParts {
     const { reader } = this.#objects
     const routine = must(routineOf(reader.definitions, oid), 'function of a trigger')
-    const first = lookUpRoutines(reader, { namespace: '', name: routine.name, at: -1 }).find(
-      (each) => inputKey(each) === '',
-    )
     return {
       table: this.#qualified(table, !isPretty),
-      routine: first === routine ? quoteIdentifier(routine.name) : this.#qualified(routine, true),
+      routine: this.#routines.calledName(routine),
       condition: condition
         ? printTriggerCondition(condition, table, this.#objects, this.#style(isPretty))
         : null,

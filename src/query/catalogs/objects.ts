@@ -61,7 +61,7 @@ export type CatalogReader = Pick<
   'definitions' | 'environment' | 'actor' | 'session' | 'tables'
 > & { readonly estimates?: EstimateSource }
 
-/** Root owns every object, except the routines of services. */
+/** Root owns every object, except the code of services. */
 export const ROOT_OID = ROOT_AUTHOR
 /** As in PostgreSQL, this role owns the schema `public`. It stands for the owner of the database. */
 export const DATABASE_OWNER = { oid: 6_171, name: 'pg_database_owner' } as const

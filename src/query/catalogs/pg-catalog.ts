@@ -176,7 +176,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relname: name,
       relnamespace: objects.namespaceOid(namespace),
       reltype: kind !== 'i' && isTypeOwner(member) ? typeIdentity(member).oid : 0,
-      relowner: ROOT_OID,
+      relowner: (member.kind === 'view' && member.author) || ROOT_OID,
       relam: kind === 'r' ? HEAP : kind !== 'i' ? 0 : relation.index?.isHash === true ? HASH : BTREE,
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,

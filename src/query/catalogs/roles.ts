@@ -54,7 +54,7 @@ function shadowRow(...user: Parameters<typeof userRow>): SystemRow {
 }
 
 function isOfServices(object: SchemaObject): boolean {
-  return object.kind === 'routine' && object.author === SERVICE_AUTHOR
+  return 'author' in object && object.author === SERVICE_AUTHOR
 }
 
 /** Returns undefined for the other tables of pg_catalog. */

@@ -73,6 +73,12 @@ export class RoutineLookup {
     )
   }
 
+  /** The name in a call. It has its schema if the search path could lead to another function. */
+  calledName(routine: RoutineDefinition): string {
+    const isFound = this.#onPath(routine).includes(routine) && !isBuiltInName(routine.name)
+    return isFound ? quoteIdentifier(routine.name) : this.#qualified(routine)
+  }
+
   isVisible(oid: number): boolean | null {
     const routine = this.#objects.routine(oid)
     if (routine !== null) return this.#onPath(routine).includes(routine)

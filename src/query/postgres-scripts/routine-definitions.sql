@@ -143,3 +143,45 @@ DROP SCHEMA store CASCADE;
 SELECT count(*) FROM mine;
 --> count bigint
 --> 4
+
+-- Defaults and unquoted bodies are bound when the routine is created.
+CREATE FUNCTION f(a int = 'one') RETURNS int RETURN 1;
+--> error 22P02
+CREATE FUNCTION f(a int = now()) RETURNS int RETURN 1;
+--> error 42804
+CREATE FUNCTION f(a int, b int = a) RETURNS int RETURN 1;
+--> error 42703
+CREATE FUNCTION f(a int = (SELECT 1)) RETURNS int RETURN 1;
+--> error 0A000
+CREATE FUNCTION f(a int = sum(1)) RETURNS int RETURN 1;
+--> error 42803
+CREATE PROCEDURE f() BEGIN ATOMIC DROP TABLE t; END;
+--> error 0A000
+CREATE SCHEMA post;
+SET search_path = post;
+SET TIME ZONE 'Asia/Tokyo';
+CREATE SEQUENCE numbers;
+CREATE TABLE letters (id bigint, sent timestamptz, spare int);
+CREATE FUNCTION twice(n bigint) RETURNS bigint RETURN 2 * n;
+CREATE FUNCTION send(n bigint = nextval('numbers'), at timestamptz = '2030-01-01') RETURNS bigint BEGIN ATOMIC INSERT INTO letters (id, sent) VALUES (twice(n), at); RETURN (SELECT count(*) FROM letters); END;
+RESET search_path;
+SET TIME ZONE 'UTC';
+SELECT post.send(), pg_get_function_arguments('post.send'::regproc);
+--> send bigint | pg_get_function_arguments text
+--> 1 | n bigint DEFAULT nextval('post.numbers'::regclass), at timestamp with time zone DEFAULT '2029-12-31 15:00:00+00'::timestamp with time zone
+ALTER TABLE post.letters DROP COLUMN spare;
+TABLE post.letters;
+--> id bigint | sent timestamp with time zone
+--> 2 | 2029-12-31 15:00:00+00
+ALTER TABLE post.letters DROP COLUMN sent;
+--> error 2BP01
+ALTER TABLE post.letters ALTER COLUMN id TYPE numeric;
+--> error 0A000
+DROP SEQUENCE post.numbers;
+--> error 2BP01
+DROP FUNCTION post.twice;
+--> error 2BP01
+DROP TABLE post.letters CASCADE;
+SELECT proname FROM pg_proc WHERE pronamespace = 'post'::regnamespace;
+--> proname name
+--> twice

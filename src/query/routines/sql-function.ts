@@ -1,6 +1,8 @@
 /** The language `sql` (F5): runs the statements of a body, and converts the rows of the last one to the result. */
 
 import { bindStatement } from '../../sql/binder/bind-query.ts'
+import type { RoutineSources } from '../../sql/ddl/routine-sources.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
 import { resultTypeOf } from '../../sql/expression-binder/bind-routine-call.ts'
@@ -105,7 +107,11 @@ function* converted(
 }
 
 /** Binds the queries and writes of a new body. With polymorphic arguments, it can only be parsed. Throws SqlFailure. */
-export function checkSqlBody(call: StatementCall, routine: RoutineDefinition): void {
+export function checkSqlBody(
+  call: StatementCall,
+  routine: RoutineDefinition,
+  sources?: RoutineSources,
+): void {
   const { definitions, namespace, actor, executor } = call
   const signature = signatureOf(definitions, routine)
   const types = signature.inputs.flatMap(({ type }) => (type.kind === 'pseudo' ? [] : type))
@@ -121,13 +127,22 @@ export function checkSqlBody(call: StatementCall, routine: RoutineDefinition): v
   for (const { parsed, references } of statements) {
     const { statement, literals } = parsed
     columns = null
-    if (!DATA_STATEMENTS.has(statement.kind)) continue
+    if (!DATA_STATEMENTS.has(statement.kind)) {
+      if (routine.bodyForm === 'string') continue
+      throw new SqlFailure('NOT_SUPPORTED', [
+        `${statement.kind.toUpperCase()} in an unquoted function body`,
+        '',
+      ])
+    }
     executor.authorizeNames({ actor, parsed }, { definitions, environment, namespace })
     const values = references.map(({ variable, field }) => ({
       type: fieldType(types[variable.slot], field) as SqlType,
       value: null,
     }))
-    const inputs = inputsOf(literals, values, meter, environment, definitions)
+    const inputs = {
+      ...inputsOf(literals, values, meter, environment, definitions),
+      ...sources?.observe(parsed),
+    }
     const { query } = bindStatement(queryOf(statement), { definitions, namespace, inputs, rowsOf: () => 0 })
     if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns
   }

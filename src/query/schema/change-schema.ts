@@ -8,6 +8,7 @@ import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
+import { checkRoutineSources } from '../../sql/ddl/routine-renames.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -58,6 +59,7 @@ export function changeSchema(
     const committed = transaction && host.group.state.tables.definitions
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
     checkTypeUsers(call, change)
+    checkRoutineSources(definitions, change)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

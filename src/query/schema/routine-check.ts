@@ -1,13 +1,92 @@
-/** The validation of a routine's body when the routine is created. */
+/** The validation of a routine's defaults and body when the routine is created. */
 
+import { must } from '../../lib/assert.ts'
+import { RoutineSources } from '../../sql/ddl/routine-sources.ts'
+import { withChange } from '../../sql/ddl/schema-draft.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { bind } from '../../sql/expression-binder/bind.ts'
+import { coerce } from '../../sql/expression-binder/coerce.ts'
+import { inputsOf } from '../../sql/expression-binder/inputs.ts'
+import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
+import { emptyScope } from '../../sql/expression-binder/scope.ts'
+import { parse } from '../../sql/parser/parse.ts'
+import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
 import { programOf } from '../../sql/plpgsql/programs.ts'
-import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import type { RoutineDefinition, RoutineParameter } from '../../sql/schema/objects.ts'
+import { typeByOid } from '../../sql/schema/user-types.ts'
+import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import type { StatementCall } from '../call.ts'
 import { checkDeclaredTypes } from '../routines/plpgsql/declared-types.ts'
 import { checkSqlBody } from '../routines/sql-function.ts'
 
-/** `call.definitions` has the routine, so that it can call itself. Throws SqlFailure. */
+const SELECT = 'SELECT '
+
+/** Returns the routine as it is stored. Throws SqlFailure. */
+export function checkedRoutine(
+  call: StatementCall,
+  routine: RoutineDefinition,
+  clock: SessionClock,
+): RoutineDefinition {
+  const { definitions, session } = call
+  const sources = new RoutineSources(call, clock)
+  const meter = new QueryMeter()
+  try {
+    const parameters = routine.parameters.map((parameter) =>
+      withBoundDefault(call, parameter, sources, meter),
+    )
+    const isQuoted = routine.bodyForm === 'string'
+    if (!isQuoted) checkSqlBody(call, routine, sources)
+    const body = isQuoted ? routine.body : sources.qualify(routine.body)
+    const namedInText = sources.dependencies
+    const after = {
+      ...routine,
+      parameters,
+      body,
+      namedInText,
+      dependsOn: [...routine.dependsOn, ...namedInText],
+    }
+    if (isQuoted && session.setting('check_function_bodies') === 'on') {
+      const changed = withChange(definitions, { objects: [{ oid: after.oid, after }] })
+      checkRoutineBody({ ...call, definitions: changed ?? definitions }, after)
+    }
+    return after
+  } catch (error) {
+    // A position in one of the texts would be taken for one in the statement.
+    throw error instanceof SqlFailure && error.at >= 0 ? new SqlFailure(error.code, error.values) : error
+  }
+}
+
+/** `call` must know the routine, so that it can call itself. Throws SqlFailure. */
 export function checkRoutineBody(call: StatementCall, routine: RoutineDefinition): void {
   if (routine.language === 'plpgsql') checkDeclaredTypes(programOf(routine), call)
-  if (routine.language === 'sql') checkSqlBody(call, routine)
+  else checkSqlBody(call, routine)
+}
+
+function withBoundDefault(
+  call: StatementCall,
+  parameter: RoutineParameter,
+  sources: RoutineSources,
+  meter: QueryMeter,
+): RoutineParameter {
+  if (parameter.default === undefined) return parameter
+  const { definitions, environment, actor, executor } = call
+  const parsed = must(parse(SELECT + parameter.default, 'postgres')[0], 'default')
+  executor.authorizeNames({ actor, parsed }, call)
+  const { items } = (queryOf(parsed.statement) as QuerySyntax).body as SelectSyntax
+  const inputs = {
+    ...inputsOf(parsed.literals, [], meter, environment, definitions),
+    ...sources.observe(parsed),
+  }
+  const subquery = (): never => {
+    throw new SqlFailure('NOT_SUPPORTED', ['a subquery in DEFAULT', ''])
+  }
+  const value = bind(must(items[0], 'default').expression, {
+    ...emptyScope(inputs),
+    hasClock: true,
+    subquery,
+  })
+  const type = typeByOid(definitions, parameter.typeOid)
+  if (type !== null) coerce(value, type, 'assignment', -1, inputs)
+  return { ...parameter, default: sources.qualify(parsed.text).slice(SELECT.length).trim() }
 }

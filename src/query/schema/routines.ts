@@ -18,15 +18,15 @@ import {
 } from '../../sql/schema/objects.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
-import type { Schema } from '../../sql/schema/schema.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { confirmSchema } from './change-schema.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
-import { checkRoutineBody } from './routine-check.ts'
+import { checkedRoutine } from './routine-check.ts'
 
 /** F25: a dump names these roles, so that restoring it gives no routine more privileges than it had. */
 const OWNERS: ReadonlyMap<string, number> = new Map([
@@ -57,19 +57,7 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
     if (!statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [after.name])
     after = inPlaceOfRoutine(definitions, old, after)
   }
-  const objects = [{ oid: after.oid, after }]
-  if (after.bodyForm !== 'string' || session.setting('check_function_bodies') === 'on') {
-    const changed = (definitions as Schema).overlaid(
-      { namespaces: [], tables: [], objects },
-      definitions.nextOid + 1,
-    )
-    try {
-      checkRoutineBody({ ...call, definitions: changed ?? definitions }, after)
-    } catch (error) {
-      // A position in the body would be taken for one in the statement.
-      throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error
-    }
-  }
+  const objects = [{ oid: after.oid, after: checkedRoutine(call, after, new GatewayContext(host, call)) }]
   const message = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
   changeObjects(host, call, { objects }, message, done)
 }

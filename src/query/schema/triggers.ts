@@ -25,9 +25,12 @@ export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement,
 }
 
 export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement, done) =>
-  changeTriggers(host, call, statement, 'renamed', done, (table) => {
+  changeTriggers(host, call, statement, 'altered', done, (table) => {
     const trigger = triggerNamed(table, statement.name)
-    return withTrigger(table, trigger, { ...trigger, name: statement.to.text })
+    return withTrigger(table, trigger, {
+      ...trigger,
+      ...(statement.to === null ? { author: SERVICE_AUTHOR } : { name: statement.to.text }),
+    })
   })
 
 export const dropTrigger: RunnerOf<'drop trigger'> = (host, call, statement, done) => {

@@ -135,6 +135,8 @@ function listed(views: readonly ViewDefinition[]): string {
 function altered(call: StatementCall, view: ViewDefinition, change: ViewChange): ViewDefinition {
   const { dialect } = call.environment
   const { to } = change
+  if (change.kind === 'service owner')
+    return view.author === undefined ? view : { ...view, author: SERVICE_AUTHOR }
   if (change.kind === 'rename column') {
     const columns = sourceColumns(view)
     const column = matchName(columns, change.column.text, dialect)

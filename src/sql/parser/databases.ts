@@ -1,6 +1,7 @@
 /** Grammar of the statements about databases, extensions, comments and owners, which the `postgres` dialect adds. */
 
 import { VECTOR_EXTENSION } from '../schema/extensions.ts'
+import { SERVICE_ROLE } from '../schema/objects.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
@@ -135,7 +136,10 @@ function parseOwner(reader: TokenReader, at: number): NameStatementSyntax | null
       ? { kind, name: parseTableTarget(reader) }
       : { kind, name: reader.namespace() }
   if (reader.takeAll('owner to') && reader.peek() !== ',') {
-    reader.anyName('a role name')
+    const to = reader.anyName('a role name')
+    // F26: of these objects, only a view can belong to that role. pg_dump writes ALTER TABLE for it.
+    if (to.text === SERVICE_ROLE && 'namespace' in target.name)
+      return { kind: 'alter view', view: target.name, ifExists, change: { kind: 'service owner', to }, at }
     return { kind: 'owner', target, ifExists, at }
   }
   if (kind === 'database') reader.unsupported(`ALTER DATABASE … ${reader.word.toUpperCase()}`)

@@ -30,7 +30,7 @@ export interface CreateViewSyntax extends Positioned {
 }
 
 export type ViewChange =
-  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
+  | { readonly kind: 'rename' | 'set schema' | 'service owner'; readonly to: Name }
   | { readonly kind: 'rename column'; readonly column: Name; readonly to: Name }
 
 export type NameStatementSyntax = Positioned &

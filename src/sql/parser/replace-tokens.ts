@@ -2,20 +2,23 @@
 
 import { SqlTokens } from './lexer.ts'
 
-/** The first token of a qualified name stands for the whole name. */
+/** The first token of a qualified name stands for the whole name. `keepsLayout` adds only necessary spaces. */
 export function replaceTokens(
   text: string,
   replacement: (at: number, tokens: SqlTokens) => string | undefined,
+  keepsLayout = false,
 ): string {
   const tokens = new SqlTokens()
   tokens.read(text, 'postgres')
+  const gap = (offset: number): string => (keepsLayout && /[\s(),:;[]/.test(text.charAt(offset)) ? '' : ' ')
   let [result, from] = ['', 0]
   for (let at = 0; at < tokens.count; at++) {
     const other = replacement(at, tokens)
     if (other === undefined) continue
-    result += `${text.slice(from, tokens.starts[at])} ${other} `
+    result += text.slice(from, tokens.starts[at]) + gap((tokens.starts[at] as number) - 1) + other
     while (at + 2 < tokens.count && tokens.slice(at + 1) === '.') at += 2
     from = tokens.ends[at] as number
+    result += gap(from)
   }
   return (result + text.slice(from)).trim()
 }

@@ -274,7 +274,8 @@ export type StatementSyntax = Positioned &
         readonly kind: 'alter trigger'
         readonly name: Name
         readonly table: QualifiedName
-        readonly to: Name
+        /** Null for OWNER TO kvorum_service. */
+        readonly to: Name | null
       }
     | {
         readonly kind: 'drop trigger'

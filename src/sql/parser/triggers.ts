@@ -2,6 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import { TRIGGER_EVENTS, type TriggerEvent } from '../schema/definition-parts.ts'
+import { SERVICE_ROLE } from '../schema/objects.ts'
 import { parseWritten } from './indexes.ts'
 import { INTEGER, NUMBER, TEXT } from './lexer.ts'
 import type { Name } from './query-syntax.ts'
@@ -18,6 +19,7 @@ export function parseTriggerStatement(reader: TokenReader): StatementSyntax | nu
   if (reader.takeAll('alter trigger')) {
     const target = parseTriggerName(reader)
     if (reader.is('depends') || reader.is('no')) reader.unsupported('ALTER TRIGGER … DEPENDS ON EXTENSION')
+    if (reader.takeAll(`owner to ${SERVICE_ROLE}`)) return { kind: 'alter trigger', ...target, to: null, at }
     reader.expect('rename')
     reader.expect('to')
     return { kind: 'alter trigger', ...target, to: reader.name('a trigger name'), at }

@@ -34,7 +34,7 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
     // The body may name objects that are created later, or that no longer exist.
     'SET LOCAL check_function_bodies = off',
     new RoutinePrinter(routine, { name, type, expression: (text) => text }).definition('CREATE').trimEnd(),
-    ...(routine.author === SERVICE_AUTHOR ? [`ALTER ${target} OWNER TO ${SERVICE_ROLE}`] : []),
+    ...ownerOf(target, routine.author),
   ])
   return {
     name: `${routine.name}(${inputs.join(', ')})`,
@@ -58,13 +58,22 @@ export function triggerDdl(
   return {
     name: `${name} on ${table.name}`,
     statements: [
-      mode === 'origin' ? create : atomically([create, `ALTER TABLE ${target} ${MODE_ACTIONS[mode]} ${own}`]),
+      atomically([
+        create,
+        ...(mode === 'origin' ? [] : [`ALTER TABLE ${target} ${MODE_ACTIONS[mode]} ${own}`]),
+        ...ownerOf(`${own} ON ${target}`, trigger.author),
+      ]),
       ...commentOn(`${own} ON ${target}`, comment),
     ],
   }
 }
 
+/** F26: without this statement, the code of a service would get the privileges of whoever restores it. */
+export function ownerOf(target: string, author: number | undefined): string[] {
+  return author === SERVICE_AUTHOR ? [`ALTER ${target} OWNER TO ${SERVICE_ROLE}`] : []
+}
+
 /** Code must never run with another owner or mode than it had, not even between two statements of a restore. */
 function atomically(statements: readonly string[]): string {
-  return ['BEGIN', ...statements, 'COMMIT'].join(';\n')
+  return (statements.length === 1 ? statements : ['BEGIN', ...statements, 'COMMIT']).join(';\n')
 }

@@ -37,7 +37,7 @@ import type {
 } from '../schema/objects.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
-import { routineDdl, triggerDdl } from './code-ddl.ts'
+import { ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
@@ -130,9 +130,18 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
     for (const table of this.#definitions.tables) yield* this.notValidChecks(table)
-    const late = [...this.#all('composite'), ...domains.filter(hasFields), ...this.#all('routine'), ...this.#all('view')]
+    const late = [
+      ...this.#all('composite'),
+      ...domains.filter(hasFields),
+      ...this.#all('routine'),
+      ...this.#all('view'),
+    ]
     for (const object of inDependencyOrder(late))
-      yield object.kind === 'view' ? this.#view(object) : object.kind === 'routine' ? this.#routine(object) : this.#type(object)
+      yield object.kind === 'view'
+        ? this.#view(object)
+        : object.kind === 'routine'
+          ? this.#routine(object)
+          : this.#type(object)
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of this.#definitions.tables)
       for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
@@ -376,6 +385,7 @@ export class SchemaDdl {
     const create = `CREATE VIEW ${name} (${names}) AS ${exportedQuery(this.#definitions, view)}`
     const statements = [
       this.#inSearchPath(view, create),
+      ...ownerOf(`VIEW ${name}`, view.author),
       ...commentOn(`VIEW ${name}`, comment),
       ...columns.flatMap((column) => commentOn(`COLUMN ${name}.${printName(column.name)}`, column.comment)),
     ]
@@ -391,15 +401,18 @@ export class SchemaDdl {
 }
 
 /** An object can come to depend on a younger one. A chain of routines can be too long for recursion. */
-function inDependencyOrder<Item extends SchemaObject>(
-  items: readonly Item[],
-): ReadonlySet<Item> {
+function inDependencyOrder<Item extends SchemaObject>(items: readonly Item[]): ReadonlySet<Item> {
   const unvisited = new Map(items.map((item) => [item.oid, item]))
   const ordered = new Set<Item>()
   const stack = items.toReversed()
   for (let item = stack.pop(); item !== undefined; item = stack.pop()) {
     if (unvisited.delete(item.oid))
-      stack.push(item, ...dependenciesOf(item).flatMap(({ oid }) => unvisited.get(oid) ?? []).reverse())
+      stack.push(
+        item,
+        ...dependenciesOf(item)
+          .flatMap(({ oid }) => unvisited.get(oid) ?? [])
+          .reverse(),
+      )
     else ordered.add(item)
   }
   return ordered

@@ -1,7 +1,9 @@
 /** The relations that DDL statements name, and how they use them. */
 
+import type { QualifiedName } from '../../../sql/names/object-name.ts'
 import type { SequenceOptions } from '../../../sql/parser/object-syntax.ts'
 import type { ConstraintSyntax, TableChange } from '../../../sql/parser/syntax.ts'
+import { walkSyntax } from '../../../sql/parser/walk.ts'
 import type { NamedUse } from '../../authorization.ts'
 import type { SyntaxOf } from '../../call.ts'
 
@@ -28,10 +30,13 @@ export function alterSequenceUses({ name, change }: SyntaxOf<'alter sequence'>):
 }
 
 /** %TYPE reveals the type of a column. */
-export function createRoutineUses({ parameters, result }: SyntaxOf<'create routine'>): NamedUse[] {
-  return [result, ...parameters.map(({ type }) => type)].flatMap((type) =>
-    type !== null && 'column' in type ? { name: type.table, use: 'read' } : [],
-  )
+export function signatureUses(statement: object): NamedUse[] {
+  const uses: NamedUse[] = []
+  walkSyntax(statement, null, (node) => {
+    if ('column' in node && 'table' in node) uses.push({ name: node.table as QualifiedName, use: 'read' })
+    return null
+  })
+  return uses
 }
 
 export function ownerUses({ owner }: SequenceOptions): NamedUse[] {

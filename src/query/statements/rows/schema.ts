@@ -23,9 +23,9 @@ import type { StatementRows, StatementSpec } from '../spec.ts'
 import {
   alterSequenceUses,
   alterTableUses,
-  createRoutineUses,
   createTableUses,
   ownerUses,
+  signatureUses,
 } from './schema-uses.ts'
 
 const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
@@ -214,7 +214,7 @@ export const SCHEMA_ROWS = {
     role: ['service', 'create functions'],
     tag: ({ word }) => `CREATE ${word.toUpperCase()}`,
     audit: { ...BY_NAME, of: 'new object' },
-    uses: createRoutineUses,
+    uses: signatureUses,
     run: createRoutine,
   },
   'alter routine': {
@@ -222,6 +222,7 @@ export const SCHEMA_ROWS = {
     role: ['service', 'alter functions'],
     tag: ({ word }) => `ALTER ${word.toUpperCase()}`,
     audit: { targets: ({ target }) => [target.name], of: 'routine', details: ({ change }) => change.kind },
+    uses: signatureUses,
     run: alterRoutine,
   },
   'drop routine': {
@@ -229,6 +230,7 @@ export const SCHEMA_ROWS = {
     role: ['service', 'drop functions'],
     tag: ({ word }) => `DROP ${word.toUpperCase()}`,
     audit: { targets: ({ targets }) => targets.map(({ name }) => name), of: 'routine' },
+    uses: signatureUses,
     run: dropRoutine,
   },
 
@@ -266,8 +268,12 @@ export const SCHEMA_ROWS = {
     role: ['service', 'set comments'],
     changes: 'schema',
     audit: { targets: ({ target }) => [target.name] },
-    uses: ({ target: { kind, name } }) =>
-      'namespace' in name && kind !== 'routine' ? [{ name, use: 'alter' }] : [],
+    uses: ({ target }) =>
+      target.kind === 'routine'
+        ? signatureUses(target)
+        : 'namespace' in target.name
+          ? [{ name: target.name, use: 'alter' }]
+          : [],
     run: comment,
   },
   owner: {

@@ -15,7 +15,7 @@ import { setConstraints } from '../../session-statements/set-constraints.ts'
 import { commit, unpairedBegin, unpairedRollback } from '../../session-statements/transaction-control.ts'
 import { useNamespace } from '../../session-statements/use-namespace.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
-import { createRoutineUses } from './schema-uses.ts'
+import { signatureUses } from './schema-uses.ts'
 
 const PLAIN = { role: 'user', changes: 'nothing' } as const
 /** PostgreSQL's utility statements. */
@@ -164,7 +164,7 @@ export const SESSION_ROWS = {
   'temporary routine': {
     ...connectionAction('a temporary function'),
     tag: ({ change }) => change.kind.replace('routine', change.word).toUpperCase(),
-    uses: ({ change }) => (change.kind === 'create routine' ? createRoutineUses(change) : []),
+    uses: signatureUses,
     transaction: 'optional',
   },
 } satisfies Partial<StatementRows>

@@ -6,7 +6,7 @@ import type { AccountRole } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
-import { until } from '../../testing/programs/server.mjs'
+import { until } from '../../testing/processes/wait.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -37,13 +37,13 @@ test('F25: services change only their own routines, and accounts see only those 
     'DROP FUNCTION roots',
     'DROP FUNCTION theirs CASCADE',
     'CREATE FUNCTION f(secrets.id%TYPE) RETURNS int RETURN 1',
-    'CREATE FUNCTION f(secrets) RETURNS int RETURN 1',
     'DROP FUNCTION f(secrets.id%TYPE)',
-    'CREATE FUNCTION f(int = (NULL::secrets).missing) RETURNS int RETURN 1',
     'CREATE FUNCTION f() RETURNS int RETURN (SELECT missing FROM secrets)',
     "CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT missing FROM secrets'",
   ])
     assert.equal(await service(text), '42501', text)
+  for (const parameter of ['secrets', 'int = (NULL::secrets).missing'])
+    assert.equal(await service(`CREATE FUNCTION f(${parameter}) RETURNS int RETURN 1`), '42704')
   await service('ALTER FUNCTION theirs OWNER TO root')
   assert.equal(await service(OWNERS), 'roots,root theirs,kvorum_service')
   assert.equal(await user(OWNERS), 'roots,root')
