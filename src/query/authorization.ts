@@ -305,7 +305,7 @@ function authorizeTriggers(
         at,
       )
     const routine = after.triggers?.includes(trigger) ? routineOf(definitions, trigger.routine) : null
-    if (routine?.isSecurityDefiner && routine.author !== SERVICE_AUTHOR)
+    if (routine !== null && !mayExecute(role, routine))
       throw new SqlFailure('NOT_PERMITTED', [`execute function '${routine.name}'`], at)
   }
 }

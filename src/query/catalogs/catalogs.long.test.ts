@@ -233,7 +233,7 @@ test('P26: what is not supported is refused by name', async () => {
   const session = new LocalSession()
   await rowsOf(session, 'CREATE TABLE t (id integer PRIMARY KEY, tags text[])')
   for (const [text, name] of [
-    ['CREATE TRIGGER x BEFORE INSERT ON t EXECUTE FUNCTION f()', /trigger/i],
+    ['CREATE CONSTRAINT TRIGGER x AFTER INSERT ON t EXECUTE FUNCTION f()', /trigger/i],
     ['CREATE INDEX ON t USING gin (tags)', /gin/i],
     ["SELECT 'a'::tsvector", /tsvector/],
     ['CREATE TABLE r (during int4range)', /int4range/],

@@ -1,8 +1,10 @@
 /** Tests of SET wide_statements = 'batches', which splits an oversized write into several. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { limits } from '../../protocol/limits.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const ROWS = 2 * limits.sqlChangedRows + 100
@@ -119,4 +121,28 @@ test('Q8: a batch continues after the last one, also if its search switches from
   assert.match(`${await node.rows(`EXPLAIN ${update}`)}`, /using index/)
   assert.equal(await run(node, WIDE + update), ROWS)
   assert.deepEqual(await node.rows('SELECT MIN(n), MAX(n) FROM plain.t'), [[2, 2]])
+})
+
+test('F2: only a trigger that it could fire ends a wide statement between two batches', async () => {
+  const node = await numbers('id INT PRIMARY KEY, n INT')
+  const session = new LocalSession(node)
+  await session.query(`CREATE TABLE child (id int REFERENCES plain.t ON DELETE CASCADE); CREATE TABLE other ();
+    CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`)
+  const { executor } = node
+  const execute = executor.execute.bind(executor)
+  const withNewTrigger = (table: string, text: string): Promise<number | string> => {
+    let batches = 0
+    executor.execute = (command, ...rest) => {
+      const isBatch = [writePlanCommands.changeRows, writePlanCommands.deleteRows].some(
+        (spec) => spec === command.spec,
+      )
+      if (!isBatch || ++batches !== 2) return execute(command, ...rest)
+      void session
+        .query(`CREATE TRIGGER g AFTER DELETE ON ${table} EXECUTE FUNCTION f()`)
+        .then(() => execute(command, ...rest))
+    }
+    return run(node, WIDE + text)
+  }
+  assert.equal(await withNewTrigger('other', 'UPDATE plain.t SET n = n + 1'), ROWS)
+  assert.match(`${await withNewTrigger('child', 'DELETE FROM plain.t')}`, /in 1 batch.*schema/)
 })

@@ -28,6 +28,9 @@ import type { GatewayExpression, SourceReference } from '../schema/definition-pa
 import { databaseOf } from '../schema/namespace-names.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
+import { withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { readPostgresText } from '../types/postgres/text-form.ts'
+import { hasKind } from '../types/sql-type.ts'
 import { EXCLUDED_COLUMNS } from '../write-format/write-plan.ts'
 import { relationInLiteral } from './relation-literals.ts'
 
@@ -73,6 +76,8 @@ export function triggerScope(table: TableDefinition, inputs: StatementInputs): N
       : expression
   return {
     ...own,
+    // Unlike the expressions that replicas evaluate, it may call routines.
+    inputs,
     column: (row, name, at) => {
       const found = own.column('', name)
       if (found !== null && row === '') throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
@@ -104,18 +109,21 @@ export function defineTriggerCondition(
 ): GatewayExpression {
   const { expression: syntax, text } = written
   const resolution = { definitions, environment: given.environment, namespace: table.namespace }
+  const { timeZone, intervalStyle } = given.environment
   const found = columnReferences(syntax, table)
   const types = new Set<number>()
   const inputs: StatementInputs = {
     ...given,
-    onBound: (part, expression) => {
-      types.add(typeDependency(expression.type))
-      if (part.kind === 'call' && expression.kind === 'call' && expression.routine?.name === part.name)
-        found.push({ at: part.at, oid: expression.routine.oid })
-    },
+    onBound: (_part, { type }) => types.add(typeDependency(type)),
+    onRoutine: ({ at }, { definition }) => found.push({ at, oid: definition.oid }),
     onLiteral: ({ index, at = -1 }, type) => {
+      const literal = given.values[index]
+      if (typeof literal !== 'string') return
+      // An invalid constant would otherwise fail every write.
+      if (!hasKind(type, 'oid'))
+        readPostgresText(literal, withoutModifiers(type), timeZone, { intervalStyle, clock: context.clock })
       if (type.kind !== 'oid' || type.variant !== 'regclass') return
-      const relation = relationInLiteral(resolution, `${given.values[index]}`)
+      const relation = relationInLiteral(resolution, literal)
       if (relation?.oid !== undefined && relation.kind !== 'system') found.push({ at, oid: relation.oid })
     },
   }
