@@ -74,6 +74,8 @@ export interface SqlRequest extends ParameterizedSql {
   readonly namespace: string
   /** The idempotency key under which each statement or transaction takes effect once, or null. */
   readonly idempotency: KvIdempotency | null
+  /** F7: its rows come from a backup, and have already fired their triggers. Only administrators may ask for this. */
+  readonly skipsInsertTriggers?: boolean
   /** The client's address without the port, if known. */
   readonly address?: string
   /** Root has no password: a client without credentials is root. */

@@ -20,6 +20,9 @@ export interface JsonResponse {
   readonly body: unknown
 }
 
+/** F7: the rows of a backup have fired their triggers before. Nodes that have no triggers yet ignore the header. */
+const SKIP_TRIGGERS = { 'x-kvorum-skip-insert-triggers': 'true' }
+
 export class HttpLink {
   readonly #target: TargetOptions
   readonly #retryPolicy: RestoreRetryPolicy
@@ -44,7 +47,10 @@ export class HttpLink {
       attempt: (server, headers) =>
         answerOf(
           server,
-          pool.start(server, path, { ...options, headers: { ...headers, 'content-type': type } }),
+          pool.start(server, path, {
+            ...options,
+            headers: { ...headers, ...SKIP_TRIGGERS, 'content-type': type },
+          }),
         ),
       beforeRetry,
     })

@@ -135,6 +135,20 @@ test('rows of a table that was renamed since come back into it', async () => {
   assert.deepEqual(await running.rows('SELECT id FROM shop.wares ORDER BY id'), [[1], [2], [3]])
 })
 
+test('F7: restored rows fire no trigger', async () => {
+  for (const node of [backup, running]) await node.rows('CREATE USER TABLE shop.notes (id INT PRIMARY KEY)')
+  await backup.rows('INSERT INTO shop.notes VALUES (1)')
+  const session = new LocalSession(running)
+  await session.query(`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$;
+    CREATE TRIGGER refuse BEFORE INSERT ON shop.items FOR EACH ROW EXECUTE FUNCTION refuse();
+    CREATE TRIGGER refuse AFTER INSERT ON shop.notes EXECUTE FUNCTION refuse();
+    DELETE FROM shop.items`)
+  const { counts } = await bring()
+  assert.deepEqual([counts.brought, counts.failed], [4, 0])
+  assert.deepEqual(await contentsOf(running), await contentsOf(backup))
+  await assert.rejects(running.rows('INSERT INTO shop.items (id) VALUES (4)'), /fired/)
+})
+
 test('the files of a dropped table are uploaded again, and rows that shared one still do', async () => {
   await backup.rows('CREATE USER TABLE shop.docs (id INT PRIMARY KEY, a FILE, b FILE)')
   await backup.rows('INSERT INTO shop.docs (id) VALUES (1), (2), (3)')

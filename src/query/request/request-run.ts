@@ -80,6 +80,7 @@ export class RequestRun {
     done: AnswerCallback,
   ) {
     const session = new SessionState(options.principal, services.host.backends.statements)
+    session.skipsInsertTriggers = request.skipsInsertTriggers === true
     const scope = { services, session, client: request, options, isRequest: true }
     this.#host = services.host
     this.#executor = new StatementExecutor(scope, new RunControl(), request.rows)

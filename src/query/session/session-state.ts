@@ -124,6 +124,8 @@ export class SessionState implements GatewaySession {
   hasSavepoints = false
   /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
   isInCommand = false
+  /** See SqlRequest. It is not a setting, so stored code cannot change it. */
+  skipsInsertTriggers = false
   /** F3: it is a request that its client may send again without an idempotency key, so its routines must not write. */
   isRepeatable = false
   /** F26: it is running the code of a service, which must not change the settings of administrators. */

@@ -155,7 +155,16 @@ export const sqlOperations: readonly RouteDoc[] = [
     summary: 'SQL',
     description:
       'Statements run in order. Execution stops at the first error. A batch (statements) is atomic.',
-    parameters: [consistency, minRevision, idempotencyKey],
+    parameters: [
+      consistency,
+      minRevision,
+      idempotencyKey,
+      parameter(
+        'X-Kvorum-Skip-Insert-Triggers',
+        'header',
+        'If it is true, inserts fire no triggers. It requires the role dba.',
+      ),
+    ],
     body: {
       description: 'The statements, or a form with one statement and its files.',
       media: { 'application/json': { $ref: '#/components/schemas/SqlRequest' }, 'multipart/form-data': form },

@@ -109,9 +109,15 @@ async function query(
       'BAD_REQUEST',
       'a request of an interactive transaction cannot have an Idempotency-Key',
     )
+  const skipsInsertTriggers = call.header('x-kvorum-skip-insert-triggers') === 'true'
+  if (transaction !== undefined && skipsInsertTriggers)
+    throw new ProblemError('BAD_REQUEST', 'an interactive transaction cannot skip triggers')
   const answered = beginWait?.()
   const answer = await call
-    .runSql({ ...body, idempotency, transaction, rows, files: form?.files }, readConsistencyOf(call))
+    .runSql(
+      { ...body, idempotency, transaction, rows, files: form?.files, skipsInsertTriggers },
+      readConsistencyOf(call),
+    )
     .finally(answered)
   const user = call.principal.name
   // In a batch that did not parse, an open quote could hide the literals of later statements from redaction.

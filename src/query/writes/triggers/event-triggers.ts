@@ -69,7 +69,7 @@ export function eventTriggers(call: TransactionCall, change: TableEvent): EventT
   const { environment } = call
   const known = tableTriggers(definitions, change.table)
   const { table, rowType, columns, cells, bound } = known
-  const all = firedTriggers(change).map((trigger) => {
+  const all = unlessSkipped(call, change).map((trigger) => {
     const last = bound.get(trigger)
     if (last && (last.condition === null || isSameEnvironment(last.environment, environment))) return last
     const found = bindTrigger({ definitions, environment }, known, trigger)
@@ -90,6 +90,14 @@ export function eventTriggers(call: TransactionCall, change: TableEvent): EventT
     afterRow: select('after', 'row'),
     afterStatement: select('after', 'statement'),
   }
+}
+
+/** F7: `restore --missing` skips the triggers of its inserts. Throws SqlFailure. */
+function unlessSkipped({ session }: TransactionCall, change: TableEvent): readonly TriggerDefinition[] {
+  const triggers = firedTriggers(change)
+  if (!session.skipsInsertTriggers || change.event !== 'insert' || triggers.length === 0) return triggers
+  if (session.setting('is_superuser') === 'on') return []
+  throw new SqlFailure('ADMIN_ONLY', ['skipping triggers'])
 }
 
 function tableTriggers(definitions: Definitions, table: TableDefinition): TableTriggers {
