@@ -231,6 +231,8 @@ export class RequestRun {
         this.#users.push(user)
       }
       this.#hasChanged ||= hasChanged(step, outcome.results)
+      // A request of queries stores answers only if it notifies or calls a volatile routine.
+      this.#hasChanged ||= this.#isReplay && !this.#statements.some(usesKey)
     }
     this.#hasChanged ||= this.#hasHiddenChanges
     this.#hasHiddenChanges = false
