@@ -53,6 +53,8 @@ export interface OpenRun {
 
 /** Settings or functions up to this length are not counted: the number of connections bounds them. */
 const FREE_LENGTH = 8 * 1024
+/** Sending more notices at once would stall the node. A statement that starts again repeats those that were sent. */
+const HELD_NOTICES = 500
 const NO_ROWS: SqlRequest['rows'] = () => ({ add: () => 0 })
 
 export class ConnectionState {
@@ -154,7 +156,8 @@ export class ConnectionState {
     const { session } = this
     if (!session.wants(report.severity)) return
     if (session.heldNotices === null) this.output?.notice(report)
-    else session.heldNotices.push(report)
+    else if (session.heldNotices.push(report) > HELD_NOTICES)
+      for (const held of session.heldNotices.splice(0)) this.output?.notice(held)
   }
 
   reportOf(thrown: unknown, text = ''): ErrorReport {

@@ -237,12 +237,12 @@ function readTables(
 
 /** F5: opens the snapshot of the query's stable routines, if it needs one. The result closes that and calls `done`. */
 function shareSnapshot(
-  { call: { executor }, plan }: SelectRun,
+  { call: { executor, transaction }, plan }: SelectRun,
   done: (outcome: SqlReadOutcome) => void,
 ): typeof done {
   const areVolatile = [...(plan.uses.routines ?? [])].every(({ volatility }) => volatility === 'volatile')
   if ((areVolatile && !plan.uses.stableTriggers) || executor.routine?.snapshot) return done
-  const snapshot = new SharedSnapshot()
+  const snapshot = new SharedSnapshot(transaction?.state.writeSet)
   executor.snapshot = snapshot
   return (outcome) => {
     snapshot.release()

@@ -114,6 +114,10 @@ test('F26: code never has more privileges than its author or its caller', async 
   for (const text of ['TABLE v', 'SELECT d()', "SELECT as_service('TABLE own')"])
     assert.equal(await ask(root, text), '42501', text)
   assert.equal(await ask(root, "SELECT run('CREATE USER x')"), '0A000')
+  const planted = (name: string): string =>
+    `SELECT lure($x$${runner(name)}$x$); SELECT ${name}('TABLE secret')`
+  assert.equal(await ask(root, planted('planted')), '42501')
+  assert.equal(await ask(root, planted('pg_temp.planted')), '0A000')
   assert.equal(await ask(root, "SELECT lure('SET search_path = x'); SHOW search_path"), '"$user", public')
   assert.equal(
     await ask(service, "SELECT lure('TABLE own'), as_service('TABLE t')"),

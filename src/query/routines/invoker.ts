@@ -4,7 +4,6 @@
  */
 
 import { actorOf } from '../../api/actor.ts'
-import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
@@ -14,6 +13,7 @@ import type { RoutineFrame, StatementCall } from '../call.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
+import type { Transaction } from '../transactions/transaction.ts'
 import { LANGUAGES } from './languages.ts'
 import { actorInRoutine, isTemporary } from './routine-actor.ts'
 import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
@@ -44,7 +44,7 @@ export class RoutineInvoker implements RoutineAccess {
     const { volatility, isProcedure } = routine.definition
     const isVolatile = volatility === 'volatile' || isProcedure
     const shared = executor.routine?.snapshot ?? (isVolatile ? null : executor.snapshot)
-    const own = isVolatile || shared !== null ? null : new SharedSnapshot()
+    const own = isVolatile || shared !== null ? null : new SharedSnapshot(this.#transaction?.state.writeSet)
     const frame = this.#frameOf(routine, trigger, own ?? shared)
     // The arguments of CALL have been evaluated, and the procedure may run for hours.
     if (isProcedure) executor.snapshot?.release()
@@ -72,6 +72,11 @@ export class RoutineInvoker implements RoutineAccess {
     throw new RoutineError({ ...outcome.error, effect: 'none' }, outcome.isCatchable, outcome.report)
   }
 
+  /** A write opens its own transaction only after it has been planned. */
+  get #transaction(): Transaction | null {
+    return this.#call.transaction ?? this.#call.executor.ownTransaction
+  }
+
   /** F2: a transaction plans with the schema of its snapshot, but runs the newest code. Throws SqlFailure. */
   #newest(routine: ResolvedRoutine): ResolvedRoutine {
     const { transaction } = this.#call
@@ -88,7 +93,7 @@ export class RoutineInvoker implements RoutineAccess {
     trigger: TriggerData | undefined,
     snapshot: SharedSnapshot | null,
   ): RoutineFrame {
-    const { executor, actor, session, environment, transaction } = this.#call
+    const { executor, actor, session, environment } = this.#call
     const { definition } = routine
     const depth = (executor.routine?.depth ?? 0) + 1
     if (depth > limits.sqlStatementDepth)
@@ -102,7 +107,7 @@ export class RoutineInvoker implements RoutineAccess {
       definition,
       actor: actorInRoutine(actor, actorOf(session.principal)?.role ?? 'user', routine, trigger),
       database: isLocal ? environment.database : databaseOf(namespace),
-      transaction: mayCommit ? undefined : (transaction ?? executor.ownTransaction),
+      transaction: mayCommit ? undefined : this.#transaction,
       snapshot,
       nowMs: this.#nowMs,
       depth,
@@ -125,7 +130,7 @@ export class RoutineInvoker implements RoutineAccess {
       if (environment.dialect === 'postgres' && environment.database !== run.executor.routine?.database)
         session.set('search_path', DEFAULT_PATH, true)
       for (const { name, value } of definition.settings) session.set(name, value, true)
-      const result = yield* must(LANGUAGES[definition.language], 'language')(run, routine, args, trigger)
+      const result = yield* LANGUAGES[definition.language](run, routine, args, trigger)
       return () => end(result)
     } finally {
       session.isConfined = isConfined

@@ -15,7 +15,7 @@ export type RoutineLanguage = (
   trigger?: TriggerData,
 ) => Routine<Value>
 
-export const LANGUAGES: { readonly [Name in RoutineDefinition['language']]?: RoutineLanguage } = {
+export const LANGUAGES: { readonly [Name in RoutineDefinition['language']]: RoutineLanguage } = {
   plpgsql: runPlpgsql,
   sql: runSqlFunction,
 }

@@ -59,7 +59,8 @@ export function enterHome(
     if (keepsSnapshot) return null
   }
   const { host, reads } = depsOf(deps, call, anchor)
-  if (record !== null && anchor !== null) record.home = host
+  // The routines of a query may write in the other group, whose commit then stores the answer.
+  if (record !== null && anchor !== null && (home.isLocking || !uses.volatileRoutines)) record.home = host
   const readsSystem = isInShard(anchor) && uses.relations.some(({ relation }) => relation.kind === 'system')
   return { host, reads, call, readsBothGroups: foreign !== null || readsSystem }
 }

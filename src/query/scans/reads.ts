@@ -279,12 +279,13 @@ export class SqlReads {
     const { caller, tables, meta, done } = read
     const { transaction, actor } = caller
     const { group } = this.#host
+    // V8 is slow to add properties to the result of a spread.
     const options = {
-      ...this.optionsOf(caller, tables),
       isProtected: true,
       makeRoom: this.paused.freeSnapshot,
       // F5: the room that it would wait for may be that of its caller.
       hasRoom: caller.control?.isInside(hasSnapshot) === true,
+      ...this.optionsOf(caller, tables),
     }
     if (transaction?.snapshot == null) {
       if (read.shared) return this.#pinShared(read, read.shared, options)

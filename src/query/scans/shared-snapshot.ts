@@ -9,20 +9,24 @@ import type { CatalogView } from '../host.ts'
 import type { QuerySnapshots } from './group-snapshots.ts'
 
 export class SharedSnapshot {
-  /** Both are set by the first read. */
+  /** Null until the first read. */
   tables: CatalogView | null = null
-  writeSet: WriteSet | undefined
+  readonly writeSet: WriteSet | undefined
   isReleased = false
   readonly pins = new Map<Group, QuerySnapshots>()
 
-  /** Keeps what the first reader sees. */
-  fix(tables: CatalogView, writeSet: WriteSet | undefined): void {
+  constructor(writeSet: WriteSet | undefined) {
+    this.writeSet = writeSet
+  }
+
+  /** Keeps what the first reader sees. Its row counts include `current`, which may be a later write set. */
+  fix(tables: CatalogView, current: WriteSet | undefined): void {
     if (this.tables !== null) return
     const { definitions, sequences, parquet } = tables
     const counts = new Map<number, number>()
-    for (const { id } of definitions.tables) counts.set(id, tables.rowsOf(id))
+    for (const { id } of definitions.tables)
+      counts.set(id, tables.rowsOf(id) - (current?.addedRows(id) ?? 0) + (this.writeSet?.addedRows(id) ?? 0))
     this.tables = { definitions, sequences, parquet, rowsOf: (id) => counts.get(id) ?? 0 }
-    this.writeSet = writeSet
   }
 
   readonly release = (): void => {
