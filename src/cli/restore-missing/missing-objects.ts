@@ -5,8 +5,8 @@
 
 import { foldName } from '../../sql/names/name-match.ts'
 import {
+  createdAfterTables,
   isAddedAfterRows,
-  isCreatedAfterTables,
   nextValueAt,
   type ObjectDdl,
   type SchemaDdl,
@@ -36,6 +36,9 @@ export class MissingObjects {
   readonly #ddl: SchemaDdl
   readonly #create: CreateObject
   readonly #all: readonly ObjectDdl[]
+  readonly #late: ReadonlySet<ObjectDdl>
+  /** The OIDs that the recreated objects have in the backup. Tables are not among them. */
+  readonly #created = new Set<number>()
   readonly #tables: ReadonlyMap<number, ObjectDdl>
   /** The objects of the running cluster by keyOf(), each with the next value if it is a sequence. */
   readonly #running = new Map<string, string | null>()
@@ -46,6 +49,7 @@ export class MissingObjects {
     this.#ddl = ddl
     this.#create = create
     this.#all = [...ddl.objects()]
+    this.#late = createdAfterTables(this.#all)
     this.#tables = new Map(
       this.#all.flatMap((object) => (object.kind === 'table' ? [[object.oid, object]] : [])),
     )
@@ -71,7 +75,7 @@ export class MissingObjects {
         const statements = isPublic ? [aliasStatement(ALIAS_OFF), ...object.statements] : object.statements
         if (isWanted && !isThere) await this.#create(`namespace ${name}`, { ...object, statements })
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
-      } else if (kind !== 'table' && !isCreatedAfterTables(object) && !isAddedAfterRows(object)) {
+      } else if (kind !== 'table' && !this.#late.has(object) && !isAddedAfterRows(object)) {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
         if (!needed.has(object) && (isNamed || sequence?.owner !== undefined)) continue
@@ -93,8 +97,11 @@ export class MissingObjects {
   async afterTables(recreated: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const needed = this.#neededBy(recreated)
     for (const object of this.#all) {
+      // A NOT VALID check of a domain must follow the rows too.
+      if (object.kind === 'check' && this.#created.has(object.dependsOn[0] ?? 0))
+        await this.#create(`check ${object.name}`, object)
       const isWanted = needed.has(object) || (!isNamed && object.kind !== 'trigger')
-      if (isWanted && (isCreatedAfterTables(object) || object.kind === 'trigger'))
+      if (isWanted && (this.#late.has(object) || object.kind === 'trigger'))
         await this.#createIfMissing(object)
     }
   }
@@ -132,6 +139,7 @@ export class MissingObjects {
   async #createIfMissing(object: ObjectDdl): Promise<boolean> {
     const { kind, namespace, name, statements } = object
     if (statements.length === 0 || this.#running.has(keyOf(object))) return false
+    this.#created.add(object.oid)
     return this.#create(`${kind} ${namespace === '' ? name : `${namespace}.${name}`}`, object)
   }
 

@@ -15,7 +15,7 @@ import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
-import { dependenciesOf } from '../../sql/schema/object-users.ts'
+import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
 import {
   encodeSchemaChange,
   limitFailure,

@@ -27,8 +27,9 @@ import {
   PUBLIC_ALIAS,
   schemaName,
 } from '../schema/namespace-names.ts'
+import { objectKindOf, oidsOfObject } from '../schema/object-kinds.ts'
 import type { SchemaObject } from '../schema/objects.ts'
-import { oidsOfObject, oidsOfTable } from '../schema/oids.ts'
+import { oidsOfTable } from '../schema/oids.ts'
 import { schemasOf } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
@@ -37,21 +38,6 @@ import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 
 type Definition = TableDefinition | SchemaObject
-
-/** For each kind, why it cannot be copied; null if it can. */
-const REFUSALS: Readonly<Record<Exclude<Definition['kind'], 'database' | 'system'>, string | null>> = {
-  shared: null,
-  view: null,
-  sequence: null,
-  routine: null,
-  enum: null,
-  composite: null,
-  domain: null,
-  extension: null,
-  user: 'is a USER table, whose rows belong to their users',
-  stream: 'is a STREAM table, whose rows belong to their users',
-  topic: 'has messages and consumers, which are not copied',
-}
 
 export class DatabaseTemplate {
   /** Without pending changes and dropped indexes. */
@@ -72,11 +58,13 @@ export class DatabaseTemplate {
       kind !== 'database' && databaseOf(namespace) === canonicalDatabase(environment.database)
     this.tables = definitions.tables.filter(isInside).map((table) => emptied(withoutPending(table)))
     this.objects = definitions.objects.filter(isInside)
-    for (const definition of [...this.tables, ...this.objects]) {
-      const reason = REFUSALS[definition.kind as keyof typeof REFUSALS]
-      if (reason !== null) refuseCopy(definition, reason)
+    for (const object of this.objects) {
+      const { notCopied } = objectKindOf(object)
+      if (notCopied !== undefined) refuseCopy(object, notCopied)
     }
     for (const table of this.tables) {
+      if (table.kind !== 'shared')
+        refuseCopy(table, `is a ${table.kind.toUpperCase()} table, whose rows belong to their users`)
       const column = liveColumns(table).find(({ type }) => namesObjects(type))
       if (column !== undefined && rowsOf(table.id) > 0)
         refuseCopy(table, `stores OIDs in column "${column.name}", and those of a copy differ`)

@@ -25,15 +25,15 @@ import {
   triggerDependencies,
   typeDependency,
 } from '../schema/needed-objects.ts'
-import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../schema/object-users.ts'
-import {
-  type CompositeDefinition,
-  type Dependency,
-  type DomainDefinition,
-  isUserType,
-  type SchemaObject,
-  type TopicDefinition,
-  type ViewDefinition,
+import { dependenciesOf, objectKindOf, sourceDependencies } from '../schema/object-kinds.ts'
+import { reverseIndex, usersOf } from '../schema/object-users.ts'
+import type {
+  CompositeDefinition,
+  Dependency,
+  DomainDefinition,
+  SchemaObject,
+  TopicDefinition,
+  ViewDefinition,
 } from '../schema/objects.ts'
 import { busyFailure } from '../schema/pending-change.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
@@ -296,8 +296,8 @@ export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 function describe(definitions: Definitions, { oid, column }: Dependency): string {
   const found = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
   if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
-  if (found.kind === 'routine') return `function ${routineLabel(definitions, found)}`
-  if (!isTable(found)) return `${isUserType(found) ? 'type' : found.kind} ${found.name}`
+  if (!isTable(found))
+    return `${objectKindOf(found).noun} ${found.kind === 'routine' ? routineLabel(definitions, found) : found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name
   return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`
 }

@@ -11,7 +11,8 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { encodeTable } from '../schema/definition-codec.ts'
 import { encodeObject } from '../schema/object-codec.ts'
-import { oidsFrom, oidsOfObject, oidsOfTable, TABLE_OIDS, withOids } from '../schema/oids.ts'
+import { oidsOfObject } from '../schema/object-kinds.ts'
+import { oidsFrom, oidsOfTable, TABLE_OIDS, withOids } from '../schema/oids.ts'
 import { Schema } from '../schema/schema.ts'
 import {
   decodeSchemaChange,

@@ -23,7 +23,8 @@ import {
 import { definingOid } from '../schema/extensions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
-import { dependenciesOf, isIdentitySequence } from '../schema/object-users.ts'
+import { dependenciesOf } from '../schema/object-kinds.ts'
+import { isIdentitySequence } from '../schema/object-users.ts'
 import type {
   CompositeDefinition,
   DatabaseDefinition,
@@ -72,9 +73,18 @@ export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
   return kind === 'foreign key' || kind === 'check' || kind === 'trigger'
 }
 
-/** Whether objects of this kind can need tables, and no table needs them. */
-export function isCreatedAfterTables({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
-  return kind === 'view' || kind === 'routine'
+/** The views and routines, and the other objects that need one of those or a table. `all` is in the order of creation. */
+export function createdAfterTables(all: readonly ObjectDdl[]): ReadonlySet<ObjectDdl> {
+  const late = new Set<ObjectDdl>()
+  const oids = new Set(all.flatMap(({ kind, oid }) => (kind === 'table' ? oid : [])))
+  for (const object of all) {
+    const { kind, oid, dependsOn } = object
+    if (kind === 'table' || isAddedAfterRows(object)) continue
+    if (kind !== 'view' && kind !== 'routine' && !dependsOn.some((needed) => oids.has(needed))) continue
+    late.add(object)
+    oids.add(oid)
+  }
+  return late
 }
 
 /** The value that would be drawn next, if the sequence had no bounds. */

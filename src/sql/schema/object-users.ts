@@ -1,10 +1,8 @@
 /** Reverse lookups: the objects that depend on a table or object. */
 
-import { columnsOf } from '../expression/expression.ts'
-import type { SqlType } from '../types/sql-type.ts'
 import type { ColumnDefinition, Definitions, TableDefinition } from './definition.ts'
-import { typeDependency } from './needed-objects.ts'
-import type { Dependency, SchemaObject, SequenceDefinition, TopicSource } from './objects.ts'
+import { dependenciesOf } from './object-kinds.ts'
+import type { SchemaObject, SequenceDefinition } from './objects.ts'
 
 /** An identity column can own other sequences too, such as the one that it had as a serial column. */
 export function isIdentitySequence(
@@ -12,27 +10,6 @@ export function isIdentitySequence(
   column: Pick<ColumnDefinition, 'identity' | 'default'>,
 ): boolean {
   return column.identity !== undefined && column.default?.dependsOn?.[0]?.oid === oid
-}
-
-export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
-  if ('dependsOn' in object) return object.dependsOn
-  if (object.kind === 'composite') return object.columns.flatMap(({ type }) => typeDependencies(type))
-  if (object.kind === 'domain') {
-    const expressions = [object.default, ...object.checks.map(({ condition }) => condition)]
-    return [...typeDependencies(object.base), ...expressions.flatMap((stored) => stored?.dependsOn ?? [])]
-  }
-  if (object.kind === 'topic') return object.sources.flatMap(sourceDependencies)
-  return object.kind === 'sequence' && object.owner !== undefined ? [object.owner] : []
-}
-
-function typeDependencies(type: SqlType): readonly Dependency[] {
-  const oid = typeDependency(type)
-  return oid === 0 ? [] : [{ oid, column: 0 }]
-}
-
-export function sourceDependencies({ table: oid, filter }: TopicSource): readonly Dependency[] {
-  const columns = filter === undefined ? [] : columnsOf(filter.expression)
-  return [...[0, ...columns].map((column) => ({ oid, column })), ...(filter?.dependsOn ?? [])]
 }
 
 /** Returns a lookup of the items that need an OID. Its index is built once for each schema. */

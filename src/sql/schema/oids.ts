@@ -7,7 +7,6 @@ import {
   withForeignKeys,
   withTriggers,
 } from './definition.ts'
-import type { SchemaObject } from './objects.ts'
 
 /** As in PostgreSQL, lower OIDs belong to built-in objects. */
 export const FIRST_OID = 16_384
@@ -79,13 +78,6 @@ export function oidsOfTable({
   ]
 }
 
-export function oidsOfObject(object: SchemaObject): readonly number[] {
-  const { kind, oid } = object
-  if (kind === 'domain') return [oid, oid + 1, ...object.checks.map((check) => check.oid)]
-  if (kind === 'composite') return consecutive(oid, COMPOSITE_OIDS.count)
-  return consecutive(oid, kind === 'enum' ? 2 : 1)
-}
-
-function consecutive(first: number | undefined, count: number): number[] {
+export function consecutive(first: number | undefined, count: number): number[] {
   return first === undefined ? [] : Array.from({ length: count }, (_, offset) => first + offset)
 }

@@ -20,16 +20,9 @@ import { encodeTable } from './definition-codec.ts'
 import { finalDefinition, type SchemaApplyContext, seqsOf } from './final-definition.ts'
 import { NameMap } from './name-map.ts'
 import { encodeObject } from './object-codec.ts'
+import { dependenciesOf, objectKindOf, oidsOfObject } from './object-kinds.ts'
 import type { DatabaseDefinition, RoutineDefinition, SchemaObject, TopicDefinition } from './objects.ts'
-import {
-  DEFAULT_NAMESPACE_OID,
-  FIRST_OID,
-  LAST_OID,
-  oidsFrom,
-  oidsOfObject,
-  oidsOfTable,
-  withOids,
-} from './oids.ts'
+import { DEFAULT_NAMESPACE_OID, FIRST_OID, LAST_OID, oidsFrom, oidsOfTable, withOids } from './oids.ts'
 import { inputKey } from './routines.ts'
 import { changesRules } from './rules-epoch.ts'
 import {
@@ -433,11 +426,8 @@ export class Schema implements Definitions, SavedObjects {
   /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
   #isIndependent(object: SchemaObject | null): boolean {
     if (object === null || this.objectByOid(object.oid) !== null) return false
-    if (object.kind === 'view' || object.kind === 'topic' || object.kind === 'routine') return false
-    if (object.kind === 'composite' || object.kind === 'domain') return false
-    // A database has an extension only once, in whichever schema.
-    if (object.kind === 'extension') return false
-    return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null
+    const { isIndependent = false } = objectKindOf(object)
+    return isIndependent && dependenciesOf(object).every(({ oid }) => this.tableByOid(oid) === null)
   }
 
   #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {

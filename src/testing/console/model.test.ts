@@ -56,7 +56,7 @@ test('the structure of a relation has its triggers, functions and types', async 
       ...types.map(({ definition }) => definition),
     ]),
     [
-      ['code.note()', 'integer DEFAULT 1 CHECK (VALUE > 0)'],
+      ['code.note()', 'integer DEFAULT 1 CHECK (VALUE > 0) CHECK (VALUE < 9) NOT VALID'],
       ['code.ranking(code.state,numeric)', '(rank bigint, task code.tasks)'],
     ],
   )

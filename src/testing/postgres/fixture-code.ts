@@ -9,6 +9,7 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TABLE tasks (id integer PRIMARY KEY, hours effort, state state DEFAULT 'open');
   CREATE TABLE history (line text PRIMARY KEY);
   INSERT INTO tasks VALUES (1, 2);
+  ALTER DOMAIN effort ADD CONSTRAINT short CHECK (VALUE < 9) NOT VALID;
   CREATE TYPE ranked AS (rank bigint, task tasks);
   CREATE FUNCTION days(hours integer) RETURNS numeric IMMUTABLE STRICT RETURN round(hours / 8.0, 2);
   CREATE FUNCTION days(task tasks) RETURNS numeric LANGUAGE sql AS 'SELECT code.days(task.hours)';

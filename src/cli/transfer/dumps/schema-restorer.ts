@@ -44,7 +44,7 @@ const SETVAL = /^SELECT pg_catalog\.setval\(/
 export class OmittedObjects {
   /** By objectKey(). */
   readonly lines = new Map<string, number>()
-  /** The base types of the domains. */
+  /** The base types of all domains. A column may be unable to have one that exists. */
   readonly domains = new Map<string, string>()
   hasAny = false
 }
@@ -81,6 +81,8 @@ export class SchemaRestorer {
   async run(statement: DumpStatement): Promise<SqlRefusal | 'done' | 'left out'> {
     const { line, lacks, context } = statement
     const subject = SUBJECT.exec(statement.text)?.[1] ?? ''
+    if (statement.text.startsWith('CREATE DOMAIN'))
+      this.#omitted.domains.set(subject, baseTypeOf(statement.text))
     if (lacks !== undefined)
       return this.#leaveOut(statement, { message: `${lacks} is not supported`, hint: '', state: '', line: 0 })
     if (!statement.text.startsWith('CREATE') && this.omittedAt(subject, context) !== undefined) {
@@ -156,7 +158,6 @@ export class SchemaRestorer {
       const isRoutine = /^CREATE (?:FUNCTION|PROCEDURE|AGGREGATE) /.test(head)
       this.#omitted.lines.set(objectKey(isRoutine ? `${name}(` : name, context), line)
     }
-    if (head.startsWith('CREATE DOMAIN')) this.#omitted.domains.set(name, baseTypeOf(text))
     return 'left out'
   }
 

@@ -9,8 +9,8 @@ import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/printer/describe.ts'
 import { printText } from '../../../sql/printer/expression.ts'
 import {
+  createdAfterTables,
   isAddedAfterRows,
-  isCreatedAfterTables,
   type ObjectDdl,
   withDependencies,
 } from '../../../sql/printer/object-ddl.ts'
@@ -59,6 +59,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   }
   const objects = wantedObjects(await readDefinitions(link), table === undefined ? null : tables)
   const newer = objects.filter(({ isClassic }) => !isClassic)
+  const late = createdAfterTables(objects)
   const find = (kind: string, namespace: string, name: string | null | undefined): DumpedObject | undefined =>
     newer.find((one) => one.kind === kind && one.namespace === namespace && one.name === name)
   // P3: if the import made `public` an alias of `default`, it would merge tables of the same name.
@@ -80,8 +81,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     }
   }
   for (const object of newer)
-    if (object.kind !== 'table' && !isCreatedAfterTables(object) && !isAddedAfterRows(object))
-      yield script.text(object)
+    if (object.kind !== 'table' && !late.has(object) && !isAddedAfterRows(object)) yield script.text(object)
   for (const one of tables) {
     const object = find('table', one.namespace, one.name)
     const generated = object === undefined ? await alwaysGenerated(link, one) : []
@@ -92,7 +92,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
     yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined, script)
   }
-  for (const object of newer) if (isCreatedAfterTables(object)) yield `\n${script.text(object)}`
+  for (const object of late) yield `\n${script.text(object)}`
   yield* countersOf(link, newer, script)
   // They come last, because a foreign key fails if its parent is missing, or if the tables changed during the export.
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
@@ -107,11 +107,10 @@ function wantedObjects(
   const isWanted = ({ kind, namespace, name }: DumpedObject): boolean =>
     kind === 'table' && tables.some((table) => table.namespace === namespace && table.name === name)
   const wanted = all.filter(isWanted)
-  const keys = all.filter(
-    ({ kind, dependsOn }) => isAddedAfterRows({ kind }) && wanted.some(({ oid }) => oid === dependsOn[0]),
-  )
-  const triggers = keys.filter(({ kind }) => kind === 'trigger')
-  return [...new Set([...withDependencies(all, [...wanted, ...triggers]), ...keys])]
+  const owners = new Set(withDependencies(all, wanted).map(({ oid }) => oid))
+  const parts = all.filter((part) => isAddedAfterRows(part) && owners.has(part.dependsOn[0] ?? 0))
+  const triggers = parts.filter(({ kind }) => kind === 'trigger')
+  return [...new Set([...withDependencies(all, [...wanted, ...triggers]), ...parts])]
 }
 
 /** The counters are read after the rows, so that none is behind a value that was exported. */

@@ -1,0 +1,74 @@
+/** The table of object kinds: what names, locks, dependencies and copies need to know. A kind without a row does not compile. */
+
+import { columnsOf } from '../expression/expression.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { typeDependency } from './needed-objects.ts'
+import type { Dependency, SchemaObject, TopicSource } from './objects.ts'
+import { COMPOSITE_OIDS, consecutive } from './oids.ts'
+
+interface ObjectKind<Definition> {
+  /** As in PostgreSQL's messages. */
+  readonly noun: string
+  /** The OIDs that an object occupies. The default is only its own. */
+  readonly oids?: (object: Definition) => readonly number[]
+  /** Dropping one of these requires CASCADE, and a transaction that creates the object locks them. */
+  readonly needs?: (object: Definition) => readonly Dependency[]
+  /** Creating one that needs no existing table cannot invalidate a change that was planned before (Q5). */
+  readonly isIndependent?: true
+  /** Why a database that has one cannot be a template. */
+  readonly notCopied?: string
+}
+
+const KINDS: { readonly [K in SchemaObject['kind']]: ObjectKind<Extract<SchemaObject, { kind: K }>> } = {
+  database: { noun: 'database', isIndependent: true },
+  view: { noun: 'view', needs: ({ dependsOn }) => dependsOn },
+  routine: { noun: 'function', needs: ({ dependsOn }) => dependsOn },
+  sequence: {
+    noun: 'sequence',
+    needs: ({ owner }) => (owner === undefined ? [] : [owner]),
+    isIndependent: true,
+  },
+  enum: { noun: 'type', oids: ({ oid }) => [oid, oid + 1], isIndependent: true },
+  composite: {
+    noun: 'type',
+    oids: ({ oid }) => consecutive(oid, COMPOSITE_OIDS.count),
+    needs: ({ columns }) => columns.flatMap(({ type }) => typeDependencies(type)),
+  },
+  domain: {
+    noun: 'type',
+    oids: ({ oid, checks }) => [oid, oid + 1, ...checks.map((check) => check.oid)],
+    needs: ({ base, default: value, checks }) => [
+      ...typeDependencies(base),
+      ...[value, ...checks.map(({ condition }) => condition)].flatMap((stored) => stored?.dependsOn ?? []),
+    ],
+  },
+  // It is not independent, because a database has it only once, in whichever schema.
+  extension: { noun: 'extension' },
+  topic: {
+    noun: 'topic',
+    needs: ({ sources }) => sources.flatMap(sourceDependencies),
+    notCopied: 'has messages and consumers, which are not copied',
+  },
+}
+
+export function objectKindOf({ kind }: SchemaObject): ObjectKind<SchemaObject> {
+  return KINDS[kind] as ObjectKind<SchemaObject>
+}
+
+export function oidsOfObject(object: SchemaObject): readonly number[] {
+  return objectKindOf(object).oids?.(object) ?? [object.oid]
+}
+
+export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
+  return objectKindOf(object).needs?.(object) ?? []
+}
+
+function typeDependencies(type: SqlType): readonly Dependency[] {
+  const oid = typeDependency(type)
+  return oid === 0 ? [] : [{ oid, column: 0 }]
+}
+
+export function sourceDependencies({ table: oid, filter }: TopicSource): readonly Dependency[] {
+  const columns = filter === undefined ? [] : columnsOf(filter.expression)
+  return [...[0, ...columns].map((column) => ({ oid, column })), ...(filter?.dependsOn ?? [])]
+}
