@@ -404,12 +404,12 @@ export class StatementExecutor implements SessionExecutor {
     let isConfirmed = this.options.consistency === 'stale' || this.control.outer?.isFresh === true
     const onOutcome = (outcome: TransactionOutcome): void => {
       if (outcome.kind === 'again') return plan()
+      if (outcome.kind === 'error' && this.#hasLostOwnLocks(outcome.error)) return plan()
       // A routine cannot start again, because its transaction has the changes of its earlier statements.
       if (outcome.kind === 'results' || outcome.error.report !== undefined) return end(outcome)
       const { error } = outcome
       const onJob = (failure: SqlFailure | null): void =>
         failure === null ? plan() : end({ ...outcome, ...failed(failure) })
-      if (this.#hasLostOwnLocks(error)) return plan()
       if (waitsForJob(host, this, error, onJob)) return
       if (error.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
         return end(outcome)
