@@ -1,21 +1,29 @@
 /**
  * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
- * --shards | --clocks] [--from S]`): deterministic simulation of the Raft core, of whole nodes, of shards, transactions
- * and migrations on whole nodes, and of whole nodes with wrong clocks. It prints progress, every failing seed with its
+ * --shards | --triggers | --clocks] [--from S]`): deterministic simulation of the Raft core, and of whole nodes with
+ * each workload or with wrong clocks. It prints progress, every failing seed with its
  * last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
 import { parseArgs } from 'node:util'
 import { runClockHistories, runClockHistory } from './clock-sim/simulation.ts'
 import { runCoreSeed, runCoreSeeds } from './core-sim/simulation.ts'
 import { runMigrationSeed } from './migration-sim/simulation.ts'
-import { OWNERS, TRANSACTORS } from './node-sim/params.ts'
+import { OWNERS, TRANSACTORS, TRIGGER_WRITERS } from './node-sim/params.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
 /** The seed counts when --seeds is not given. */
-const DEFAULT_SEEDS = { core: 500, nodes: 50, transactions: 50, shards: 50, migrations: 200, clocks: 50 }
-const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS, shards: OWNERS }
-const NODE_KINDS = ['nodes', 'transactions', 'shards'] as const
+const DEFAULT_SEEDS = {
+  core: 500,
+  nodes: 50,
+  transactions: 50,
+  shards: 50,
+  triggers: 50,
+  migrations: 200,
+  clocks: 50,
+}
+const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS, shards: OWNERS, triggers: TRIGGER_WRITERS }
+const NODE_KINDS = ['nodes', 'transactions', 'shards', 'triggers'] as const
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
 
@@ -38,6 +46,7 @@ function main(): number {
       nodes: { type: 'boolean', default: false },
       transactions: { type: 'boolean', default: false },
       shards: { type: 'boolean', default: false },
+      triggers: { type: 'boolean', default: false },
       migrations: { type: 'boolean', default: false },
       clocks: { type: 'boolean', default: false },
     },
@@ -48,6 +57,7 @@ function main(): number {
     nodes: all || values.nodes,
     transactions: all || values.transactions,
     shards: all || values.shards,
+    triggers: all || values.triggers,
     migrations: all || values.migrations,
     clocks: all || values.clocks,
   }

@@ -17,6 +17,7 @@ import {
   NO_FAULTS,
   type NodeSimParams,
   TRANSACTORS,
+  TRIGGER_WRITERS,
   WITHOUT_LEVELS,
   WITHOUT_WATCHERS,
 } from './params.ts'
@@ -125,6 +126,21 @@ const EXPIRING: Partial<NodeSimParams> = {
   outageMs: 12_000,
   transactorThinkMs: 100,
 }
+
+const TRIGGERS: Partial<NodeSimParams> = {
+  ...TRIGGER_WRITERS,
+  ...NO_FAULTS,
+  ...{ nodes: 1, shards: 0, clients: 0, groupStallMs: 0, laggingGroup: 0, relayFaultRate: 0, slowSync: 0 },
+  ...{ triggerMix: 'all', faultyMs: 1_500, transactorThinkMs: 20, latencyMs: 0.5, syncMs: 0.5 },
+  ...{ memtableBytes: 256 * 1024, memtableLogBytes: 1024 * 1024 },
+}
+const STALE_PLANS: Partial<NodeSimParams> = {
+  ...TRIGGERS,
+  nodes: 3,
+  groupStallMs: 200,
+  triggerMix: 'functions',
+}
+const UNAUDITED = /With the trigger on, the changes .*null/
 
 export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes(WITHOUT_WATCHERS, {
@@ -288,6 +304,17 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     { grantsByEffects: /clients finish/ },
   ),
   ...SHARD_SCHEDULES.flatMap(([params, findings]) => inNodes(params, findings)),
+  ...inNodes(TRIGGERS, {
+    cascadeWithoutEpoch: UNAUDITED,
+    triggersSeenBeforeLock: UNAUDITED,
+    answerNotCommitted: /took effect twice/,
+    attemptNotUndone: /noted twice/,
+  }),
+  ...inNodes({ ...STALE_PLANS, shards: 1, triggerMix: 'cascades' }, { shardWithoutEpoch: UNAUDITED }),
+  ...inNodes(STALE_PLANS, {
+    routinesNotRebound: /in a query ran the replaced function/,
+    inlinedWithoutEpoch: /in orders ran the replaced function/,
+  }),
   ...inMigrations('indexes', {
     unbuiltEntriesKept: /Wrong result|Unexpected error 23505/,
   }),

@@ -45,6 +45,7 @@ import { collectionBugs } from './injected-collection-bugs.ts'
 import { liveBugs } from './injected-live-bugs.ts'
 import { lockBugs } from './injected-lock-bugs.ts'
 import { shardBugs } from './injected-shard-bugs.ts'
+import { triggerBugs } from './injected-trigger-bugs.ts'
 import { userBugs } from './injected-user-bugs.ts'
 
 /** Changes what a write plan believes about the time of its search for rows. */
@@ -207,6 +208,7 @@ const BUGS = {
   ...blockingBugs,
   ...lockBugs,
   ...shardBugs,
+  ...triggerBugs,
   ...migrationBugs,
   /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
   unknownCalledNone: () => {

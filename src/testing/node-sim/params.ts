@@ -97,6 +97,10 @@ export interface NodeSimParams {
   readonly workers: number
   /** Clients of interactive SQL transactions. 0 unless requested; they then replace most other clients. */
   readonly transactors: number
+  /** Such clients that fire triggers. 0 unless requested. */
+  readonly triggerWriters: number
+  /** Except in `all`, a connection has one statement, so that lagging nodes get many. */
+  readonly triggerMix: 'all' | 'cascades' | 'functions'
   /** The longest pause between the statements of such a client, ms. */
   readonly transactorThinkMs: number
   readonly transactionMix: keyof typeof TRANSACTION_MIXES
@@ -189,6 +193,7 @@ export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {
   const params = { ...drawAll(random), ...given }
   if (params.transactors > 0) return { ...params, ...drawForTransactions(random, params), ...given }
   if (params.owners > 0) return { ...params, ...drawForOwners(random, params), ...given }
+  if (params.triggerWriters > 0) return { ...params, ...drawForTriggers(random, params), ...given }
   // The backup checks assume that all table rows are bank accounts.
   return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, migrators: 0, ...given } : params
 }
@@ -238,6 +243,8 @@ function drawAll(random: Random): NodeSimParams {
     idempotentWriters: pick(0, 1),
     messengers: 0,
     transactors: 0,
+    triggerWriters: 0,
+    triggerMix: 'all',
     transactorThinkMs: 0,
     transactionMix: 'all',
     outageMs: 0,
@@ -338,6 +345,21 @@ function drawForOwners(random: Random, drawn: NodeSimParams): Partial<NodeSimPar
   }
 }
 
+/** Followers often stop applying, so that they plan with outdated triggers and functions. */
+function drawForTriggers(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
+  const { between, sometimes, pick } = drawing(random)
+  return {
+    ...drawForTransactions(random, drawn),
+    ...{ nodes: pick(1, 3, 3, 3), shards: pick(0, 0, 1, 2), outageMs: 0, faultyMs: between(1_500, 3_000) },
+    ...{ groupStallMs: sometimes(0.7, 50, 400), laggingGroup: pick(null, 0), relayFaultRate: pick(0, 0.05) },
+    ...{
+      thinkMs: 80,
+      transactorThinkMs: pick(20, 60),
+      triggerMix: pick('all', 'all', 'all', 'all', 'cascades', 'functions'),
+    },
+  }
+}
+
 function drawing(random: Random) {
   const between = (low: number, high: number): number => low + random.below(high - low + 1)
   return {
@@ -383,3 +405,6 @@ export const OWNERS: Partial<NodeSimParams> = { owners: 4 }
 
 /** Selects the transaction workload. */
 export const TRANSACTORS: Partial<NodeSimParams> = { transactors: 6 }
+
+/** Selects the trigger workload, on zero to two shards. */
+export const TRIGGER_WRITERS: Partial<NodeSimParams> = { triggerWriters: 5 }

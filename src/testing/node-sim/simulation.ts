@@ -2,6 +2,7 @@
  * Node simulation: runs a cluster of whole nodes with clients under faults, then heals it. The seed determines
  * everything, so a violation can be replayed with `runNodeSeed(seed)`.
  */
+
 import { FIRST_LEVEL } from '../../engine/level.ts'
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
@@ -39,6 +40,7 @@ import { Topology } from './topology.ts'
 import { TRANSACTION_MIXES } from './transactions/mixes.ts'
 import { lowerRowLimit } from './transactions/row-limit.ts'
 import { TransactionWorkload } from './transactions/workload.ts'
+import { TriggerWorkload } from './triggers/workload.ts'
 import { UserAdminClient } from './user-admin-client.ts'
 import { UserClient } from './user-client.ts'
 import { UserOracle } from './user-oracle.ts'
@@ -126,6 +128,8 @@ class NodeSimulation {
   readonly backups: BackupWorkload | null
   /** Null in seeds without interactive transactions. */
   readonly transactions: TransactionWorkload | null
+  /** Null in seeds without triggers. */
+  readonly triggers: TriggerWorkload | null
   /** Not forked from the world's generator, so its draws do not shift other events. */
   readonly #workloadRandom: Random
   /** The initial members, which every node gets with --cluster. */
@@ -164,6 +168,7 @@ class NodeSimulation {
     this.owners = this.params.owners > 0 ? new OwnerWorkload(this) : null
     this.backups = hasBackups ? new BackupWorkload(this, new SeededRandom(seed).fork('backups')) : null
     this.transactions = this.params.transactors > 0 ? new TransactionWorkload(this) : null
+    this.triggers = this.params.triggerWriters > 0 ? new TriggerWorkload(this) : null
     this.founders = Array.from({ length: nodes }, (_, i) => `n${i + 1}`)
   }
 
@@ -171,6 +176,7 @@ class NodeSimulation {
     const { params, world, shared } = this
     for (let i = 0; i < params.nodes; i++) this.#addMachine().start()
     this.owners?.begin(this.#workloadRandom.fork('owners'))
+    this.triggers?.begin(this.#workloadRandom.fork('triggers'))
     for (let i = 0; i < params.clients; i++)
       this.clients.push(new KeyValueClient(shared, i, world.random.fork(`client ${i}`)))
     this.#addWatchers(shared)
@@ -286,6 +292,7 @@ class NodeSimulation {
         eachGroup(node, (group) => {
           this.writtenRows[group.id]?.follow(node, name, group.id)
           this.owners?.follow(node, name, group.id)
+          this.triggers?.oracle.follow(node, group.id)
           this.faults.disturbRelay(machine, group)
         })
         if (this.params.shards > 0) this.logBound.follow(machine, node, this.params.segmentBytes)
@@ -301,7 +308,7 @@ class NodeSimulation {
       note: (text) => {
         if (text.includes('Installed a snapshot')) this.snapshots++
         // A node survives an exception in a statement, which may also be a client's violation.
-        if (this.owners !== null && text.includes('sql_internal_error'))
+        if ((this.owners ?? this.triggers) !== null && text.includes('sql_internal_error'))
           this.world.schedule(0, 'fail', () => check(false, () => text))
         this.world.note(text)
       },
@@ -363,6 +370,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...simulation.backups?.counts,
       ...simulation.owners?.counts,
       ...(simulation.params.shards === 0 ? {} : simulation.logBound.counts),
+      ...simulation.triggers?.oracle.attempts.counts,
       ...simulation.transactions?.oracle.counts,
     },
     violation,

@@ -7,6 +7,7 @@ import { type ExecuteOptions, ROOT, type Session } from '../../../api/execute.ts
 import type { SqlConnection } from '../../../api/sql-connection.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Node } from '../../../node/node.ts'
+import type { KvIdempotency } from '../../../protocol/kv.ts'
 import { reportOf, reportOfWrite } from '../../../query/runtime/reports.ts'
 import type { Dialect } from '../../../sql/environment.ts'
 import type { ErrorReport } from '../../../sql/printer/error-report.ts'
@@ -25,6 +26,7 @@ export interface ClientAnswer {
 
 export interface RequestChoices extends Partial<Pick<ExecuteOptions, 'consistency' | 'principal'>> {
   readonly dialect?: Dialect
+  readonly idempotency?: KvIdempotency
 }
 
 type OnAnswer = (answer: ClientAnswer) => void
@@ -121,7 +123,11 @@ export class ClientConnection {
   }
 
   /** Sends a request to the same node as the HTTP frontend would, outside the connection. */
-  request(text: string, done: OnAnswer, { dialect = 'postgres', ...given }: RequestChoices = {}): void {
+  request(
+    text: string,
+    done: OnAnswer,
+    { dialect = 'postgres', idempotency, ...given }: RequestChoices = {},
+  ): void {
     this.#isHttp = true
     this.#send(text, done, () => {
       const options = {
@@ -139,7 +145,7 @@ export class ClientConnection {
           error: report && isTimeout ? { ...report, code: CANCELED } : report,
         })
       }
-      startSql(this.node, 'default', text, options, onResult, dialect)
+      startSql(this.node, 'default', text, options, onResult, dialect, idempotency)
     })
   }
 

@@ -1,0 +1,50 @@
+/** Injected bugs of triggers and routines (see injected-bugs.ts): plausible but wrong versions of F2, F6 and F8. */
+
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { RunControl } from '../../query/runtime/run-control.ts'
+import { Transaction } from '../../query/transactions/transaction.ts'
+import { TransactionWriter } from '../../query/writes/transaction-writer.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import { Schema } from '../../sql/schema/schema.ts'
+import { SECTIONS } from '../../sql/write-format/commit-request.ts'
+import { intercept, patch, patchGetter } from '../patch.ts'
+
+const withoutRulesEpoch = (): (() => void) => patchGetter(Schema.prototype, 'rulesEpoch', () => 0)
+
+export const triggerBugs = {
+  /** F2: only table versions are compared. The three cases differ in what they must find, and where. */
+  cascadeWithoutEpoch: withoutRulesEpoch,
+  shardWithoutEpoch: withoutRulesEpoch,
+  inlinedWithoutEpoch: withoutRulesEpoch,
+  /** F2: a query keeps the routines that it was bound with before its read barrier. */
+  routinesNotRebound: () =>
+    intercept(RunControl.prototype, 'beginStatement', ({ self, original }, ...args) => {
+      self.hasRecentSchema = true
+      original(...args)
+    }),
+  /** F6: a commit does not store its answer under the idempotency key. */
+  answerNotCommitted: () =>
+    patch(
+      writePlanCommands.commit,
+      'execute',
+      (execute) => (context, args) =>
+        execute(
+          context,
+          args.filter((section, at) => at === 0 || section[0] !== SECTIONS.answer),
+        ),
+    ),
+  /** F6: code that runs again keeps the rows of its earlier attempt. */
+  attemptNotUndone: () =>
+    intercept(Transaction.prototype, 'restore', ({ self, original }, state) =>
+      original({ ...state, writeSet: self.state.writeSet }),
+    ),
+  /** F8: a query write looks for the triggers of a child table before it has locked that table. */
+  triggersSeenBeforeLock: () =>
+    intercept(TransactionWriter.prototype, 'run', ({ original }, work) => {
+      let first: Definitions | undefined
+      return original((tables, frame) => {
+        first ??= tables.definitions
+        return work(Object.defineProperty(tables, 'definitions', { value: first }), frame)
+      })
+    }),
+}
