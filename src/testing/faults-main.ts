@@ -36,6 +36,7 @@ import { leaving } from './scenarios/shutdown.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
 import { stalls } from './scenarios/stall.ts'
 import { topicFailover } from './scenarios/topic-failover.ts'
+import { triggerFailover } from './scenarios/trigger-failover.ts'
 import { upgrade } from './scenarios/upgrade.ts'
 import { watches } from './scenarios/watches.ts'
 
@@ -84,6 +85,8 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   members: ({ clients }) => members({ writes: 100_000, clients }),
   pubsub: ({ rounds }) => pubSubThroughKills({ rounds, messages: 50 }),
   topics: ({ rounds }) => topicFailover({ kills: rounds, changes: 2_000, seed: Date.now() % 1e6 }),
+  triggers: ({ rounds }) => triggerFailover({ kills: rounds, rounds: 5, shards: 0 }),
+  'sharded-triggers': ({ rounds }) => triggerFailover({ kills: rounds, rounds: 5, shards: 1 }),
   shards: ({ rounds }) =>
     withNamespaces(() =>
       shardFaults({ accounts: 200, kills: Math.ceil(rounds / 2), outageMs: 6_000, seed: Date.now() % 1e6 }),
