@@ -255,6 +255,8 @@ export const limits = {
   sqlRoutineInputs: 100,
   /** Functions and procedures with one name in a schema. */
   sqlRoutineOverloads: 100,
+  /** Routines that one DROP names, and SET clauses in one CREATE or ALTER. */
+  sqlRoutineItems: 1_000,
   /** Views in a chain in which each reads the next. */
   sqlViewNesting: 32,
   /** Size of a comment on a table or another object. */

@@ -266,7 +266,7 @@ export function authorizeSchemaChange(
   // F25: services change only their own routines, also through CASCADE.
   for (const { oid } of objects) {
     const old = definitions.objectByOid(oid)
-    if (old?.kind === 'routine' && old.author !== SERVICE_AUTHOR)
+    if (old?.kind === 'routine' && (old.author !== SERVICE_AUTHOR || !isAtLeast(role, WRITER)))
       throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
   }
   for (const { id, after } of tables) {

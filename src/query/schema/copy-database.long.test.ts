@@ -58,6 +58,12 @@ const KINDS: Record<string, readonly [create: string, query?: string, answer?: s
     '2',
   ],
   routine: [FIXTURE_CODE, FIXTURE_CODE_USE, FIXTURE_CODE_ANSWER],
+  composite: ['CREATE TABLE t (n int); CREATE TYPE c AS (l t[])', 'SELECT pg_typeof((NULL::c).l)', 't[]'],
+  domain: [
+    'CREATE DOMAIN d int; CREATE TABLE t (n d)',
+    'ALTER DOMAIN d ADD CHECK (VALUE > 0); INSERT INTO t VALUES (0)',
+    '23514',
+  ],
   topic: ['CREATE TOPIC events'],
   user: ['CREATE USER TABLE t (id int PRIMARY KEY)'],
   stream: ['CREATE STREAM TABLE t (id int) WITH (ttl_seconds = 60)'],

@@ -26,6 +26,8 @@ test('F25: services change only their own routines, and accounts see only those 
   const [admin, service, user] = [sessionOn(node), sessionOn(node, 'service'), sessionOn(node, 'user')]
   assert.equal(await user('CREATE FUNCTION f() RETURNS int RETURN 1'), '42501')
   await service('CREATE FUNCTION theirs() RETURNS int SECURITY DEFINER RETURN 1')
+  assert.equal(await user('DROP FUNCTION IF EXISTS f'), '')
+  assert.equal(await user('DROP FUNCTION IF EXISTS theirs'), '42501')
   await admin(`CREATE FUNCTION roots() RETURNS int RETURN theirs();
     CREATE SHARED TABLE secrets (id int PRIMARY KEY) WITH (access_level = 'dba');
     CREATE FUNCTION hidden() RETURNS SETOF secrets LANGUAGE sql AS 'TABLE secrets';

@@ -1,5 +1,6 @@
 /** Grammar of CREATE, ALTER and DROP for functions and procedures. A body is parsed when the statement runs. */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { PARALLEL_MODES, ROUTINE_LANGUAGES, type RoutineDefinition } from '../schema/objects.ts'
 import { TEXT } from './lexer.ts'
@@ -61,7 +62,7 @@ export function parseRoutineStatement(reader: TokenReader): RoutineStatementSynt
     }
   const ifExists = reader.takeAll('if exists')
   const targets = [parseRoutineName(reader, word)]
-  while (reader.take(',')) targets.push(parseRoutineName(reader, word))
+  while (reader.take(',')) checkCount(targets.push(parseRoutineName(reader, word)), 'functions in one DROP')
   return { kind: 'drop routine', word, targets, ifExists, isCascade: parseCascade(reader), at }
 }
 
@@ -158,9 +159,16 @@ function parseOptions(reader: TokenReader, takeOther: () => boolean): RoutineOpt
     const { at } = reader
     const attribute = parseAttribute(reader)
     if (attribute !== null) addOnce(attributes, attribute, at)
-    else if (reader.is('set') || reader.is('reset')) settings.push(parseSetting(reader))
+    else if (reader.is('set') || reader.is('reset'))
+      checkCount(settings.push(parseSetting(reader)), 'SET clauses')
     else if (!takeOther()) return { attributes, settings }
   }
+}
+
+/** Each item is looked up without a pause. */
+function checkCount(count: number, what: string): void {
+  if (count > limits.sqlRoutineItems)
+    throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlRoutineItems}`, 'sqlRoutineItems'])
 }
 
 function addOnce<T extends object>(options: T, option: T, at: number): void {

@@ -18,9 +18,10 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
     AS 'SELECT rank() OVER (ORDER BY hours), t FROM tasks t WHERE state = wanted AND days(t) >= minimum';
   CREATE VIEW agenda AS SELECT r.rank, days(r.task) AS days FROM ranking() r;
   CREATE OR REPLACE FUNCTION open_tasks() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM code.agenda';
+  CREATE FUNCTION sizes(a agenda[], t tasks[], e effort) RETURNS SETOF agenda LANGUAGE sql AS 'SELECT unnest(a)';
   CREATE PROCEDURE add_task(id integer) LANGUAGE sql AS 'INSERT INTO code.tasks VALUES (id)';
   CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $body$
-    DECLARE task code.tasks%ROWTYPE := NEW;
+    DECLARE unused code.history.line%TYPE; task code.tasks%ROWTYPE := NEW;
     BEGIN INSERT INTO code.history VALUES (TG_ARGV[0] || $$; $$ || task.id); RETURN NULL; END $body$;
   CREATE TRIGGER noted AFTER INSERT OR UPDATE OF state ON tasks FOR EACH ROW WHEN (days(NEW.id) > 0)
     EXECUTE FUNCTION note('it''s new');
@@ -32,6 +33,6 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
 export const FIXTURE_CODE_USE = `CALL code.add_task(2);
-  SELECT concat_ws(' / ', code.open_tasks(), (SELECT sum(days) FROM code.agenda), string_agg(line, ','))
+  SELECT concat_ws(' / ', code.open_tasks(), (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','))
   FROM code.history`
 export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2"

@@ -227,7 +227,8 @@ export const SCHEMA_ROWS = {
   },
   'drop routine': {
     ...OBJECT,
-    role: ['service', 'drop functions'],
+    // Any account may drop a routine that does not exist.
+    role: ({ ifExists }) => (ifExists ? 'user' : ['service', 'drop functions']),
     tag: ({ word }) => `DROP ${word.toUpperCase()}`,
     audit: { targets: ({ targets }) => targets.map(({ name }) => name), of: 'routine' },
     uses: signatureUses,
