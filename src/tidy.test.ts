@@ -79,7 +79,12 @@ const FROZEN_SQL = [
   'write-format/',
 ]
 /** These lie beside their frozen relatives, although no replica uses them. */
-const NOT_FROZEN_SQL = ['functions/set-returning.ts', 'types/postgres/binary-form.ts']
+const NOT_FROZEN_SQL = [
+  'functions/set-returning.ts',
+  'schema/routine-signature.ts',
+  'expression/routine-access.ts',
+  'types/postgres/binary-form.ts',
+]
 
 /** The parts of query/, from the bottom. A part may import those of earlier lines, but none of its own line. */
 const QUERY_LAYERS: readonly (readonly string[])[] = [

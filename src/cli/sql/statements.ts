@@ -154,7 +154,7 @@ export class StatementReader {
     return -1
   }
 
-  /** The END of a BEGIN ATOMIC at this token, or the token count if it is still missing. Any other BEGIN ends at once. */
+  /** The END of a BEGIN ATOMIC at this token, or the token count if it is missing. Other BEGINs end at once. */
   #bodyEnd(begin: number): number {
     const tokens = this.#tokens
     if (begin + 1 === tokens.count || this.#wordAt(begin + 1) !== 'atomic') return begin

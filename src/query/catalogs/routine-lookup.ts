@@ -1,4 +1,4 @@
-/** The names and texts of routines in the catalogs: regproc, regprocedure, and pg_get_functiondef() with its relatives. */
+/** The names and texts of routines in the catalogs: regproc, regprocedure, pg_get_functiondef() and the like. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, RoutinePart } from '../../sql/expression/catalog-lookup.ts'

@@ -7,10 +7,10 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
 import type { StatementCall, SyntaxOf } from '../call.ts'
+import { checkRoutineBody } from '../routines/routine-check.ts'
+import { routineSettings } from '../routines/routine-ddl.ts'
 import type { RoutineRun } from '../routines/routine-run.ts'
 import { messageResult } from '../runtime/outcome.ts'
-import { checkRoutineBody } from '../schema/routine-check.ts'
-import { routineSettings } from '../schema/routines.ts'
 import { type ActionCall, startRoutine } from './action-call.ts'
 
 /** The schema never assigns an OID this high. */

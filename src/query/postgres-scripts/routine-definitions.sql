@@ -185,3 +185,9 @@ DROP TABLE post.letters CASCADE;
 SELECT proname FROM pg_proc WHERE pronamespace = 'post'::regnamespace;
 --> proname name
 --> twice
+CREATE TABLE post.boxes AS SELECT 3 AS width;
+CREATE FUNCTION area(post.boxes) RETURNS int RETURN $1.width * $1.width;
+CREATE FUNCTION areas(n bigint = post.twice(1)) RETURNS bigint RETURN (SELECT b.area + t + u FROM post.boxes b, post.twice(n) t, area(b) u);
+SELECT areas();
+--> areas bigint
+--> 22

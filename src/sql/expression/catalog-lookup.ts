@@ -31,7 +31,7 @@ export interface CatalogLookup {
   hasPrivilege(question: PrivilegeQuestion): boolean | null
 }
 
-/** `identity` is the arguments without their defaults. A number is the position of the parameter whose default is meant. */
+/** `identity` is the arguments without their defaults. A number selects the default of that parameter. */
 export type RoutinePart =
   | 'definition'
   | 'arguments'

@@ -13,7 +13,10 @@ export function replaceTokens(
   const gap = (offset: number): string => (keepsLayout && /[\s(),:;[]/.test(text.charAt(offset)) ? '' : ' ')
   let [result, from] = ['', 0]
   for (let at = 0; at < tokens.count; at++) {
-    const other = replacement(at, tokens)
+    // The position of a call is that of the function's own name.
+    const isSchemaOfCall =
+      at + 3 < tokens.count && tokens.slice(at + 1) === '.' && tokens.slice(at + 3) === '('
+    const other = replacement(at, tokens) ?? (isSchemaOfCall ? replacement(at + 2, tokens) : undefined)
     if (other === undefined) continue
     result += text.slice(from, tokens.starts[at]) + gap((tokens.starts[at] as number) - 1) + other
     while (at + 2 < tokens.count && tokens.slice(at + 1) === '.') at += 2

@@ -68,12 +68,12 @@ export interface ObjectDdl {
 
 export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
 
-/** Whether it is a constraint or trigger. It is added after the rows of its table, which is the first that it depends on. */
+/** Whether it is a constraint or trigger. It is added after the rows of its table, its first dependency. */
 export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
   return kind === 'foreign key' || kind === 'check' || kind === 'trigger'
 }
 
-/** The views and routines, and the other objects that need one of those or a table. `all` is in the order of creation. */
+/** The views and routines, and the objects that need one of those or a table. `all` is in creation order. */
 export function createdAfterTables(all: readonly ObjectDdl[]): ReadonlySet<ObjectDdl> {
   const late = new Set<ObjectDdl>()
   const oids = new Set(all.flatMap(({ kind, oid }) => (kind === 'table' ? oid : [])))

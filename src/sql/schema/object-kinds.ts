@@ -1,4 +1,4 @@
-/** The table of object kinds: what names, locks, dependencies and copies need to know. A kind without a row does not compile. */
+/** The table of object kinds: what names, locks, dependencies and copies need to know. Every kind needs a row. */
 
 import { columnsOf } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'

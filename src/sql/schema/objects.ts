@@ -1,6 +1,6 @@
 /**
- * Schema objects other than tables: databases, views, sequences, types, routines, extensions and topics. They exist from
- * cluster version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
+ * Schema objects other than tables: databases, views, sequences, types, routines, extensions and topics. They exist
+ * from cluster version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
  */
 
 import type { Dialect } from '../environment.ts'
@@ -189,7 +189,7 @@ export interface RoutineParameter {
   /** '' if it has none. */
   readonly name: string
   readonly mode: ParameterMode
-  /** Only the OID is stored, so that a routine follows the changes of its types. A VARIADIC parameter has the array type. */
+  /** With only the OID, a routine follows the changes of its types. A VARIADIC parameter has the array type. */
   readonly typeOid: number
   /** The text of an expression. */
   readonly default?: string
@@ -201,7 +201,7 @@ export interface RoutineSetting {
   readonly value: string
 }
 
-/** F1: a function or procedure. Overloads share a name, so it is not a member of its namespace. From cluster version 17 on. */
+/** F1: a function or procedure. Overloads share a name, so it is no namespace member. From cluster version 17 on. */
 export interface RoutineDefinition extends ObjectBase {
   readonly kind: 'routine'
   readonly isProcedure: boolean

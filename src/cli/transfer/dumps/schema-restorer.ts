@@ -124,7 +124,7 @@ export class SchemaRestorer {
     }
   }
 
-  /** A dump has its functions before the tables that they use. The check of a body still reveals unsupported features. */
+  /** A dump has its functions before their tables. The check of a body still reveals unsupported features. */
   async #execute(text: string, context: FileContext): Promise<SqlRefusal | null> {
     const { refusal } = await this.#session.run(text, context)
     if (refusal === null || !ROUTINE.test(text) || !/^(?:42(?!601|723)|3F|22)/.test(refusal.state))

@@ -1,4 +1,4 @@
-/** The structure of a table or view: its columns, indexes, constraints and triggers, and the tables that reference it. */
+/** The structure of a relation: its columns, indexes, constraints and triggers, and the tables that reference it. */
 import type { ComponentChildren } from 'preact'
 import {
   type NamedDefinition,

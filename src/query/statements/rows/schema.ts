@@ -1,6 +1,7 @@
 /** The rows of the statement table for the statements that change or show the schema. */
 
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
+import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, alterTable, createIndex, dropIndex } from '../../schema/alter-table.ts'
 import { comment, owner } from '../../schema/comments.ts'
@@ -9,7 +10,6 @@ import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
 import { dropObjects } from '../../schema/objects.ts'
-import { alterRoutine, createRoutine, dropRoutine } from '../../schema/routines.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'

@@ -17,8 +17,8 @@ import type { RoutineDefinition, RoutineParameter } from '../../sql/schema/objec
 import { typeByOid } from '../../sql/schema/user-types.ts'
 import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import type { StatementCall } from '../call.ts'
-import { checkDeclaredTypes } from '../routines/plpgsql/declared-types.ts'
-import { checkSqlBody } from '../routines/sql-function.ts'
+import { checkDeclaredTypes } from './plpgsql/declared-types.ts'
+import { checkSqlBody } from './sql-function.ts'
 
 const SELECT = 'SELECT '
 

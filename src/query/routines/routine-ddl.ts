@@ -21,11 +21,11 @@ import { inputKey } from '../../sql/schema/routines.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult } from '../runtime/outcome.ts'
+import { confirmSchema } from '../schema/change-schema.ts'
+import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
-import { confirmSchema } from './change-schema.ts'
-import { changeObjects, confirmUnchanged } from './objects.ts'
 import { checkedRoutine } from './routine-check.ts'
 
 /** F25: a dump names these roles, so that restoring it gives no routine more privileges than it had. */

@@ -73,7 +73,8 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
 
 test('F1: what the stored text of a routine names cannot be renamed', async () => {
   const run = sessionOn(new SqlNode())
-  await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TABLE t (used int, other int); CREATE VIEW v AS SELECT 1 n;
+  await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TABLE t (used int, other int);
+    CREATE VIEW v AS SELECT 1 n;
     CREATE FUNCTION f(mood = 'sad') RETURNS int RETURN (SELECT used + n FROM t, v)`)
   for (const change of [
     'TABLE t RENAME TO u',
