@@ -187,7 +187,7 @@ SELECT proname FROM pg_proc WHERE pronamespace = 'post'::regnamespace;
 --> twice
 CREATE TABLE post.boxes AS SELECT 3 AS width;
 CREATE FUNCTION area(post.boxes) RETURNS int RETURN $1.width * $1.width;
-CREATE FUNCTION areas(n bigint = post.twice(1)) RETURNS bigint RETURN (SELECT b.area + t + u FROM post.boxes b, post.twice(n) t, area(b) u);
+CREATE FUNCTION areas(n bigint = post.twice(1)) RETURNS bigint RETURN (SELECT area(b) + t + u FROM post.boxes b, post.twice(n) t, area(b) u);
 SELECT areas();
 --> areas bigint
 --> 22

@@ -57,7 +57,6 @@ export class RoutineSources {
     const nodes = new Set<SyntaxNode>()
     walkSyntax(statement, null, (node) => nodes.add(node) && null)
     const read = new Set(tablesInFrom(statement, 'postgres'))
-    const calls = new Set([...nodes].flatMap((node) => ('args' in node ? node.at : [])))
     const columns = columnNames(nodes)
     for (const node of nodes as Set<SyntaxNode & TableUse>)
       if (WRITES.includes(node.kind ?? '') || read.has(node.table)) this.#noteTable(node, columns)
@@ -69,8 +68,7 @@ export class RoutineSources {
       onRoutine: ({ at }, { definition }) => {
         if (definitions.objectByOid(definition.oid) === null)
           throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a stored definition', ''])
-        // A call that is written as row.f has no place for a schema.
-        this.#note(calls.has(at) ? at : -1, definition)
+        this.#note(at, definition)
       },
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = literals[index]
