@@ -100,7 +100,11 @@ export class RoutineInvoker implements RoutineAccess {
       throw new SqlFailure('STATEMENTS_TOO_DEEP', [`${limits.sqlStatementDepth}`])
     const { isProcedure, isSecurityDefiner, settings, namespace } = definition
     const mayCommit =
-      executor.endTransaction !== null && isProcedure && !isSecurityDefiner && settings.length === 0
+      executor.endTransaction !== null &&
+      isProcedure &&
+      definition.language === 'plpgsql' &&
+      !isSecurityDefiner &&
+      settings.length === 0
     const isLocal =
       isTemporary(definition) || databaseOf(namespace) === canonicalDatabase(environment.database)
     return {

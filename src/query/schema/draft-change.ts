@@ -10,6 +10,7 @@ import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
+import type { RelationUse } from '../../sql/binder/uses.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -122,13 +123,21 @@ export function draftChange(
   perform(nextStep)
 }
 
-/** F5: a routine cannot change a table that its callers are reading or writing. Throws SqlFailure. */
+/**
+ * F5: a routine cannot change a table that its callers are using. A reader does not mind a new comment, trigger or
+ * incoming foreign key. Throws SqlFailure.
+ */
 export function checkUnused(
   { control, definitions }: TransactionCall,
-  { tables }: { readonly tables: readonly { readonly id: number }[] },
+  { tables }: { readonly tables: readonly (Partial<TableReplacement> & { readonly id: number })[] },
 ): void {
-  for (const table of tables.flatMap(({ id }) => definitions.tableById(id) ?? [])) {
-    if (control.isInside(({ relations }) => relations.some(({ relation }) => relation.oid === table.oid)))
+  for (const { id, after, isEmptied } of tables) {
+    const table = definitions.tableById(id)
+    if (table === null) continue
+    const keepsRows = !isEmptied && after?.columns === table.columns && after.indexes === table.indexes
+    const minds = ({ relation, use }: RelationUse): boolean =>
+      relation.oid === table.oid && (use !== 'read' || !keepsRows)
+    if (control.isInside(({ relations }) => relations.some(minds)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])
   }
 }

@@ -67,6 +67,15 @@ test('a lagging node answers with the schema that another node has just changed'
     atFollower.connection.prepare('', 'SELECT * FROM t', [], (error) => answer([error])),
   )
   assert.equal(atFollower.connection.statement('')?.columns?.length, 2)
+  const define = (body: string): string => `CREATE OR REPLACE FUNCTION f() RETURNS int RETURN (${body})`
+  behind(define('SELECT count(*) FROM t'))
+  assert.equal(atFollower.run('SELECT f()'), '0')
+  behind('INSERT INTO t VALUES (1)')
+  assert.equal(atFollower.run('SELECT f()'), '1')
+  behind(define('2'))
+  assert.equal(atFollower.run('SELECT f()'), '2')
+  behind(define('3'))
+  assert.equal(atFollower.run("DO 'BEGIN ASSERT f() = 3; END'"), 'DO')
 })
 
 test('a client of a surviving node sees only a pause when the leader dies', () => {
@@ -113,6 +122,25 @@ test('P17: a query that waits for its client gives its snapshot to one that need
     paused.resume()
   })
   assert.equal(code, '72000')
+})
+
+test('F6: a query whose routine waits gives up its snapshot, and then starts again without its writes', (t) => {
+  const { cluster, atLeader } = setUp()
+  const { leader } = cluster
+  const { store } = must(leader.node, 'node').storage
+  atLeader.run(`INSERT INTO t VALUES (1); CREATE TABLE log (run serial); SELECT pg_advisory_lock(1);
+    CREATE FUNCTION f() RETURNS bigint LANGUAGE sql AS
+      'INSERT INTO log DEFAULT VALUES; SELECT pg_advisory_xact_lock(1); SELECT count(*) FROM t a, t b'`)
+  t.mock.getter(store, 'hasPinRoom', () => store.status().pins === 0)
+  const { connection } = new Client(cluster, leader)
+  const output = new RecordedOutput(connection)
+  cluster.ask(leader, (_node, answer) =>
+    answer(connection.query('SELECT f(), (SELECT sum(id) FROM t)', output)),
+  )
+  cluster.pass(100)
+  assert.equal(atLeader.run('SELECT pg_advisory_unlock(1) FROM t a, t b'), 't')
+  cluster.until('the answer', () => output.tags.length > 0)
+  assert.deepEqual([output.rows, atLeader.run('TABLE log'), store.status().pins], [[['1', '1']], '2', 0])
 })
 
 test('clock_timestamp() advances within a statement and within a transaction', () => {
