@@ -59,8 +59,12 @@ SELECT run('CREATE TABLE u (a int)'), run('INSERT INTO u VALUES (1)'), run('DROP
 --> run integer | run integer | run integer
 --> 1 | 1 | 1
 SELECT run('CREATE TABLE refers (a int REFERENCES t)'), run('COMMENT ON TABLE t IS ''x''') FROM t WHERE id = 1;
+--> run integer | run integer
+--> 1 | 1
 CREATE FUNCTION stable_run(text) RETURNS int STABLE RETURN run($1);
 SELECT stable_run('SHOW timezone');
+--> stable_run integer
+--> 1
 BEGIN READ ONLY;
 SELECT seen_volatile();
 --> seen_volatile text
