@@ -141,7 +141,7 @@ function updateRows(
   changed.forEach((one, i) => {
     returned[positions[i] as number] = one
   })
-  return { changed, returned }
+  return { changed, returned, replaced: found }
 }
 
 function changedOf(rows: readonly ChangedRow[]): StatementChanges {

@@ -54,6 +54,8 @@ export interface ChangedRow extends ReturnedRow {
 export interface StatementEffect {
   readonly changed: readonly ChangedRow[]
   readonly returned: readonly ReturnedRow[]
+  /** For an UPDATE: the previous version of each returned row. */
+  readonly replaced?: readonly ReturnedRow[]
 }
 
 /** A change with the index entries that it removes (`left`) and adds (`entered`). */

@@ -225,5 +225,15 @@ UPDATE page SET body = 'f', version = 1 / (id - 1) WHERE id = 1;
 --> error 22012
 UPDATE page SET body = 'f', updated = 'never' WHERE id = 1;
 --> error 22007
+CREATE FUNCTION trace_page() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO fired (what) VALUES (concat_ws(' ', TG_NAME, TG_OP, OLD.id, OLD.version, NEW.id, NEW.version, NEW.updated = now())); RETURN NULL; END $$;
+CREATE TRIGGER each_row AFTER INSERT OR UPDATE OR DELETE ON page FOR EACH ROW EXECUTE FUNCTION trace_page();
+CREATE TRIGGER once AFTER DELETE ON page EXECUTE FUNCTION trace_page();
+INSERT INTO page VALUES (1, 'g', 1, now()), (4, 'g', 1, now()) ON CONFLICT DO NOTHING;
+UPDATE page SET body = 'h', id = id + 10 WHERE id > 2 RETURNING id, version;
+CREATE TRIGGER unused AFTER UPDATE OF version ON page EXECUTE FUNCTION trace_page();
+UPDATE page SET body = 'i' WHERE id = 1;
+DELETE FROM page WHERE id = 13;
+DELETE FROM page WHERE id = 13;
+EXECUTE fired;
 UPDATE page SET body = 'f' WHERE id = 2;
 --> error 22003

@@ -109,7 +109,7 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
   if (statement.kind === 'write plan' && statement.foreignUse !== 'rows') {
     if (isOpen) return 'local run'
-    if (statement.foreignUse !== 'sequences') return 'write plan'
+    if (statement.foreignUse !== 'sequences' && !uses.triggers) return 'write plan'
     return state.isRequest ? 'transaction' : 'local run'
   }
   if (statement.kind === 'write plan' || statement.plan.locked.length > 0)

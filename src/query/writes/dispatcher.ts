@@ -64,9 +64,14 @@ export class SqlDispatcher {
   /** INSERT, UPDATE and DELETE. */
   readonly write: RunStatement = (given, done) => {
     const context = new GatewayContext(this.#deps.host, given)
-    const planned = this.#writePlan(given, context)
-    if (planned === null) return this.#writeOnGateway(given, context, done)
+    const planned = this.#writePlan(given, context, true)
+    if (planned === null) return this.query(given, done)
     const { plan } = planned
+    if (plan.uses.triggers) {
+      if (given.session.allowsBatches && given.transaction === null)
+        return this.#batchWithTriggers(given, planned, context, done)
+      if (plan.afterEvent === undefined) return this.query(given, done)
+    }
     const deps = this.#enter(given, plan.uses, context, done)
     if (deps === null) return
     const { call = given } = deps
@@ -93,11 +98,13 @@ export class SqlDispatcher {
     else this.#runQuery(deps, route, call, query, done)
   }
 
-  #writeOnGateway(given: StatementCall, context: GatewayContext, done: StatementCallback): void {
-    const mayBatch = given.session.allowsBatches && given.transaction === null
-    const planned = mayBatch ? this.#plans.get(given, context.meter, true) : null
-    if (planned === null || !batchesTriggers(planned.plan, routingStateOf(given)))
-      return this.query(given, done)
+  #batchWithTriggers(
+    given: StatementCall,
+    planned: BoundPlan<PreparedWrite>,
+    context: GatewayContext,
+    done: StatementCallback,
+  ): void {
+    if (!batchesTriggers(planned.plan, routingStateOf(given))) return this.query(given, done)
     const deps = this.#enter(given, planned.plan.uses, context, done)
     if (deps === null) return
     const { call = given } = deps
@@ -114,8 +121,14 @@ export class SqlDispatcher {
     ).next()
   }
 
-  #writePlan(call: StatementCall, { meter }: GatewayContext): BoundPlan<PreparedWrite> | null {
-    return call.control.outdatedPlans < OUTDATED_PLANS_MAX ? this.#plans.get(call, meter) : null
+  #writePlan(
+    call: StatementCall,
+    { meter }: GatewayContext,
+    firesTriggers = false,
+  ): BoundPlan<PreparedWrite> | null {
+    return call.control.outdatedPlans < OUTDATED_PLANS_MAX
+      ? this.#plans.get(call, meter, firesTriggers)
+      : null
   }
 
   /** See enterHome(). */
@@ -261,10 +274,11 @@ export class SqlDispatcher {
     const run = (own: TransactionCall, end: StatementCallback): void => {
       const part = writePart(deps, planned, own, context)
       holdValues(deps, own, context)
-      runPartLocally(deps, own, part, end)
+      runPartLocally(deps, own, part, context.nowMs, planned.plan.afterEvent, end)
     }
     inTransaction(deps, call, run, (outcome) => {
-      if (outcome.kind !== 'error') return done(outcome)
+      // An error with a report comes from a trigger, which has tried its own routes.
+      if (outcome.kind !== 'error' || outcome.error.report !== undefined) return done(outcome)
       const { holder } = call.session
       const attempt = { route: 'local run', error: outcome.error } as const
       const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call), attempt)

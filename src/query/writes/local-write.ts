@@ -7,6 +7,7 @@ import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
+import type { TableEvent } from '../../sql/binder/fired-triggers.ts'
 import type { Evaluate } from '../../sql/expression/expression.ts'
 import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
@@ -17,6 +18,7 @@ import type { TransactionCall } from '../call.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
+import { fireAfterLocalRun } from './triggers/after-local-run.ts'
 
 /** The memory of a value, apart from its contents. */
 const VALUE_BYTES = 16
@@ -30,6 +32,7 @@ export function runWritePlanLocally(
   { template, inputs }: WritePlan,
   isFresh: boolean,
   done: (outcome: LocalOutcome<StatementEffect>) => void,
+  nowMs?: number,
 ): void {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
   const plan = localPlan(compiledTemplate(template), inputs.found)
@@ -44,7 +47,10 @@ export function runWritePlanLocally(
             new WritePlanTables(context, header, new WriteBudget()),
             plan,
             { ...inputs, found: null },
-            { values: inputs.values, context: statement },
+            {
+              values: inputs.values,
+              context: nowMs === undefined ? statement : { ...statement, nowMicros: nowMs * 1000 },
+            },
           ),
     (outcome) => {
       call.control.heldBytes -= inputBytes
@@ -77,8 +83,11 @@ export function runPartLocally(
   { host }: WriteDeps,
   call: TransactionCall,
   part: StatementPart,
+  nowMs: number,
+  afterEvent: TableEvent | undefined,
   done: (outcome: StatementOutcome) => void,
 ): void {
+  const lastCommand = call.session.holder?.lastCommand ?? 0
   const { template, values, inputs, rows } = must(part.step, 'plan step of a write')
   const answer = (outcome: LocalOutcome<StatementEffect>): void => {
     if (outcome.kind === 'error' && outcome.error.kind === 'sql')
@@ -88,7 +97,13 @@ export function runPartLocally(
     try {
       part.answer({ count: outcome.value.changed.length, rows: outcome.value.returned }, (result) => {
         isAnswered = true
-        done(result)
+        if (afterEvent === undefined || result.kind !== 'result') return done(result)
+        // A lock command has brought this node as far as a read barrier would.
+        call.control.isFresh ||=
+          host === host.hosts.meta && (call.session.holder?.lastCommand ?? 0) !== lastCommand
+        fireAfterLocalRun(call, afterEvent, outcome.value, nowMs, (fired) =>
+          done(fired.kind === 'done' ? result : fired),
+        )
       })
     } catch (error) {
       if (isAnswered) throw error
@@ -97,7 +112,13 @@ export function runPartLocally(
   }
   const write: FinderDone = (found) => {
     if (found.kind !== 'found') return done(found)
-    runWritePlanLocally(call, { template, inputs: { values, ...found.inputs } }, isFinder(inputs), answer)
+    runWritePlanLocally(
+      call,
+      { template, inputs: { values, ...found.inputs } },
+      isFinder(inputs),
+      answer,
+      afterEvent && nowMs,
+    )
   }
   if (isFinder(inputs)) inputs.begin(write)
   else write({ kind: 'found', inputs })

@@ -17,11 +17,7 @@ export class WritePlans {
     const rowsOf = (table: number): number => hosts.tables.rowsOf(table)
     this.#cache = new PlanCache(
       ({ parsed, definitions, namespace }, inputs) =>
-        writePlanOrNull(
-          parsed.statement,
-          { definitions, namespace, inputs, rowsOf },
-          parsed.statement.kind !== 'insert',
-        ),
+        writePlanOrNull(parsed.statement, { definitions, namespace, inputs, rowsOf }, true),
       (plan) => plan?.uses ?? null,
     )
   }
@@ -29,7 +25,7 @@ export class WritePlans {
   /** Returns null if the statement must run as a query, with a write set. Throws SqlFailure if it is invalid. */
   get(call: PlannedCall, meter?: Meter, firesTriggers = false): BoundPlan<PreparedWrite> | null {
     const planned = this.#cache.get(call, meter)
-    // F3: only a batched write can fire the triggers of a write plan.
+    // F3: replicas would not fire the triggers.
     if (planned.plan?.uses.triggers && !firesTriggers) return null
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
     for (const oid of planned.plan?.uses.drawsFrom ?? [])

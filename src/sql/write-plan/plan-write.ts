@@ -4,6 +4,7 @@ import { limits } from '../../protocol/limits.ts'
 import { statementEnvironment } from '../binder/bind-query.ts'
 import type { BoundAssignment, BoundChange, BoundConflict, BoundInsert } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
+import { noteTriggers } from '../binder/fired-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
@@ -50,10 +51,14 @@ export function planWrite(
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
   const plain = withoutTriggers(write, context)
-  if (plain !== null) return writePlanOf(plain, around.statement)
+  if (plain !== null && plain.afterEvent === undefined) return writePlanOf(plain, around.statement)
   if (!firesTriggers) return 'triggers'
-  context.inputs.uses.triggers = true
-  return writePlanOf({ write, replaced: [] }, around.statement)
+  const { uses } = context.inputs
+  noteTriggers(context.definitions, write, uses)
+  return writePlanOf(
+    plain === null || uses.stableTriggers ? { write, replaced: [] } : plain,
+    around.statement,
+  )
 }
 
 function joinsOthers(syntax: WriteSyntax): boolean {
@@ -61,7 +66,7 @@ function joinsOthers(syntax: WriteSyntax): boolean {
 }
 
 function writePlanOf(
-  { write, replaced }: WriteWithoutTriggers,
+  { write, replaced, afterEvent }: WriteWithoutTriggers,
   statement: StatementBinding,
 ): PreparedWrite | MissingFeature {
   if (write.hasQueryExpressions) return 'query expressions'
@@ -81,7 +86,16 @@ function writePlanOf(
     returning.every(({ expression }) => fitsResultQuery(expression))
   if (!canReturn || !fitsReplicas(parts)) return 'gateway functions'
   const { verb, table } = write
-  return { verb, table, uses: statement.uses, taken, values: compileAll(taken, inputs), returning, ...parts }
+  return {
+    verb,
+    table,
+    uses: statement.uses,
+    afterEvent,
+    taken,
+    values: compileAll(taken, inputs),
+    returning,
+    ...parts,
+  }
 }
 
 /** The target is the first relation, so its column numbers are the ids that write plans use. */

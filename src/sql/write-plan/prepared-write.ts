@@ -3,6 +3,7 @@
  * with different inputs.
  */
 
+import type { TableEvent } from '../binder/fired-triggers.ts'
 import type { PlannedItem } from '../binder/select-list.ts'
 import type { StatementUses } from '../binder/uses.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -39,6 +40,8 @@ export interface PreparedWrite {
   /** The table whose rows change. */
   readonly table: TableDefinition
   readonly uses: StatementUses
+  /** F3: set if it has triggers to fire, and all can follow a local run. */
+  readonly afterEvent: TableEvent | undefined
   readonly template: WriteTemplate
   /** The hoisted expressions, and the same compiled. */
   readonly taken: readonly Expression[]

@@ -5,7 +5,13 @@
 
 import type { BoundAssignment, BoundWrite } from '../binder/bound-write.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
-import { actionsFireTriggers, eventsOfWrite, firedTriggers, isBeforeRow } from '../binder/fired-triggers.ts'
+import {
+  actionsFireTriggers,
+  eventsOfWrite,
+  firedTriggers,
+  isBeforeRow,
+  type TableEvent,
+} from '../binder/fired-triggers.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -32,17 +38,25 @@ export interface WriteWithoutTriggers {
   readonly write: BoundWrite
   /** The constants that triggers have replaced. They must still be evaluated, because their casts may fail. */
   readonly replaced: readonly Expression[]
+  /** Set if AFTER triggers remain. */
+  readonly afterEvent?: TableEvent | undefined
 }
 
-/** Returns null if the write fires a trigger that cannot become an assignment. */
+/** Returns null if the write fires a trigger that can neither become an assignment nor follow the write plan. */
 export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteWithoutTriggers | null {
   const events = eventsOfWrite(write)
-  if (events.some((change) => change.event !== 'update' && firedTriggers(change).length > 0)) return null
-  const triggers = events.flatMap(firedTriggers)
-  const result = triggers.length === 0 ? { write, replaced: [] } : withAssignments(write, triggers, context)
-  return result === null || actionsFireTriggers(context.definitions, eventsOfWrite(result.write))
-    ? null
-    : result
+  const isBefore = ({ timing }: TriggerDefinition): boolean => timing === 'before'
+  if (events.some((change) => change.event !== 'update' && firedTriggers(change).some(isBefore))) return null
+  const all = events.flatMap(firedTriggers)
+  const before = all.filter(isBefore)
+  const result = before.length === 0 ? { write, replaced: [] } : withAssignments(write, before, context)
+  if (result === null) return null
+  const extended = eventsOfWrite(result.write)
+  if (actionsFireTriggers(context.definitions, extended)) return null
+  if (all.length === before.length) return result
+  // An upsert does not report which rows it has updated. A batched write finds its triggers from the plan.
+  const isSame = events.length === 1 && extended.flatMap(firedTriggers).length === all.length
+  return isSame ? { ...result, afterEvent: events[0] } : null
 }
 
 function withAssignments(

@@ -12,11 +12,13 @@ const COUNTED = { take: () => {} }
 /** F2: it passes a read barrier, so that the triggers call the newest functions. */
 export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?: number): Pauses<Waiter> {
   const { host, reads } = call.transaction
-  const error = yield* awaited<StatementError | null>({ ready }, (done) =>
+  const error = yield* awaited<StatementError | null>({ ready }, (done) => {
+    const prepare = (): void => reads.ids.prepare(call.options, done)
+    if (call.control.isFresh) return prepare()
     host.hosts.meta.group.readBarrier(call.options, (code) =>
-      code === null ? reads.ids.prepare(call.options, done) : done(clusterError(code)),
-    ),
-  )
+      code === null ? prepare() : done(clusterError(code)),
+    )
+  })
   if (error !== null) throw new NestedError(error)
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs

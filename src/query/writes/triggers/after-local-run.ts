@@ -1,0 +1,45 @@
+/** The AFTER triggers of a local run (F3). A write that has no other triggers needs neither a query nor a snapshot. */
+
+import type { ReturnedRow } from '../../../engine/write-plans/returned-rows.ts'
+import type { StatementEffect } from '../../../engine/write-plans/table-rows.ts'
+import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
+import type { Pauses } from '../../../sql/expression/suspension.ts'
+import { StoredRow } from '../../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
+import type { TransactionCall } from '../../call.ts'
+import type { SqlReadOutcome } from '../../scans/reads.ts'
+import { TriggerRun } from './trigger-run.ts'
+import { triggerWaiter } from './trigger-waiter.ts'
+
+export function fireAfterLocalRun(
+  call: TransactionCall,
+  change: TableEvent,
+  { returned, replaced }: StatementEffect,
+  nowMs: number,
+  done: (outcome: SqlReadOutcome) => void,
+): void {
+  const keyspace = TableKeyspace.visibleTo(call.actor.owner, change.table)
+  const rowOf = (row?: ReturnedRow): StoredRow | null =>
+    row === undefined ? null : new StoredRow().set(change.table, keyspace.row(row.key), row.bytes)
+  const [oldRows, newRows] = change.event === 'delete' ? [returned, undefined] : [replaced, returned]
+  let triggers: TriggerRun | null = null
+  function* fire(ready: () => void): Pauses {
+    triggers = new TriggerRun(call, yield* triggerWaiter(call, ready, nowMs))
+    const event = yield* triggers.begin(change)
+    for (let at = 0; at < returned.length && event.afterRow.length > 0; at++)
+      yield* triggers.afterRow(event, rowOf(oldRows?.[at]), rowOf(newRows?.[at]))
+    yield* triggers.end(event)
+    yield* triggers.fireQueued()
+  }
+  call.transaction.reads.run(
+    call,
+    (ready) => {
+      const work = fire(ready)
+      return { step: () => work.next().value ?? 'done' }
+    },
+    (outcome) => {
+      triggers?.close()
+      done(outcome)
+    },
+  )
+}
