@@ -229,11 +229,26 @@ CREATE FUNCTION trace_page() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT
 CREATE TRIGGER each_row AFTER INSERT OR UPDATE OR DELETE ON page FOR EACH ROW EXECUTE FUNCTION trace_page();
 CREATE TRIGGER once AFTER DELETE ON page EXECUTE FUNCTION trace_page();
 INSERT INTO page VALUES (1, 'g', 1, now()), (4, 'g', 1, now()) ON CONFLICT DO NOTHING;
+--> INSERT 0 1
 UPDATE page SET body = 'h', id = id + 10 WHERE id > 2 RETURNING id, version;
+--> id integer | version smallint
+--> 13 | 51
+--> 14 | 2
 CREATE TRIGGER unused AFTER UPDATE OF version ON page EXECUTE FUNCTION trace_page();
 UPDATE page SET body = 'i' WHERE id = 1;
+--> UPDATE 1
 DELETE FROM page WHERE id = 13;
+--> DELETE 1
 DELETE FROM page WHERE id = 13;
+--> DELETE 0
 EXECUTE fired;
+--> what text
+--> each_row DELETE 13 51
+--> each_row INSERT 4 1 t
+--> each_row UPDATE 1 10 1 11 t
+--> each_row UPDATE 3 50 13 51 t
+--> each_row UPDATE 4 1 14 2 t
+--> once DELETE
+--> once DELETE
 UPDATE page SET body = 'f' WHERE id = 2;
 --> error 22003

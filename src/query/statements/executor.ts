@@ -558,7 +558,7 @@ export class StatementExecutor implements SessionExecutor {
     const { engineLevel } = this.#host.group.state
     if (routine === null) return session.environment(dialect, database, namespace, engineLevel)
     const { user } = routine.actor
-    const definer = user === session.principal.name ? undefined : user
+    const definer = user === actorOf(session.principal)?.user ? undefined : user
     const environment = session.environment('postgres', routine.database, namespace, engineLevel, definer)
     const { bodyForm, searchPath, dependsOn } = routine.definition
     return bodyForm === 'string' ? environment : { ...environment, searchPath, dependsOn }

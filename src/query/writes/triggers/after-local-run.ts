@@ -1,5 +1,6 @@
 /** The AFTER triggers of a local run (F3). A write that has no other triggers needs neither a query nor a snapshot. */
 
+import { errorOf } from '../../../api/command-error.ts'
 import type { ReturnedRow } from '../../../engine/write-plans/returned-rows.ts'
 import type { StatementEffect } from '../../../engine/write-plans/table-rows.ts'
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
@@ -7,6 +8,7 @@ import type { Pauses } from '../../../sql/expression/suspension.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TransactionCall } from '../../call.ts'
+import { StepLoop } from '../../runtime/step-loop.ts'
 import type { SqlReadOutcome } from '../../scans/reads.ts'
 import { TriggerRun } from './trigger-run.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
@@ -31,15 +33,26 @@ export function fireAfterLocalRun(
     yield* triggers.end(event)
     yield* triggers.fireQueued()
   }
-  call.transaction.reads.run(
-    call,
-    (ready) => {
-      const work = fire(ready)
-      return { step: () => work.next().value ?? 'done' }
-    },
-    (outcome) => {
-      triggers?.close()
-      done(outcome)
-    },
-  )
+  const { host } = call.transaction
+  // A QueryTask would wait for the scheduler twice, and so miss the group commit that its next command could join.
+  const steps = new StepLoop(() => {
+    let outcome: SqlReadOutcome = { kind: 'done' }
+    try {
+      const { value } = work.next()
+      if (value === 'again') host.scheduler.wake({ step: resume }, 'low')
+      if (value !== undefined) return
+    } catch (thrown) {
+      outcome = { kind: 'error', error: errorOf(host, thrown) }
+    }
+    call.control.ready = null
+    triggers?.close()
+    done(outcome)
+  })
+  const resume = (): 'done' => {
+    if (call.control.ready === resume) steps.next()
+    return 'done'
+  }
+  const work = fire(resume)
+  call.control.ready = resume
+  resume()
 }

@@ -123,6 +123,8 @@ export class TriggerRun {
   ): Pauses<boolean> {
     if (condition === null) return true
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
+    const { failure } = this.#call.control
+    if (failure !== null) throw failure
     const waiter = this.#waiterOf(definition.author)
     const { context } = waiter.frame
     const calls = new RowCalls(waiter)
