@@ -51,6 +51,8 @@ import {
 import { routineOf } from '../sql/schema/routines.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
 import { copiesNote } from '../sql/schema/schema-change.ts'
+import { typeOwnerOf } from '../sql/schema/user-types.ts'
+import { declaredOid } from '../sql/types/postgres/builtin-types.ts'
 import { builtinNamed, missingType } from '../sql/types/postgres/type-names.ts'
 import type { TypeSyntax } from '../sql/types/type-syntax.ts'
 
@@ -135,11 +137,26 @@ export function authorizeTypeName(role: AccountRole, resolution: NameResolution,
   if (found !== null && !mayUseType(role, resolution.definitions, found.member)) throw missingType(type)
 }
 
-/** F10: a row type shows the columns of its table or view, so only their readers may use it. */
+/** F10: a row type shows the columns of its table or view, so only their readers may use it or what contains it. */
 export function mayUseType(role: AccountRole, definitions: Definitions, owner: NamespaceMember): boolean {
   if (isTable(owner)) return mayRead(role, owner)
-  return owner.kind !== 'view' || mayReadView(role, definitions, owner)
+  if (owner.kind === 'view') return mayReadView(role, definitions, owner)
+  if (isAtLeast(role, 'dba') || (owner.kind !== 'composite' && owner.kind !== 'domain')) return true
+  const known = usableTypes.get(definitions) ?? new Map<string, boolean>()
+  const key = `${role} ${owner.oid}`
+  const parts = owner.kind === 'domain' ? [owner.base] : owner.columns.map(({ type }) => type)
+  const isUsable =
+    known.get(key) ??
+    parts.every((type) => {
+      const part = typeOwnerOf(definitions, declaredOid(type))
+      return part === null || mayUseType(role, definitions, part)
+    })
+  usableTypes.set(definitions, known.set(key, isUsable))
+  return isUsable
 }
+
+/** The catalogs ask about every type, and types share their parts. */
+const usableTypes = new WeakMap<Definitions, Map<string, boolean>>()
 
 /** Throws SqlFailure. */
 export function authorizeRelationUse(

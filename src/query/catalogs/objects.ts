@@ -53,7 +53,7 @@ import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import { mayExecute, mayRead, mayReadView } from '../authorization.ts'
+import { mayExecute, mayRead, mayReadView, mayUseType } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 
 export type CatalogReader = Pick<
@@ -157,7 +157,7 @@ export class CatalogObjects {
     if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
     if (isTable(member)) return mayRead(actor.role, member)
     if (member.kind === 'view') return mayReadView(actor.role, definitions, member)
-    if (isTypeObject(member)) return true
+    if (isTypeObject(member)) return mayUseType(actor.role, definitions, member)
     const table = definitions.tableByOid(member.owner?.oid ?? 0)
     return table === null ? isAtLeast(actor.role, 'service') : mayRead(actor.role, table)
   }

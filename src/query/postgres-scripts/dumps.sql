@@ -30,7 +30,7 @@ CREATE VIEW owned WITH (security_invoker='false') AS SELECT id FROM cache;
 CREATE USER MAPPING FOR app SERVER remote;
 --> refused
 COMMENT ON CONSTRAINT positive ON DOMAIN public.year IS 'c';
---> refused
+--> error 42704
 CREATE RULE r AS ON INSERT TO cache DO (SELECT 1; SELECT 2);
 --> refused
 CREATE FUNCTION f(n integer) RETURNS integer BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;

@@ -69,5 +69,5 @@ CREATE TABLE "User" ("role" "public"."Role" PRIMARY KEY DEFAULT 'USER'::"Role");
 INSERT INTO "User" DEFAULT VALUES RETURNING *;
 --> role user-defined
 --> USER
-CREATE TYPE pair AS (a int, b int);
+CREATE TYPE pair AS RANGE (subtype = int4);
 --> refused

@@ -90,8 +90,6 @@ SELECT to_json(s) FROM (SELECT i.*::item AS a, q.*::record AS b FROM item i, (SE
 --> to_json json
 --> {"a":{"id":1,"amount":10,"m":7},"b":{"n":1}}
 --> {"a":{"id":2,"amount":null,"m":7},"b":{"n":1}}
-CREATE VIEW typed AS SELECT item FROM item;
---> refused
 CREATE VIEW copied AS SELECT 5 AS n INTO other;
 --> error 0A000
 

@@ -19,7 +19,7 @@ import {
 import { encodeObject } from '../schema/object-codec.ts'
 import type { DomainCheck, DomainDefinition } from '../schema/objects.ts'
 import { domainChain, typeIdentity } from '../schema/user-types.ts'
-import { BOOLEAN, withoutDomain } from '../types/sql-type.ts'
+import { BOOLEAN } from '../types/sql-type.ts'
 
 /** Whether the rows need to be validated against a new copy. If only the domain is new to them, it may be NOT VALID. */
 export type ExistingRows = 'none' | 'of new columns' | 'of old columns'
@@ -40,7 +40,7 @@ export function withDomainCopies(
       const unvalidated = rows === 'none' ? 'ready' : 'checking'
       const state = known?.state ?? (rows === 'of old columns' ? 'not valid' : unvalidated)
       const expression = rewriteExpression(condition.expression, (part) =>
-        part.kind === 'column' ? { ...part, type: withoutDomain(part.type), column: column.id } : null,
+        part.kind === 'column' ? { ...part, column: column.id } : null,
       )
       checks.push({
         ...known,

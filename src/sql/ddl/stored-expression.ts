@@ -37,7 +37,7 @@ import { enumOf, typeDependency } from '../schema/needed-objects.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
 import { isTemporal } from '../types/postgres/time-values.ts'
-import { hasKind, hasPart, isComposite, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
+import { hasKind, hasPart, isComposite, LONG_KINDS, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { sourceOf } from './source-text.ts'
 
@@ -153,7 +153,9 @@ export function rowScope(table: TableDefinition, inputs: StatementInputs, clause
     },
     column: (...name) => {
       const found = scope.column(...name)
-      return found?.kind === 'column' && found.column >= SEQ_COLUMN ? null : found
+      if (found === null || (found.kind === 'column' && found.column >= SEQ_COLUMN)) return null
+      // The expression must outlive a change of the column from its domain to the base type.
+      return found.type.domain === undefined ? found : { ...found, type: withoutDomain(found.type) }
     },
   }
 }

@@ -52,7 +52,7 @@ export function checkTypeUsers(
   const columnsIn = (schema: Definitions, view: ViewDefinition): string | null => {
     const bound = bindStoredView(view, schema, environment, meter)
     if (bound instanceof SqlFailure) return null
-    const columns = bound.columns.slice(0, view.columns.length)
+    const { columns } = bound
     const isCurrent = columns.every(({ type }) => isSameType(type, currentType(type, schema)))
     return isCurrent ? columnsText(columns) : null
   }

@@ -41,7 +41,7 @@ import { coerce, condition } from './coerce.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { unstyled } from './interval-style.ts'
 import { comparable, withSessionTimes, withText } from './json-operands.ts'
-import { checkTypeVersion } from './named-type.ts'
+import { checkTypeVersion, lookUpType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
 import { chooseRoutine, routinesNamed } from './routine-choice.ts'
@@ -206,6 +206,8 @@ function castByName(
   if (inputs.environment.dialect !== 'postgres' || arg === undefined || other !== undefined) return null
   const type = builtinNamed({ name, isExact: true, parameters: [], isArray: false, at })
   if (type !== null) checkTypeVersion(type, inputs.environment, at)
+  else if (lookUpType({ name, at }, inputs)?.member.kind === 'domain')
+    throw new SqlFailure('NOT_SUPPORTED', ['a cast to a domain that is written as a call', 'use CAST'], at)
   return type !== null && canCast(arg.type, type, 'explicit')
     ? coerce(arg, type, 'explicit', at, inputs)
     : null

@@ -194,12 +194,15 @@ export function resultOf(
   args: readonly Expression[],
   inputs: StatementInputs,
 ): SqlType {
-  // A computed value need not satisfy the domain of its operand.
-  const isPassedOn = (at: number): boolean => PASSED_ON.includes(parameterAt(signature, at))
-  return signature.result(
-    args.map(({ type }, at) => (type.domain === undefined || isPassedOn(at) ? type : withoutDomain(type))),
+  const result = signature.result(
+    args.map(({ type }) => type),
     (argument) => constantOf(args[argument], inputs),
   )
+  // A computed value need not satisfy the domain of its operand.
+  const isComputed =
+    result.domain !== undefined &&
+    args.some(({ type }, at) => type.domain !== undefined && !PASSED_ON.includes(parameterAt(signature, at)))
+  return isComputed ? withoutDomain(result) : result
 }
 
 /** Returns the value of an argument if it is known at bind time. */

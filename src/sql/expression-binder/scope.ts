@@ -8,6 +8,7 @@ import { foldName, matchName, type Named, namesClash } from '../names/name-match
 import type { ExpressionSyntax, QuerySyntax, SelectItem, WindowSyntax } from '../parser/query-syntax.ts'
 import {
   type ColumnDefinition,
+  columnType,
   DELETED_COLUMN,
   liveColumns,
   SEQ_COLUMN,
@@ -157,7 +158,10 @@ function columnsOf(table: TableDefinition): Columns {
   const found = columnCache.get(table)
   if (found !== undefined) return found
   const living = liveColumns(table)
-  const made = { columns: columnMap(living), names: living.map(({ name }) => name) }
+  const made = {
+    columns: columnMap(living.map((column) => ({ ...column, type: columnType(column) }))),
+    names: living.map(({ name }) => name),
+  }
   columnCache.set(table, made)
   return made
 }

@@ -12,7 +12,7 @@ import {
   otherLowerBound,
 } from '../../types/postgres/array-text.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
-import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import { returnedType } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import { growthOf } from '../../types/postgres/text-growth.ts'
 import type { ArrayType, SqlType } from '../../types/sql-type.ts'
@@ -248,11 +248,9 @@ export function arrayOf(given: SqlType): ArrayType {
   return { kind: 'array', element }
 }
 
-/** Only CHAR(n) keeps its modifier, which stands for its padding. */
-function aggregatedType(type: SqlType): ArrayType {
-  return arrayOf(
-    type.kind === 'text' && type.variant === 'bpchar' ? type : withoutModifiers(asPostgresType(type)),
-  )
+/** Only a domain and CHAR(n) keep their modifiers. That of CHAR(n) stands for its padding. */
+function aggregatedType(type: SqlType): SqlType {
+  return arrayOf(returnedType(asPostgresType(type)))
 }
 
 const arrayAggregate: AggregateFunction = {

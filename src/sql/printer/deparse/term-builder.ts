@@ -16,6 +16,7 @@ import {
   type SqlType,
   TEXT,
   UNKNOWN,
+  withoutDomain,
 } from '../../types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { isConversion, operatorTypes } from './operand-types.ts'
@@ -155,7 +156,7 @@ export class TermBuilder {
   operands(symbol: string, terms: readonly PrintedTerm[]): PrintedTerm[] {
     const types = operatorTypes(
       symbol,
-      terms.map(({ type }) => type),
+      terms.map(({ type }) => withoutDomain(type)),
       this.#inputs,
     )
     return terms.map((term, at) => this.coerced(term, types[at] as SqlType))
@@ -194,7 +195,11 @@ export class TermBuilder {
 
   quantified(symbol: string, quantifier: 'any' | 'all', left: PrintedTerm, array: PrintedTerm): PrintedTerm {
     const element = array.type.kind === 'array' ? array.type.element : UNKNOWN
-    const [own = TEXT, other = TEXT] = operatorTypes(symbol, [left.type, element], this.#inputs)
+    const [own = TEXT, other = TEXT] = operatorTypes(
+      symbol,
+      [left.type, element].map(withoutDomain),
+      this.#inputs,
+    )
     const right = this.coerced(array, { kind: 'array', element: other })
     // Without a cast, a subquery that returns the array would be read as ANY (SELECT …).
     const label = right.isSubquery === true ? `::${this.style.type(right.type)}` : ''

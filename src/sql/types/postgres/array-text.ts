@@ -4,6 +4,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
 import { ELEMENT_EXTENT, extentOf, shortened, type Value } from '../value.ts'
+import { regVariant } from './builtin-types.ts'
 
 /** Prints a value that is not NULL. */
 type PrintItem = (value: Value, type: SqlType) => string
@@ -114,6 +115,8 @@ export function readRecord(
       if (text[at] === '"') isQuoted = !isQuoted
       else if (text[at] === '\\') at++
     }
+    if (regVariant(type) !== null && /[a-z_]/.test(text.slice(start, at)))
+      throw new SqlFailure('NOT_SUPPORTED', ['the name of an object in a record literal', 'use ROW(…)'])
     return at === start ? null : read(unquotedField(text.slice(start, at)), type)
   })
   if (text.slice(at).trimEnd() !== ')') throw malformed()
