@@ -56,6 +56,10 @@ export const informationSchemaRows: Readonly<
   key_column_usage: keyColumns,
   referential_constraints: foreignKeys,
   parameters,
+  routine_column_usage: (objects) => routineUsage(objects, 'column'),
+  routine_routine_usage: (objects) => routineUsage(objects, 'routine'),
+  routine_sequence_usage: (objects) => routineUsage(objects, 'sequence'),
+  routine_table_usage: (objects) => routineUsage(objects, 'table'),
   routines,
   schemata,
   sequences,
@@ -189,10 +193,14 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
   return [facts, named(objects, prefix, namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`)]
 }
 
-function specificName(objects: CatalogObjects, { oid, namespace, name }: RoutineDefinition): SystemRow {
+function specificName(
+  objects: CatalogObjects,
+  { oid, namespace, name }: RoutineDefinition,
+  prefix = 'specific',
+): SystemRow {
   const characters = [...name]
   while (Buffer.byteLength(`${characters.join('')}_${oid}`) > NAME_BYTES) characters.pop()
-  return named(objects, 'specific', namespace, `${characters.join('')}_${oid}`)
+  return named(objects, prefix, namespace, `${characters.join('')}_${oid}`)
 }
 
 /** A signature has no lengths or precisions, and shows a domain as itself. */
@@ -234,6 +242,25 @@ function* routines(objects: CatalogObjects): Generator<RowParts> {
     }
     const result = isProcedure ? [] : signatureTypeFacts(objects, routine.typeOid, 'type_udt')
     yield [specificName(objects, routine), named(objects, 'routine', namespace, name), facts, ...result]
+  }
+}
+
+/** What the defaults and unquoted bodies of routines use. */
+function* routineUsage(
+  objects: CatalogObjects,
+  wanted: 'column' | 'routine' | 'sequence' | 'table',
+): Generator<RowParts> {
+  for (const routine of objects.routines()) {
+    const user = [specificName(objects, routine), named(objects, 'routine', routine.namespace, routine.name)]
+    for (const { oid, column } of routine.namedInText ?? []) {
+      const called = wanted === 'routine' ? objects.routine(oid) : null
+      if (called !== null) yield [...user, specificName(objects, called, 'routine')]
+      const relation = objects.relation(oid)
+      const prefix = relation?.kind === 'S' ? 'sequence' : 'table'
+      if (relation === undefined || wanted !== (column === 0 ? prefix : 'column')) continue
+      const column_name = columnsOf(relation).find(({ id }) => id === column)?.name ?? null
+      yield [...user, named(objects, prefix, relation.namespace, relation.name), { column_name }]
+    }
   }
 }
 

@@ -34,7 +34,6 @@ COMMENT ON CONSTRAINT positive ON DOMAIN public.year IS 'c';
 CREATE RULE r AS ON INSERT TO cache DO (SELECT 1; SELECT 2);
 --> refused
 CREATE FUNCTION f(n integer) RETURNS integer BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
---> refused
 -- These are written by pg_dump 18.
 CREATE TABLE computed (a integer, b integer GENERATED ALWAYS AS ((a * 2)));
 --> refused

@@ -157,6 +157,12 @@ CREATE FUNCTION f(a int = sum(1)) RETURNS int RETURN 1;
 --> error 42803
 CREATE PROCEDURE f() BEGIN ATOMIC DROP TABLE t; END;
 --> error 0A000
+CREATE FUNCTION f(a int = $1) RETURNS int RETURN 1;
+--> error 42P02
+CREATE FUNCTION same(a anyelement = 1) RETURNS anyelement LANGUAGE sql AS 'SELECT a';
+CREATE OR REPLACE FUNCTION same(a anyelement = 2) RETURNS anyelement LANGUAGE sql AS 'SELECT a';
+CREATE OR REPLACE FUNCTION same(a anyelement = true) RETURNS anyelement LANGUAGE sql AS 'SELECT a';
+--> error 42P13
 CREATE SCHEMA post;
 SET search_path = post;
 SET TIME ZONE 'Asia/Tokyo';
@@ -169,6 +175,10 @@ SET TIME ZONE 'UTC';
 SELECT post.send(), pg_get_function_arguments('post.send'::regproc);
 --> send bigint | pg_get_function_arguments text
 --> 1 | n bigint DEFAULT nextval('post.numbers'::regclass), at timestamp with time zone DEFAULT '2029-12-31 15:00:00+00'::timestamp with time zone
+SELECT concat_ws(' ', table_name, column_name, sequence_name, left(r.routine_name, 6)) FROM information_schema.routine_table_usage NATURAL JOIN information_schema.routine_column_usage NATURAL JOIN information_schema.routine_sequence_usage JOIN information_schema.routine_routine_usage r USING (specific_name) ORDER BY 1;
+--> concat_ws text
+--> letters id numbers twice_
+--> letters sent numbers twice_
 ALTER TABLE post.letters DROP COLUMN spare;
 TABLE post.letters;
 --> id bigint | sent timestamp with time zone

@@ -4,17 +4,22 @@ import { must } from '../../lib/assert.ts'
 import { RoutineSources } from '../../sql/ddl/routine-sources.ts'
 import { withChange } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { bind } from '../../sql/expression-binder/bind.ts'
+import { bind, binderOf } from '../../sql/expression-binder/bind.ts'
 import { coerce } from '../../sql/expression-binder/coerce.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
+import { bindDefault } from '../../sql/expression-binder/routine-defaults.ts'
 import { emptyScope } from '../../sql/expression-binder/scope.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
+import { invalidRoutine } from '../../sql/parser/routine-statements.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { programOf } from '../../sql/plpgsql/programs.ts'
 import type { RoutineDefinition, RoutineParameter } from '../../sql/schema/objects.ts'
+import { isPolymorphic } from '../../sql/schema/routine-signature.ts'
+import { isInput, routineOf } from '../../sql/schema/routines.ts'
 import { typeByOid } from '../../sql/schema/user-types.ts'
+import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import type { StatementCall } from '../call.ts'
 import { checkDeclaredTypes } from './plpgsql/declared-types.ts'
@@ -35,6 +40,7 @@ export function checkedRoutine(
     const parameters = routine.parameters.map((parameter) =>
       withBoundDefault(call, parameter, sources, meter),
     )
+    checkDefaultTypes(call, { ...routine, parameters, dependsOn: sources.dependencies }, meter)
     const isQuoted = routine.bodyForm === 'string'
     if (!isQuoted) checkSqlBody(call, routine, sources)
     const body = isQuoted ? routine.body : sources.qualify(routine.body)
@@ -72,6 +78,7 @@ function withBoundDefault(
   if (parameter.default === undefined) return parameter
   const { definitions, environment, actor, executor } = call
   const parsed = must(parse(SELECT + parameter.default, 'postgres')[0], 'default')
+  if (parsed.parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parsed.parameters}`])
   executor.authorizeNames({ actor, parsed }, call)
   const { items } = (queryOf(parsed.statement) as QuerySyntax).body as SelectSyntax
   const inputs = {
@@ -89,4 +96,22 @@ function withBoundDefault(
   const type = typeByOid(definitions, parameter.typeOid)
   if (type !== null) coerce(value, type, 'assignment', -1, inputs)
   return { ...parameter, default: sources.qualify(parsed.text).slice(SELECT.length).trim() }
+}
+
+/** The default of a polymorphic parameter can decide the type of a view's column, so OR REPLACE keeps its type. */
+function checkDefaultTypes(
+  { definitions, environment }: StatementCall,
+  routine: RoutineDefinition,
+  meter: QueryMeter,
+): void {
+  const old = routineOf(definitions, routine.oid)
+  if (old === null) return
+  const binder = binderOf(emptyScope(inputsOf([], [], meter, environment, definitions)))
+  const typeIn = (owner: RoutineDefinition, at: number): number =>
+    declaredOid(
+      bindDefault(binder, owner, must(owner.parameters.filter(isInput)[at]?.default, 'default'), -1).type,
+    )
+  for (const [at, { typeOid, default: text }] of old.parameters.filter(isInput).entries())
+    if (text !== undefined && isPolymorphic(typeOid) && typeIn(old, at) !== typeIn(routine, at))
+      throw invalidRoutine('cannot change data type of existing parameter default value')
 }

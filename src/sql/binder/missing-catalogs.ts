@@ -25,8 +25,8 @@ const IN_INFORMATION_SCHEMA =
   column_privileges column_udt_usage data_type_privileges domain_udt_usage element_types enabled_roles
   foreign_data_wrapper_options foreign_data_wrappers foreign_server_options foreign_servers foreign_table_options
   information_schema_catalog_name role_column_grants role_routine_grants role_table_grants role_udt_grants
-  role_usage_grants routine_column_usage routine_privileges routine_routine_usage routine_sequence_usage
-  routine_table_usage sql_features sql_implementation_info sql_parts sql_sizing table_privileges transforms
+  role_usage_grants routine_privileges
+  sql_features sql_implementation_info sql_parts sql_sizing table_privileges transforms
   triggered_update_columns udt_privileges usage_privileges user_mapping_options user_mappings view_column_usage
   view_routine_usage`)
 

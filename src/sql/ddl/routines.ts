@@ -11,7 +11,7 @@ import type { NameResolution } from '../schema/resolver.ts'
 import { isPolymorphic, PSEUDO_TYPES, pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput, isOutput } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
-import { oidOfType } from '../types/postgres/builtin-types.ts'
+import { declaredOid, oidOfType } from '../types/postgres/builtin-types.ts'
 import { routineLabel, routineWord, signatureTypeOid, signatureTypeText } from './routine-names.ts'
 
 const RECORD = oidOfType({ kind: 'record', fields: [] })
@@ -135,7 +135,7 @@ export function variadicElementOid(definitions: Definitions, oid: number): numbe
   if (oid === PSEUDO_TYPES.anyarray) return PSEUDO_TYPES.anyelement
   if (oid === PSEUDO_TYPES.anycompatiblearray) return PSEUDO_TYPES.anycompatible
   const type = typeByOid(definitions, oid)
-  return type?.kind === 'array' ? oidOfType(type.element) : 0
+  return type?.kind === 'array' ? declaredOid(type.element) : 0
 }
 
 function resultTypeOid(

@@ -176,15 +176,19 @@ export function withCurrentNames(
   const printer = new DdlPrinter(definitions, 'postgres')
   const byToken = new Map(references.map((reference) => [reference.at, reference]))
   const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
-  return replaceTokens(source, (at, tokens) => {
-    const { column, oid, type } = byToken.get(at) ?? {}
-    if (column !== undefined) return names.get(column)
-    if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
-    const object = definitions.objectByOid(oid ?? 0) ?? definitions.tableByOid(oid ?? 0)
-    if (object === null) return undefined
-    if (isUserType(object) && object.oid !== oid) return `${printer.qualified(object)}[]`
-    return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
-  })
+  return replaceTokens(
+    source,
+    (at, tokens) => {
+      const { column, oid, type } = byToken.get(at) ?? {}
+      if (column !== undefined) return names.get(column)
+      if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
+      const object = definitions.objectByOid(oid ?? 0) ?? definitions.tableByOid(oid ?? 0)
+      if (object === null) return undefined
+      if (isUserType(object) && object.oid !== oid) return `${printer.qualified(object)}[]`
+      return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
+    },
+    true,
+  )
 }
 
 /** Cluster version 12 stored no references. Its text serves if it names only columns, and they still have the names. */

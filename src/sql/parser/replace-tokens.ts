@@ -10,7 +10,7 @@ export function replaceTokens(
 ): string {
   const tokens = new SqlTokens()
   tokens.read(text, 'postgres')
-  const gap = (offset: number): string => (keepsLayout && /[\s(),:;[]/.test(text.charAt(offset)) ? '' : ' ')
+  const gap = (offset: number): string => (keepsLayout && /[\s(),.:;[]/.test(text.charAt(offset)) ? '' : ' ')
   let [result, from] = ['', 0]
   for (let at = 0; at < tokens.count; at++) {
     // The position of a call is that of the function's own name.

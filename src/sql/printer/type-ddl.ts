@@ -34,7 +34,7 @@ export function domainStatements(
     : domain.base.domain && 'NULL'
   const clauses = [
     `CREATE ${target} AS ${printer.type(domain.base)}`,
-    ...(value === undefined ? [] : [`DEFAULT (${value})`]),
+    ...(value === undefined ? [] : [`DEFAULT ${/^\([^()]*\)$/.test(value) ? value : `(${value})`}`]),
     ...(domain.isNullable ? [] : ['NOT NULL']),
     ...checks.map((check) => checkClause(domain, check, definitions)),
   ]

@@ -17,6 +17,8 @@ const TABLE_BLOCKS = `relid, schemaname name, relname name, heap_blks_read int8,
   tidx_blks_hit int8`
 const INDEX_BLOCKS = `relid, indexrelid, schemaname name, relname name, indexrelname name, idx_blks_read int8,
   idx_blks_hit int8`
+const ROUTINE_USAGE = `specific_catalog name, specific_schema name, specific_name name, routine_catalog name,
+  routine_schema name, routine_name name`
 
 /** The default type is oid. */
 export const PG_CATALOG_COLUMNS = {
@@ -198,6 +200,10 @@ export const INFORMATION_SCHEMA_COLUMNS = {
     datetime_precision int4, interval_type, interval_precision int4, udt_catalog name, udt_schema name,
     udt_name name, scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4,
     dtd_identifier name, parameter_default`,
+  routine_column_usage: `${ROUTINE_USAGE}, table_catalog name, table_schema name, table_name name, column_name name`,
+  routine_routine_usage: ROUTINE_USAGE,
+  routine_sequence_usage: `${ROUTINE_USAGE}, sequence_catalog name, sequence_schema name, sequence_name name`,
+  routine_table_usage: `${ROUTINE_USAGE}, table_catalog name, table_schema name, table_name name`,
   routines: `specific_catalog name, specific_schema name, specific_name name, routine_catalog name,
     routine_schema name, routine_name name, routine_type, module_catalog name, module_schema name, module_name name,
     udt_catalog name, udt_schema name, udt_name name, data_type, character_maximum_length int4,
@@ -361,6 +367,10 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   key_column_usage: 13329,
   referential_constraints: 13339,
   parameters: 13334,
+  routine_column_usage: 13348,
+  routine_routine_usage: 13362,
+  routine_sequence_usage: 13367,
+  routine_table_usage: 13372,
   routines: 13377,
   schemata: 13382,
   sequences: 13386,

@@ -161,6 +161,8 @@ test('F1: an import creates functions before their tables, and honors --disable-
   const schema = await dump('code', '--create', '--schema-only')
   const rows = await dump('code', '--data-only', '--disable-triggers')
   assert.deepEqual(errorsOf(await files.import(files.write('code.sql', schema + rows))), [])
+  // The dump ends with ENABLE TRIGGER ALL.
+  await psql(inKvorum('code'), '-c', 'ALTER TABLE code.tasks DISABLE TRIGGER paused')
   for (const url of [inPostgres('code'), inKvorum('code')])
     assert.equal(await psql(url, '-c', FIXTURE_CODE_USE), `${FIXTURE_CODE_ANSWER}\n`)
 })
