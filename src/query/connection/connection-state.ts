@@ -13,6 +13,7 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import type { ExecutableStatement } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { parseMessage } from '../parse-message.ts'
+import { bytesOfReport } from '../routines/routine-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -55,6 +56,7 @@ export interface OpenRun {
 const FREE_LENGTH = 8 * 1024
 /** Sending more notices at once would stall the node. A statement that starts again repeats those that were sent. */
 const HELD_NOTICES = 500
+const HELD_NOTICE_BYTES = 16 * 1024
 const NO_ROWS: SqlRequest['rows'] = () => ({ add: () => 0 })
 
 export class ConnectionState {
@@ -156,7 +158,7 @@ export class ConnectionState {
     const { session } = this
     if (!session.wants(report.severity)) return
     if (session.heldNotices === null) this.output?.notice(report)
-    else if (session.heldNotices.push(report) > HELD_NOTICES)
+    else if (session.heldNotices.push(report) > HELD_NOTICES || bytesOfReport(report) > HELD_NOTICE_BYTES)
       for (const held of session.heldNotices.splice(0)) this.output?.notice(held)
   }
 

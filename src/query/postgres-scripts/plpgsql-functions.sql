@@ -102,6 +102,11 @@ SELECT * FROM parts() WITH ORDINALITY ORDER BY 2;
 --> {"id":7,"name":"pin","tags":["m","n","q"]} | 6
 --> true | 7
 --> 2 | 8
+CREATE DOMAIN positive AS int NOT NULL CHECK (VALUE > 0);
+DO $$ DECLARE a positive := 2; BEGIN FOR i IN 1..2 LOOP a := a - 1; END LOOP; END $$;
+--> error 23514
+DO $$ DECLARE a positive := 1; BEGIN SELECT a INTO a WHERE false; END $$;
+--> error 23502
 
 -- A name that is both a column and a variable.
 CREATE FUNCTION by_column(id int) RETURNS bigint LANGUAGE plpgsql AS $$ #variable_conflict use_column

@@ -72,14 +72,7 @@ function parseExit(reader: ProgramReader, kind: 'exit' | 'continue'): PlAction {
 
 function parseReturn(reader: ProgramReader): PlAction {
   const { returns, returnsSet, isProcedure } = reader.header
-  const isVariable = reader.findVariable([reader.word]) !== null && !returnsSet
-  const kind = isVariable
-    ? 'return'
-    : reader.take('next')
-      ? 'return next'
-      : reader.take('query')
-        ? 'return query'
-        : 'return'
+  const kind = reader.take('next') ? 'return next' : reader.take('query') ? 'return query' : 'return'
   const name = kind.toUpperCase()
   if (kind !== 'return' && !returnsSet)
     throw new SqlFailure('ROUTINE_TYPE', [`cannot use ${name} in a non-SETOF function`])

@@ -15,6 +15,7 @@ import {
   type PlProgram,
   type PlStatement,
   type PlTry,
+  SYNTAX_BYTES,
   TRIGGER_VARIABLES,
 } from './syntax.ts'
 
@@ -33,18 +34,26 @@ export class ProgramFailure extends SqlFailure {
   }
 }
 
-/** Throws SqlFailure. */
-export function parseProgram(body: string, header: PlHeader): PlProgram {
+/** Yields the memory that it has added, wherever its caller may pause. Throws SqlFailure. */
+export function* parseProgram(body: string, header: PlHeader): Generator<number, PlProgram> {
+  let bytes = SYNTAX_BYTES * body.length
+  yield bytes
   const reader = new ProgramReader(body, header)
-  const label = { name: header.name, isLoop: false }
   try {
-    return reader.inScope(label, () => parseRoutine(reader))
+    const outline = reader.inScope({ name: header.name, isLoop: false }, () => parseOutline(reader))
+    for (const added of reader.parseEmbedded()) {
+      bytes += added
+      yield added
+    }
+    const { slots, declaredTypes, hasQueries, calledNames, usedVariables } = reader
+    const triggerVariables = outline.triggerVariables.filter((variable) => usedVariables.has(variable))
+    return { ...outline, header, triggerVariables, slots, declaredTypes, hasQueries, calledNames, bytes }
   } catch (error) {
     throw error instanceof SqlFailure ? new ProgramFailure(error, reader.line) : error
   }
 }
 
-function parseRoutine(reader: ProgramReader): PlProgram {
+function parseOutline(reader: ProgramReader) {
   const { header } = reader
   const parameters = header.parameters.map(({ name, mayHaveFields }, index) => {
     const variable = reader.declare(name || `$${index + 1}`, { mayHaveFields })
@@ -57,7 +66,7 @@ function parseRoutine(reader: ProgramReader): PlProgram {
   if (header.returns === 'trigger' && parameters.length > 0)
     throw new SqlFailure('INVALID_PROGRAM', ['trigger functions cannot have declared arguments'])
   const result = header.hasPolymorphicResult ? reader.declare('$0', { mayHaveFields: true }) : null
-  const special = (header.returns === 'trigger' ? TRIGGER_VARIABLES : []).map((name) =>
+  const triggerVariables = (header.returns === 'trigger' ? TRIGGER_VARIABLES : []).map((name) =>
     reader.declare(name, { mayHaveFields: name === 'new' || name === 'old' }),
   )
   const found = reader.declare('found')
@@ -70,21 +79,7 @@ function parseRoutine(reader: ProgramReader): PlProgram {
   const body = parseBlock(reader, { name: parseLabel(reader), isLoop: false })
   reader.take(';')
   if (reader.kind !== END) reader.fail()
-  const { slots, declaredTypes, hasQueries, calledNames, usedVariables } = reader
-  const triggerVariables = special.filter((variable) => usedVariables.has(variable))
-  return {
-    header,
-    parameters,
-    found,
-    result,
-    triggerVariables,
-    slots,
-    declaredTypes,
-    body,
-    hasQueries,
-    calledNames,
-    printsParameters,
-  }
+  return { parameters, found, result, triggerVariables, body, printsParameters }
 }
 
 function parseLabel(reader: ProgramReader): string {

@@ -25,8 +25,25 @@ import type {
 
 interface VariableScope {
   readonly label: PlLabel
-  readonly variables: Map<string, PlVariable>
+  readonly outer: VariableScope | null
+  /** A name is visible in the embedded SQL from the index `since` on. */
+  readonly names: Map<string, { readonly variable: PlVariable; readonly since: number }>
 }
+
+/** Embedded SQL that has not been parsed yet. */
+interface PendingSql {
+  readonly sql: { -readonly [Field in keyof EmbeddedSql]: EmbeddedSql[Field] }
+  readonly text: string
+  readonly rewrite: ((parsed: ParsedStatement) => ParsedStatement) | undefined
+  readonly scope: VariableScope | null
+  readonly line: number
+}
+
+const UNPARSED = new SqlFailure('INTERNAL')
+/** The memory of embedded SQL, and of each variable in it, beyond what the length of its text accounts for. */
+const [SQL_BYTES, REFERENCE_BYTES] = [1_200, 100]
+/** Each stands for several expressions that the text does not have. */
+const HIDDEN_MAX = 1_000
 
 export function invalidProgram(message: string): SqlFailure {
   return new SqlFailure('ROUTINE_SYNTAX', [message])
@@ -51,7 +68,10 @@ export class ProgramReader extends TokenReader {
   readonly declaredTypes: PlType[] = []
   readonly calledNames = new Set<string>()
   readonly usedVariables = new Set<PlVariable>()
-  readonly #scopes: VariableScope[] = []
+  #scope: VariableScope | null = null
+  readonly #pending: PendingSql[] = []
+  #hidden = 0
+  /** The index of the SQL that is found or parsed next. */
   #embedded = 0
   /** The line of the text at `#lineOffset`. */
   #line = 1
@@ -70,15 +90,19 @@ export class ProgramReader extends TokenReader {
   }
 
   inScope<T>(label: PlLabel, read: () => T): T {
-    this.#scopes.push({ label, variables: new Map() })
+    const outer = this.#scope
+    this.#scope = { label, outer, names: new Map() }
     const found = read()
-    this.#scopes.pop()
+    this.#scope = outer
     return found
   }
 
   /** Without a name, it is that of the innermost loop. */
   findLabel(name: string): PlLabel | undefined {
-    return this.#scopes.findLast(({ label }) => (name === '' ? label.isLoop : label.name === name))?.label
+    let scope = this.#scope
+    while (scope !== null && !(name === '' ? scope.label.isLoop : scope.label.name === name))
+      scope = scope.outer
+    return scope?.label
   }
 
   declare(name: string, traits: Partial<PlVariable> = {}): PlVariable {
@@ -96,23 +120,25 @@ export class ProgramReader extends TokenReader {
 
   /** A variable for an intermediate result. Its name needs no quotes. */
   declareHidden(): PlVariable {
+    if (++this.#hidden > HIDDEN_MAX)
+      this.unsupported('a body with so many CASE statements and assignments to nested fields')
     return this.declare(`__hidden_${this.slots}__`, { mayHaveFields: true })
   }
 
   addName(name: string, variable: PlVariable): void {
-    const { variables } = this.#scopes.at(-1) as VariableScope
+    const { names, outer } = this.#scope as VariableScope
     // FOUND hides a parameter of that name.
-    if (variables.has(name) && this.#scopes.length > 1)
-      throw invalidProgram(`duplicate declaration of "${name}"`)
-    variables.set(name, variable)
+    if (names.has(name) && outer !== null) throw invalidProgram(`duplicate declaration of "${name}"`)
+    names.set(name, { variable, since: this.#embedded })
   }
 
   /** The variable that a dotted name starts with, after an optional label, and the rest of the name. */
   findVariable(path: readonly string[]): readonly [variable: PlVariable, fields: readonly string[]] | null {
-    for (let depth = this.#scopes.length - 1; depth >= 0; depth--) {
-      const { label, variables } = this.#scopes[depth] as VariableScope
+    for (let scope = this.#scope; scope !== null; scope = scope.outer) {
+      const { label, names } = scope
       for (const index of label.name === path[0] ? [0, 1] : [0]) {
-        const variable = variables.get(path[index] as string)
+        const named = names.get(path[index] as string)
+        const variable = named !== undefined && named.since <= this.#embedded ? named.variable : undefined
         if (variable === undefined || (path.length > index + 1 && !variable.mayHaveFields)) continue
         this.usedVariables.add(variable)
         return [variable, path.slice(index + 1)]
@@ -175,13 +201,32 @@ export class ProgramReader extends TokenReader {
     return this.embed(`SELECT ${this.textUntil(...ends)}`)
   }
 
-  embed(text: string, rewrite = (parsed: ParsedStatement) => parsed): EmbeddedSql {
-    const index = this.#embedded++
+  /** The result is complete only after parseEmbedded(). */
+  embed(text: string, rewrite?: PendingSql['rewrite']): EmbeddedSql {
+    const sql = { index: this.#embedded++, parsed: UNPARSED, references: [], expression: null }
+    this.#pending.push({ sql, text, rewrite, scope: this.#scope, line: this.line })
+    return sql
+  }
+
+  /** Parses all SQL of the body, which is most of the work. It yields the memory of each piece, so its caller can pause. */
+  *parseEmbedded(): Generator<number> {
+    this.#lineOffset = this.tokens.text.length
+    for (const pending of this.#pending) {
+      this.#scope = pending.scope
+      this.#embedded = pending.sql.index
+      this.#line = pending.line
+      yield this.#parse(pending)
+    }
+  }
+
+  #parse({ sql, text, rewrite = (parsed) => parsed }: PendingSql): number {
+    let bytes = SQL_BYTES
     const references: PlReference[] = []
     const numbers = new Map<string, number>()
     const resolve: ResolveVariable = (path, isRow) => {
       const found = this.findReference(isRow ? [...path, '*'] : path)
       if (found === null) return null
+      bytes += REFERENCE_BYTES
       const reference = isRow ? { ...found, field: null } : found
       const key = `${reference.variable.slot} ${reference.field ?? ''}`
       const number = numbers.get(key) ?? references.push(reference)
@@ -195,12 +240,15 @@ export class ProgramReader extends TokenReader {
       const expression = onlyExpressionOf(parsed)
       if (expression === null) this.hasQueries = true
       else this.#noteCalls(expression)
-      return { index, parsed, references, expression }
+      Object.assign(sql, { parsed, references, expression })
     } catch (error) {
       // PostgreSQL finds any other error only when it runs the statement.
       if (!(error instanceof SqlFailure) || error.form.state === '42601') throw error
-      return { index, parsed: error, references: [], expression: null }
+      // The stack of a thrown error would keep the reader in memory.
+      error.stack = ''
+      sql.parsed = error
     }
+    return bytes
   }
 
   #noteCalls(expression: ExpressionSyntax): void {

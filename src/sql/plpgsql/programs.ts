@@ -5,10 +5,8 @@ import { isPolymorphic, PSEUDO_TYPES } from '../schema/routine-signature.ts'
 import { isOutput } from '../schema/routines.ts'
 import { typeOfOid } from '../types/postgres/builtin-types.ts'
 import { parseProgram } from './parse-program.ts'
-import type { EmbeddedSql, PlHeader, PlProgram } from './syntax.ts'
+import { type EmbeddedSql, type PlHeader, type PlProgram, SYNTAX_BYTES } from './syntax.ts'
 
-/** The memory of a syntax tree for each character of its text. */
-export const SYNTAX_BYTES = 48
 const CACHE_BYTES = 32 * 1024 * 1024
 const PROGRAM_BYTES = 2_048
 
@@ -26,7 +24,14 @@ let cachedBytes = 0
 
 /** Throws SqlFailure. */
 export function programOf(routine: RoutineDefinition): PlProgram {
-  return parsedBodyOf(routine, () => parseProgram(routine.body, headerOf(routine)))
+  return parsedBodyOf(routine, () => {
+    const steps = parseProgram(routine.body, headerOf(routine))
+    for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value
+  })
+}
+
+export function cachedProgramOf(routine: RoutineDefinition): PlProgram | undefined {
+  return programs.get(routine) as PlProgram | undefined
 }
 
 /** The cache serves every language. A body is parsed again unless it `fits`. */
@@ -38,7 +43,7 @@ export function parsedBodyOf<Body extends object>(
   const known = programs.get(routine) as Body | undefined
   if (known !== undefined && fits?.(known) !== false) return known
   const program = parse()
-  const bytes = PROGRAM_BYTES + SYNTAX_BYTES * routine.body.length
+  const bytes = PROGRAM_BYTES + ((program as Partial<PlProgram>).bytes ?? SYNTAX_BYTES * routine.body.length)
   if (cachedBytes + bytes > CACHE_BYTES) {
     programs = new WeakMap()
     cachedBytes = 0
@@ -48,7 +53,13 @@ export function parsedBodyOf<Body extends object>(
   return program
 }
 
-function headerOf({ name, parameters, typeOid, returnsSet, isProcedure }: RoutineDefinition): PlHeader {
+export function headerOf({
+  name,
+  parameters,
+  typeOid,
+  returnsSet,
+  isProcedure,
+}: RoutineDefinition): PlHeader {
   const kind = typeOid === PSEUDO_TYPES.trigger ? 'trigger' : typeOfOid(typeOid)?.kind
   const plain = kind === 'trigger' || kind === 'void' || kind === 'record' ? kind : 'value'
   return {

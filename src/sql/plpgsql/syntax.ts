@@ -9,6 +9,9 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
+/** The memory of a syntax tree for each character of its text. */
+export const SYNTAX_BYTES = 48
+
 export interface PlVariable {
   readonly name: string
   /** Its index among all variables of the program. */
@@ -180,6 +183,7 @@ export interface PlProgram {
   /** Those that the body names. */
   readonly triggerVariables: readonly PlVariable[]
   readonly slots: number
+  readonly bytes: number
   readonly declaredTypes: readonly PlType[]
   readonly body: readonly PlStatement[]
   /** It has an SQL statement or a subquery. If not, only the routines among `calledNames` can use tables. */

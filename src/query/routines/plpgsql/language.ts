@@ -4,8 +4,8 @@ import { routineLabel } from '../../../sql/ddl/routine-names.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
 import { ProgramFailure, parseProgram } from '../../../sql/plpgsql/parse-program.ts'
-import { INLINE_HEADER, programOf, SYNTAX_BYTES } from '../../../sql/plpgsql/programs.ts'
-import type { PlProgram, PlVariable, TRIGGER_VARIABLES } from '../../../sql/plpgsql/syntax.ts'
+import { cachedProgramOf, headerOf, INLINE_HEADER, parsedBodyOf } from '../../../sql/plpgsql/programs.ts'
+import type { PlHeader, PlProgram, PlVariable, TRIGGER_VARIABLES } from '../../../sql/plpgsql/syntax.ts'
 import { schemaName } from '../../../sql/schema/namespace-names.ts'
 import { isInput, isOutput } from '../../../sql/schema/routines.ts'
 import { type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
@@ -16,17 +16,18 @@ import { Interpreter } from './interpreter.ts'
 import { outputTypes, RoutineResult } from './results.ts'
 import { MEMORY_OWNER } from './variables.ts'
 
-export function runPlpgsql(
+export function* runPlpgsql(
   run: RoutineRun,
   { definition, argumentTypes, resultType }: ResolvedRoutine,
   args: readonly Value[],
   trigger?: TriggerData,
 ): Routine<Value> {
-  const { name, body, parameters, isProcedure } = definition
+  const { body, parameters, isProcedure } = definition
+  const known = cachedProgramOf(definition)
+  const program = known ?? (yield* compiled(run, body, headerOf(definition)))
+  if (known === undefined) parsedBodyOf(definition, () => program)
   // The cache may drop the program while it runs. The calls of a recursion share it.
-  const program = parsedFor(run, name, () => programOf(definition))
-  if (!run.callStack.some((call) => call.code === program))
-    run.memory.take(SYNTAX_BYTES * body.length, MEMORY_OWNER)
+  else if (!run.callStack.some(({ code }) => code === program)) run.memory.take(program.bytes, MEMORY_OWNER)
   const evaluator = new Evaluator(run, program)
   const { variables } = evaluator
   const types = outputTypes(resultType, parameters.filter(isOutput).length, isProcedure)
@@ -47,25 +48,31 @@ export function runPlpgsql(
       variables.declare(variable, ...triggerValue(variable, trigger, run))
   }
   const result = new RoutineResult(evaluator, resultType, outputs)
-  return new Interpreter(evaluator, result, () =>
+  return yield* new Interpreter(evaluator, result, () =>
     routineLabel(run.executor.resolution.definitions, definition),
   ).call()
 }
 
 /** Runs the body of DO. */
-export function runInlineBlock(run: RoutineRun, body: string): Routine<Value> {
-  const { name } = INLINE_HEADER
-  run.memory.take(SYNTAX_BYTES * body.length, MEMORY_OWNER)
-  const evaluator = new Evaluator(
-    run,
-    parsedFor(run, name, () => parseProgram(body, INLINE_HEADER)),
-  )
-  return new Interpreter(evaluator, new RoutineResult(evaluator, UNKNOWN, []), () => name).call()
+export function* runInlineBlock(run: RoutineRun, body: string): Routine {
+  const evaluator = new Evaluator(run, yield* compiled(run, body, INLINE_HEADER))
+  yield* new Interpreter(
+    evaluator,
+    new RoutineResult(evaluator, UNKNOWN, []),
+    () => INLINE_HEADER.name,
+  ).call()
 }
 
-function parsedFor(run: RoutineRun, name: string, parse: () => PlProgram): PlProgram {
+function* compiled(run: RoutineRun, body: string, header: PlHeader): Routine<PlProgram> {
+  const { name } = header
+  const steps = parseProgram(body, header)
   try {
-    return parse()
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done === true) return step.value
+      run.memory.take(step.value, MEMORY_OWNER)
+      run.slice.weigh?.(step.value)
+      if (run.isDue()) yield* run.pause()
+    }
   } catch (error) {
     throw error instanceof ProgramFailure
       ? run.errorOf(error, `compilation of PL/pgSQL function "${name}" near line ${error.line}`)

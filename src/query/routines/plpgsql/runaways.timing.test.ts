@@ -42,7 +42,10 @@ const RUNAWAYS: Readonly<Record<string, readonly [body: string, state: string]>>
     `s := repeat(s, 4000000); LOOP ${CHEAP_STEPS} FOR i IN 1..100 LOOP t := s; END LOOP; END LOOP;`,
     CANCELED,
   ],
-  'a long program': [`LOOP ${'n:=n*1;'.repeat(14_000)} END LOOP;`, CANCELED],
+  'a loop that compiles long blocks': [
+    `LOOP EXECUTE 'DO ''DECLARE n int; BEGIN ${'n := n * 1;'.repeat(2_000)} END'''; END LOOP;`,
+    CANCELED,
+  ],
   'a recursion that branches': ['n := fib(60);', CANCELED],
   'a recursion without an end': [catching('PERFORM run(n + 1);', 95), '54001'],
   'a recursion with large variables': ['s := repeat(s, 2000000); PERFORM run(n + 1);', '53200'],

@@ -19,6 +19,9 @@ export const ANY_RECORD: RowType = { kind: 'record', fields: [] }
 /** More than a program can have variables, because each takes a token. */
 const FIELD_FACTOR = 2 ** 18
 
+/** Values of these types have no contents. */
+const FIXED_KINDS: ReadonlySet<string> = new Set(['boolean', 'smallint', 'int', 'bigint', 'real', 'double'])
+
 /** A closure reads a variable as a column. Every method throws SqlFailure. */
 export class Variables implements Tuple {
   /** The current type in each slot. */
@@ -114,7 +117,7 @@ export class Variables implements Tuple {
 
   setEach(targets: readonly PlReference[], { fields }: RowType, row: readonly Value[] | undefined): void {
     for (const [at, target] of targets.entries())
-      this.set(target, fields[at]?.type ?? UNKNOWN, row?.[at] ?? null)
+      this.set(target, (row && fields[at]?.type) ?? UNKNOWN, row?.[at] ?? null)
   }
 
   #setField(variable: PlVariable, field: string, from: SqlType, given: Value): void {
@@ -142,8 +145,12 @@ export class Variables implements Tuple {
   /** A value may be a part of a larger one, which it would keep in memory. So whatever is new gets copied. */
   #store(slot: number, type: SqlType, value: Value): void {
     const before = this.#values[slot] as Value
-    if (!isList(value) || !isList(before) || value.length < before.length)
-      return this.#put(slot, type, detached(value), contentBytesOf(value))
+    if (type.kind === 'array' && isList(value) && FIXED_KINDS.has(type.element.kind))
+      return this.#put(slot, type, value, ELEMENT_EXTENT * value.length)
+    if (!isList(value) || !isList(before) || value.length < before.length) {
+      const copy = detached(value)
+      return this.#put(slot, type, copy, contentBytesOf(copy))
+    }
     let bytes = (this.#bytes[slot] as number) + ELEMENT_EXTENT * (value.length - before.length)
     const items = value.map((item, at) => {
       const old = before[at] ?? null
