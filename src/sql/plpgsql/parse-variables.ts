@@ -5,55 +5,58 @@ import { quoteName } from '../functions/quotes.ts'
 import { parseCollation, parseType } from '../parser/types.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { asElementAssignment } from './embedded-sql.ts'
-import { checkAssignable, invalidProgram, type ProgramReader, statementAt } from './program-reader.ts'
+import { checkAssignable, invalidProgram, type ProgramParser, statementAt } from './program-parser.ts'
 import type { PlAction, PlStatement, PlType, PlVariable } from './syntax.ts'
 
 export const CURSOR_HINT = 'use FOR … IN query LOOP'
 
 /** The declarations before BEGIN, as the first statements of their block. */
-export function parseDeclarations(reader: ProgramReader): PlStatement[] {
+export function parseDeclarations(parser: ProgramParser): PlStatement[] {
+  const { reader } = parser
   const statements: PlStatement[] = []
   if (!reader.is('declare')) return statements
   while (!reader.is('begin')) {
     if (reader.take('declare')) continue
-    const position = `line ${reader.line} during statement block local variable initialization`
+    const position = `line ${parser.line} during statement block local variable initialization`
     const name = reader.anyName('a variable name').text
     if (reader.takeAll('alias for')) {
-      const path = reader.path()
-      const source = reader.findReference(path)
+      const path = parser.path()
+      const source = parser.findReference(path)
       if (source?.field !== null) throw new SqlFailure('UNKNOWN_VARIABLE', [path.join('.')])
-      reader.addName(name, source.variable)
-    } else statements.push(statementAt(position, parseDeclaration(reader, name)))
+      parser.addName(name, source.variable)
+    } else statements.push(statementAt(position, parseDeclaration(parser, name)))
     reader.expect(';')
   }
   return statements
 }
 
-function parseDeclaration(reader: ProgramReader, name: string): PlAction {
+function parseDeclaration(parser: ProgramParser, name: string): PlAction {
+  const { reader } = parser
   const isConstant = reader.take('constant')
   if (['cursor', 'scroll', 'no', 'refcursor'].includes(reader.word))
     reader.unsupported('a cursor in PL/pgSQL', CURSOR_HINT)
-  const type = parseVariableType(reader)
-  reader.declaredTypes.push(type)
+  const type = parseVariableType(parser)
+  parser.declaredTypes.push(type)
   if (reader.is('collate')) parseCollation(reader)
   const isRequired = reader.takeAll('not null')
   const operand =
-    reader.take(':=') || reader.take('=') || reader.take('default') ? reader.valueUntil(';') : null
+    reader.take(':=') || reader.take('=') || reader.take('default') ? parser.valueUntil(';') : null
   if (isRequired && operand === null) throw new SqlFailure('VARIABLE_NEEDS_DEFAULT', [name])
-  const variable = reader.declare(name, { isConstant, isRequired, mayHaveFields: mayHaveFields(type) })
+  const variable = parser.declare(name, { isConstant, isRequired, mayHaveFields: mayHaveFields(type) })
   return { kind: 'declare', variable, type, operand }
 }
 
-function parseVariableType(reader: ProgramReader): PlType {
+function parseVariableType(parser: ProgramParser): PlType {
+  const { reader } = parser
   const { at } = reader
-  const path = reader.path()
+  const path = parser.path()
   const isRow = reader.takeAll('% rowtype')
   if (!isRow && !reader.takeAll('% type')) {
     reader.moveTo(at)
     const syntax = parseType(reader)
     return syntax.name === 'record' && !syntax.isArray ? { kind: 'record' } : { kind: 'named', syntax }
   }
-  const source = isRow ? null : reader.findReference(path)
+  const source = isRow ? null : parser.findReference(path)
   if (source !== null) return { kind: 'variable', source }
   const column = isRow ? null : (path.pop() as string)
   const name = path.pop()
@@ -72,27 +75,28 @@ type Selector = string | readonly string[]
 
 const SELECTORS_MAX = 32
 
-export function parseAssignment(reader: ProgramReader): PlAction[] {
+export function parseAssignment(parser: ProgramParser): PlAction[] {
+  const { reader } = parser
   const { at } = reader
-  const path = reader.path()
-  const [variable, fields = []] = reader.findVariable(path) ?? []
+  const path = parser.path()
+  const [variable, fields = []] = parser.findVariable(path) ?? []
   checkAssignable(variable, path)
   const text = reader.between(at, reader.at - 1 - 2 * fields.length)
   const selectors: Selector[] = [...fields]
   while (reader.is('[')) {
     const subscripts: string[] = []
-    for (; reader.take('['); reader.expect(']')) subscripts.push(reader.textUntil(']'))
+    for (; reader.take('['); reader.expect(']')) subscripts.push(parser.textUntil(']'))
     selectors.push(subscripts)
     while (reader.take('.')) selectors.push(reader.anyName('a field name').text)
   }
   if (selectors.length > SELECTORS_MAX) throw new SqlFailure('TOO_DEEP', [`${SELECTORS_MAX}`])
   reader.expectOne([':=', '='])
-  return assignmentOf(reader, variable, text, selectors, reader.textUntil(';'))
+  return assignmentOf(parser, variable, text, selectors, parser.textUntil(';'))
 }
 
 /** `text` names the variable. A part of a part is changed in a hidden variable, which is then assigned back. */
 function assignmentOf(
-  reader: ProgramReader,
+  parser: ProgramParser,
   variable: PlVariable,
   text: string,
   [first, ...rest]: readonly Selector[],
@@ -102,18 +106,18 @@ function assignmentOf(
     const target = { variable, field: typeof first === 'string' ? first : null }
     const operand =
       typeof first === 'object'
-        ? reader.embed(`SELECT ${partText(text, first)}, ${value}`, asElementAssignment)
-        : reader.embed(`SELECT ${value}`)
+        ? parser.embed(`SELECT ${partText(text, first)}, ${value}`, asElementAssignment)
+        : parser.embed(`SELECT ${value}`)
     return [{ kind: 'assign', target, operand }]
   }
   const actions: PlAction[] = []
   const keep = (expression: string): PlVariable => {
-    const hidden = reader.declareHidden()
+    const hidden = parser.declareHidden()
     actions.push({
       kind: 'declare',
       variable: hidden,
       type: null,
-      operand: reader.embed(`SELECT ${expression}`),
+      operand: parser.embed(`SELECT ${expression}`),
     })
     return hidden
   }
@@ -122,8 +126,8 @@ function assignmentOf(
   const part = keep(partText(text, selector))
   return [
     ...actions,
-    ...assignmentOf(reader, part, part.name, rest, value),
-    ...assignmentOf(reader, variable, text, [selector], part.name),
+    ...assignmentOf(parser, part, part.name, rest, value),
+    ...assignmentOf(parser, variable, text, [selector], part.name),
   ]
 }
 

@@ -66,7 +66,7 @@ export interface ExpressionSite extends EvalFrame {
   readonly typeChanges: number
 }
 
-/** What one call evaluates with. A nested statement can change the schema and the settings, and so can others during a pause. */
+/** What one call evaluates with. The schema and the settings can change during a nested statement or a pause. */
 export class Surroundings {
   /** By the index of the expression. */
   sites: (ExpressionSite | undefined)[] = []

@@ -30,8 +30,9 @@ function outputArguments(
 ): readonly OutputArgument[] {
   if (parsed instanceof SqlFailure || parsed.statement.kind !== 'call') return []
   const found: OutputArgument[] = []
-  const onRoutine: StatementInputs['onRoutine'] = ({ args }, { definition, parameters: passed }) => {
-    if (!definition.isProcedure) return
+  const onRoutine: StatementInputs['onRoutine'] = (syntax, { definition, parameters: passed }) => {
+    if (syntax.kind !== 'call' || !definition.isProcedure) return
+    const { args } = syntax
     for (const [at, parameter] of definition.parameters.entries()) {
       const { name } = parameter
       if (!isOutput(parameter)) continue

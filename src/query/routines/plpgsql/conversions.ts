@@ -90,7 +90,8 @@ export function checkRowStructure({ fields: given }: RowType, { fields }: RowTyp
   for (const [at, { type }] of fields.entries()) {
     const found = given[at]?.type ?? type
     if (oidOfType(found) === oidOfType(type)) continue
-    const detail = `Returned type ${postgresTypeText(found)} does not match expected type ${postgresTypeText(type)} in column ${at + 1}.`
+    const [returned, expected] = [postgresTypeText(found), postgresTypeText(type)]
+    const detail = `Returned type ${returned} does not match expected type ${expected} in column ${at + 1}.`
     throw new SqlFailure('RETURNED_STRUCTURE', [message, detail])
   }
   if (given.length === fields.length) return

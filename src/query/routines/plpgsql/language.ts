@@ -3,7 +3,7 @@
 import { routineLabel } from '../../../sql/ddl/routine-names.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
-import { ProgramFailure, parseProgram } from '../../../sql/plpgsql/parse-program.ts'
+import { parseProgram } from '../../../sql/plpgsql/parse-program.ts'
 import { cachedProgramOf, headerOf, INLINE_HEADER, parsedBodyOf } from '../../../sql/plpgsql/programs.ts'
 import type { PlHeader, PlProgram, PlVariable, TRIGGER_VARIABLES } from '../../../sql/plpgsql/syntax.ts'
 import { schemaName } from '../../../sql/schema/namespace-names.ts'
@@ -64,8 +64,10 @@ export function* runInlineBlock(run: RoutineRun, body: string): Routine {
 }
 
 function* compiled(run: RoutineRun, body: string, header: PlHeader): Routine<PlProgram> {
-  const { name } = header
-  const steps = parseProgram(body, header)
+  let context: string | undefined
+  const steps = parseProgram(body, header, (line) => {
+    context = `compilation of PL/pgSQL function "${header.name}" near line ${line}`
+  })
   try {
     for (let step = steps.next(); ; step = steps.next()) {
       if (step.done === true) return step.value
@@ -74,9 +76,7 @@ function* compiled(run: RoutineRun, body: string, header: PlHeader): Routine<PlP
       if (run.isDue()) yield* run.pause()
     }
   } catch (error) {
-    throw error instanceof ProgramFailure
-      ? run.errorOf(error, `compilation of PL/pgSQL function "${name}" near line ${error.line}`)
-      : error
+    throw run.errorOf(error, context)
   }
 }
 

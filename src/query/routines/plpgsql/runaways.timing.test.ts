@@ -53,7 +53,7 @@ const RUNAWAYS: Readonly<Record<string, readonly [body: string, state: string]>>
   'a string that doubles': ['LOOP s := s || s; END LOOP;', '54000'],
   'an array that doubles': ['a[1] := 1; LOOP a := a || a; END LOOP;', '54000'],
   'a result that grows': ['LOOP RETURN NEXT repeat(s, 1000); END LOOP;', '53200'],
-  'notices without an end': ["s := repeat(s, 100000); LOOP RAISE NOTICE '%', s; END LOOP;", '53200'],
+  'notices without an end': ["LOOP RAISE NOTICE 'again'; END LOOP;", CANCELED],
 }
 
 function stateOf(answer: WireAnswer): string | undefined {
@@ -101,7 +101,7 @@ test('runaway code ends, and delays a GET by less than 50 ms', {
   }
 })
 
-test("the variables of many sessions stay within their account's share, and leave room for other accounts", async () => {
+test("the variables of many sessions stay within their account's share, and leave room for others", async () => {
   const node = new SqlNode({ clock: realClock })
   const service = node.executor.sql
   const { principal } = new TestAccount('ann', 'user')

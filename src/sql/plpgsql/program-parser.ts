@@ -1,5 +1,5 @@
 /**
- * ProgramReader: the state that the grammar of PL/pgSQL shares. It resolves variables and labels. As in PostgreSQL, it
+ * ProgramParser: the state that the grammar of PL/pgSQL shares. It resolves variables and labels. As in PostgreSQL, it
  * only finds where an expression or SQL statement ends, and leaves that text to the SQL parser.
  */
 
@@ -59,7 +59,8 @@ function tokensOf(text: string): SqlTokens {
   return tokens
 }
 
-export class ProgramReader extends TokenReader {
+export class ProgramParser {
+  readonly reader: TokenReader
   readonly header: PlHeader
   conflict: VariableConflict = 'error'
   slots = 0
@@ -78,12 +79,12 @@ export class ProgramReader extends TokenReader {
   #lineOffset = 0
 
   constructor(body: string, header: PlHeader) {
-    super(tokensOf(body), grammar, 'postgres')
+    this.reader = new TokenReader(tokensOf(body), grammar, 'postgres')
     this.header = header
   }
 
   get line(): number {
-    const { tokens, at } = this
+    const { tokens, at } = this.reader
     for (; this.#lineOffset < (tokens.starts[at] as number); this.#lineOffset++)
       if (tokens.text[this.#lineOffset] === '\n') this.#line++
     return this.#line
@@ -121,7 +122,7 @@ export class ProgramReader extends TokenReader {
   /** A variable for an intermediate result. Its name needs no quotes. */
   declareHidden(): PlVariable {
     if (++this.#hidden > HIDDEN_MAX)
-      this.unsupported('a body with so many CASE statements and assignments to nested fields')
+      this.reader.unsupported('a body with so many CASE statements and assignments to nested fields')
     return this.declare(`__hidden_${this.slots}__`, { mayHaveFields: true })
   }
 
@@ -154,15 +155,15 @@ export class ProgramReader extends TokenReader {
   }
 
   isPathNext(): boolean {
-    return this.kind === WORD || this.kind === QUOTED_NAME || this.kind === PARAMETER
+    return this.reader.kind === WORD || this.reader.kind === QUOTED_NAME || this.reader.kind === PARAMETER
   }
 
   /** a.b.c, where a may be `$1`. */
   path(): string[] {
-    if (!this.isPathNext()) this.fail('a variable is expected')
-    const path = [this.text(this.at)]
-    this.advance()
-    while (this.take('.')) path.push(this.anyName().text)
+    if (!this.isPathNext()) this.reader.fail('a variable is expected')
+    const path = [this.reader.text(this.reader.at)]
+    this.reader.advance()
+    while (this.reader.take('.')) path.push(this.reader.anyName().text)
     return path
   }
 
@@ -175,26 +176,30 @@ export class ProgramReader extends TokenReader {
 
   targets(): PlReference[] {
     const targets = [this.target()]
-    while (this.take(',')) targets.push(this.target())
+    while (this.reader.take(',')) targets.push(this.target())
     return targets
   }
 
   /** The text up to the first of `ends` that is outside parentheses. It is not empty. */
   textUntil(...ends: string[]): string {
-    const { at } = this
-    for (let depth = 0; depth > 0 || !this.#isOneOf(ends); this.advance()) {
-      if (this.isEnd()) this.fail(`${depth > 0 ? ')' : ends[0]?.toUpperCase()} is expected`)
-      if (this.is('(') || this.is('[')) depth++
-      if (this.is(')') || this.is(']')) depth--
+    const { at } = this.reader
+    for (let depth = 0; depth > 0 || !this.#isOneOf(ends); this.reader.advance()) {
+      if (this.reader.isEnd()) this.reader.fail(`${depth > 0 ? ')' : ends[0]?.toUpperCase()} is expected`)
+      if (this.reader.is('(') || this.reader.is('[')) depth++
+      if (this.reader.is(')') || this.reader.is(']')) depth--
     }
-    if (this.at === at) this.fail()
-    return this.between(at, this.at - 1)
+    if (this.reader.at === at) this.reader.fail()
+    return this.reader.between(at, this.reader.at - 1)
   }
 
   #isOneOf(ends: readonly string[]): boolean {
     // The SQL lexer has no token for the two dots between the bounds of a loop.
-    if (ends.includes('..') && this.tokens.text.startsWith('..', this.tokens.starts[this.at])) return true
-    return ends.includes(this.word) && (this.kind !== WORD || this.peek(-1) !== '.')
+    if (
+      ends.includes('..') &&
+      this.reader.tokens.text.startsWith('..', this.reader.tokens.starts[this.reader.at])
+    )
+      return true
+    return ends.includes(this.reader.word) && (this.reader.kind !== WORD || this.reader.peek(-1) !== '.')
   }
 
   valueUntil(...ends: string[]): EmbeddedSql {
@@ -208,9 +213,9 @@ export class ProgramReader extends TokenReader {
     return sql
   }
 
-  /** Parses all SQL of the body, which is most of the work. It yields the memory of each piece, so its caller can pause. */
+  /** Parses all SQL of the body. It yields the memory of each piece, so its caller can pause. */
   *parseEmbedded(): Generator<number> {
-    this.#lineOffset = this.tokens.text.length
+    this.#lineOffset = this.reader.tokens.text.length
     for (const pending of this.#pending) {
       this.#scope = pending.scope
       this.#embedded = pending.sql.index
@@ -244,7 +249,7 @@ export class ProgramReader extends TokenReader {
     } catch (error) {
       // PostgreSQL finds any other error only when it runs the statement.
       if (!(error instanceof SqlFailure) || error.form.state === '42601') throw error
-      // The stack of a thrown error would keep the reader in memory.
+      // The stack of a thrown error would keep the parser in memory.
       error.stack = ''
       sql.parsed = error
     }
