@@ -279,8 +279,8 @@ export const limits = {
   sqlChecks: 2_000,
   /** Triggers on a table. */
   sqlTriggers: 100,
-  /** Characters in the condition and the arguments of a trigger. */
-  sqlTriggerLength: 20_000,
+  /** Characters in the conditions and arguments of all triggers on a table. */
+  sqlTriggerLength: 100_000,
   /** Foreign keys of a table. */
   sqlForeignKeys: 128,
   /** Foreign keys that reference one table. */

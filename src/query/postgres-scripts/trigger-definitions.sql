@@ -6,7 +6,7 @@ CREATE FUNCTION is_big(n int) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN RETUR
 CREATE FUNCTION one() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 1; END $$;
 CREATE VIEW listed AS SELECT tgenabled, pg_get_triggerdef(oid, true) FROM pg_trigger WHERE NOT tgisinternal ORDER BY tgname;
 CREATE TRIGGER y BEFORE UPDATE OF b, a OR INSERT ON t FOR ROW EXECUTE PROCEDURE mark(007, 1.50, 'it''s', Word, "Name", select);
-CREATE TRIGGER "X" BEFORE INSERT ON t FOR EACH ROW WHEN (is_big(NEW.a) AND (new).a < 99 AND new.m = 'ok'::mood) EXECUTE FUNCTION mark();
+CREATE TRIGGER "X" BEFORE INSERT ON t FOR EACH ROW WHEN (public.is_big(NEW.a) AND (new).a < 99 AND new.m = 'ok'::mood) EXECUTE FUNCTION mark();
 CREATE TRIGGER whole AFTER UPDATE ON t FOR EACH ROW WHEN (OLD.* IS DISTINCT FROM NEW) EXECUTE FUNCTION public.mark();
 CREATE TRIGGER gone AFTER TRUNCATE OR DELETE ON t WHEN (false) EXECUTE FUNCTION mark();
 COMMENT ON TRIGGER y ON t IS 'why';
@@ -162,6 +162,15 @@ TABLE listed;
 DROP FUNCTION mark CASCADE;
 TABLE listed;
 --> tgenabled "char" | pg_get_triggerdef text
+CREATE TYPE pair AS (x int, y int);
+CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
+CREATE TRIGGER typed BEFORE INSERT ON t FOR EACH ROW WHEN (ROW(new.id, 1)::pair = '(8,1)'::pair) EXECUTE FUNCTION skip();
+ALTER TYPE pair RENAME TO couple;
+INSERT INTO t VALUES (8), (9) RETURNING id;
+--> id bigint
+--> 9
+ALTER TYPE couple ADD ATTRIBUTE z int;
+--> refused
 -- Rails loads fixtures like this. No action runs meanwhile.
 CREATE TABLE authors (id int PRIMARY KEY);
 CREATE TABLE posts (id int PRIMARY KEY, author int REFERENCES authors ON DELETE CASCADE, editor int REFERENCES authors ON DELETE RESTRICT);

@@ -15,7 +15,8 @@ const FAMILY = `CREATE TABLE parents (id int PRIMARY KEY, n int);
   INSERT INTO parents VALUES (1, 0); INSERT INTO children VALUES (1, 1)`
 
 function raising(name: string, options = ''): string {
-  return `CREATE OR REPLACE FUNCTION ${name}() RETURNS trigger ${options} LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$`
+  return `CREATE OR REPLACE FUNCTION ${name}() RETURNS trigger ${options}
+    LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$`
 }
 
 function trigger(name: string, table: string, routine = 'f()', event = 'INSERT'): string {
@@ -143,4 +144,21 @@ test('R7: triggers and DISABLE TRIGGER ALL wait for the cluster version', async 
     const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
     assert.equal(error?.kind === 'cluster' && error.code, 'UPGRADING')
   }
+})
+
+test('a copy of a database has triggers that call its own functions', async () => {
+  const root = new LocalSession()
+  const connect = (database: string): LocalSession => new LocalSession(root.node, { database })
+  await expect(root, null, 'CREATE DATABASE original')
+  await expect(
+    connect('original'),
+    null,
+    FAMILY,
+    raising('f'),
+    'CREATE FUNCTION is_odd(n int) RETURNS boolean RETURN n % 2 = 1',
+    trigger('g', 'parents FOR EACH ROW WHEN (is_odd(NEW.id))'),
+  )
+  await expect(root, null, 'CREATE DATABASE copy TEMPLATE original', 'DROP DATABASE original')
+  await expect(connect('copy'), null, 'INSERT INTO parents VALUES (2)')
+  await expect(connect('copy'), 'P0001', 'INSERT INTO parents VALUES (3)')
 })

@@ -18,6 +18,7 @@ import { parseExpressionText } from '../parser/name-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { CreateTriggerSyntax, WrittenExpression } from '../parser/syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
+import { CHARACTER_COST } from '../printer/deparse/bound-text.ts'
 import {
   type Definitions,
   liveColumns,
@@ -30,7 +31,7 @@ import { typeDependency } from '../schema/needed-objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { readPostgresText } from '../types/postgres/text-form.ts'
-import { hasKind } from '../types/sql-type.ts'
+import { elementOf, hasKind } from '../types/sql-type.ts'
 import { EXCLUDED_COLUMNS } from '../write-format/write-plan.ts'
 import { relationInLiteral } from './relation-literals.ts'
 
@@ -48,14 +49,17 @@ export function bindTriggerCondition(
   meter?: Meter,
 ): BoundTriggerCondition | null {
   if (condition === undefined) return null
+  meter?.charge(CHARACTER_COST * condition.source.length)
   const { expression, literals } = parseExpressionText(withCurrentNames(condition, table, definitions))
-  const inputs = inputsOf(
-    literals,
-    [],
-    meter,
-    conditionEnvironment(condition, table, environment),
-    definitions,
-  )
+  const inputs: StatementInputs = {
+    ...inputsOf(literals, [], meter, conditionEnvironment(condition, table, environment), definitions),
+    // A schema change must fail for an invalid constant, which would otherwise fail every write.
+    onLiteral: ({ index }, type) => {
+      const literal = literals[index]
+      if (literal?.kind === 'text' && !hasKind(type, 'oid'))
+        readPostgresText(literal.text, withoutModifiers(type), 'UTC')
+    },
+  }
   return { expression: bindCondition(expression, triggerScope(table, inputs), 'WHEN'), inputs }
 }
 
@@ -109,19 +113,24 @@ export function defineTriggerCondition(
 ): GatewayExpression {
   const { expression: syntax, text } = written
   const resolution = { definitions, environment: given.environment, namespace: table.namespace }
-  const { timeZone, intervalStyle } = given.environment
   const found = columnReferences(syntax, table)
   const types = new Set<number>()
   const inputs: StatementInputs = {
     ...given,
-    onBound: (_part, { type }) => types.add(typeDependency(type)),
-    onRoutine: ({ at }, { definition }) => found.push({ at, oid: definition.oid }),
+    onBound: (part, { type }) => {
+      types.add(typeDependency(type))
+      // sourceOf() knows only the types that a column can have.
+      const named = type.domain === undefined ? elementOf(type) : null
+      if (part.kind === 'cast' && named?.kind === 'record' && named.named?.name === part.type.name)
+        found.push({ at: part.type.at, oid: named.named.owner })
+    },
+    onRoutine: (call, { definition: { oid } }) => {
+      // The position of a call is that of the last part of its name.
+      found.push({ at: call.kind === 'call' && call.schema ? call.at - 2 : call.at, oid })
+    },
     onLiteral: ({ index, at = -1 }, type) => {
       const literal = given.values[index]
       if (typeof literal !== 'string') return
-      // An invalid constant would otherwise fail every write.
-      if (!hasKind(type, 'oid'))
-        readPostgresText(literal, withoutModifiers(type), timeZone, { intervalStyle, clock: context.clock })
       if (type.kind !== 'oid' || type.variant !== 'regclass') return
       const relation = relationInLiteral(resolution, literal)
       if (relation?.oid !== undefined && relation.kind !== 'system') found.push({ at, oid: relation.oid })
@@ -171,14 +180,15 @@ function columnReferences(root: ExpressionSyntax, table: TableDefinition): Sourc
     if (syntax.kind === 'column' && syntax.namespace !== undefined)
       throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
     if (syntax.kind === 'column' && isRowName(syntax.table)) add(syntax.name, syntax.at + 2)
-    if (syntax.kind === 'field' && syntax.name !== null) {
-      const { operand } = syntax
-      if (operand.kind === 'star' || (operand.kind === 'column' && operand.table === ''))
-        add(syntax.name, syntax.at + 1)
-    }
+    if (syntax.kind === 'field' && syntax.name !== null && isWholeRow(syntax.operand))
+      add(syntax.name, syntax.at + 1)
     return null
   })
   return found
+}
+
+function isWholeRow(syntax: ExpressionSyntax): boolean {
+  return syntax.kind === 'star' || (syntax.kind === 'column' && syntax.table === '' && isRowName(syntax.name))
 }
 
 /** Why a trigger cannot use these columns; null if it can. */

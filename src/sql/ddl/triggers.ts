@@ -63,10 +63,14 @@ export function withCreatedTrigger(
   const { name, timing, level, events, args, condition: written, at } = statement
   if (level === 'row' && events.includes('truncate'))
     throw new SqlFailure('NOT_SUPPORTED', ['a TRUNCATE trigger FOR EACH ROW', 'use FOR EACH STATEMENT'], at)
-  if (args.reduce((sum, arg) => sum + arg.length + 1, written?.text.length ?? 0) > limits.sqlTriggerLength)
+  const old = statement.isReplace ? findTrigger(table, name) : undefined
+  const texts = triggersOf(table).flatMap((each) =>
+    each === old ? [] : [each.condition?.source, ...each.args],
+  )
+  if ([...texts, written?.text, ...args].join().length > limits.sqlTriggerLength)
     throw new SqlFailure(
       'SCHEMA_LIMIT',
-      ['characters in a trigger', `${limits.sqlTriggerLength}`, 'sqlTriggerLength'],
+      ["characters in a table's triggers", `${limits.sqlTriggerLength}`, 'sqlTriggerLength'],
       at,
     )
   const condition = written && defineTriggerCondition(statement, written, table, ddl.definitions, ddl)
@@ -77,7 +81,6 @@ export function withCreatedTrigger(
     if (columns.includes(id)) throw new SqlFailure('SAME_COLUMN', [column.text], column.at)
     columns.push(id)
   }
-  const old = statement.isReplace ? findTrigger(table, name) : undefined
   const { condition: _old, ...kept }: Partial<TriggerDefinition> = old ?? {}
   const own = { name: name.text, timing, level, events, columns, routine, args, author }
   return withTrigger(table, old, { ...kept, ...own, ...(condition && { condition }), mode: 'origin' })

@@ -4,6 +4,7 @@
  */
 
 import { bindStoredView } from '../binder/stored-view.ts'
+import { bindTriggerCondition } from '../binder/trigger-condition.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
 import {
@@ -12,6 +13,7 @@ import {
   isTable,
   liveColumns,
   type TableDefinition,
+  triggersOf,
 } from '../schema/definition.ts'
 import { allUsersOf } from '../schema/object-users.ts'
 import {
@@ -26,9 +28,10 @@ import type { SchemaChange } from '../schema/schema-change.ts'
 import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
 import { isIdenticalType, isSameType } from '../types/compatibility.ts'
 import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
+import { tablesUsing } from './dependencies.ts'
 import { withChange } from './schema-draft.ts'
 
-/** Throws SqlFailure if `change` makes a type too large or recursive, or breaks or alters a view. */
+/** Throws SqlFailure if `change` makes a type too large or recursive, alters a view, or breaks a view or trigger. */
 export function checkTypeUsers(
   { definitions, environment }: NameResolution,
   change: Partial<SchemaChange>,
@@ -46,9 +49,19 @@ export function checkTypeUsers(
   const users = allUsersOf(definitions, reached)
   const isAffected = (user: SchemaObject): boolean =>
     isUserType(user) || (user.kind === 'view' && mayHaveComposites(definitions, user))
-  const changed = users.some(isAffected) ? withChange(definitions, { ...change, tables }) : null
+  const conditional = new Set(
+    [...reached, ...users.map(({ oid }) => oid)]
+      .flatMap((oid) => [definitions.tableByOid(oid), ...tablesUsing(definitions, oid)])
+      .filter((table) => table?.triggers?.some(({ condition }) => condition)),
+  )
+  const changed =
+    users.some(isAffected) || conditional.size > 0 ? withChange(definitions, { ...change, tables }) : null
   if (changed === null) return
   const meter = new QueryMeter()
+  for (const before of conditional) {
+    const table = changed.tableByOid(before?.oid ?? 0)
+    if (table !== null) checkConditions(table, { definitions: changed, environment }, meter)
+  }
   const columnsIn = (schema: Definitions, view: ViewDefinition): string | null => {
     const bound = bindStoredView(view, schema, environment, meter)
     if (bound instanceof SqlFailure) return null
@@ -68,6 +81,26 @@ export function checkTypeUsers(
       'this change of a row type or composite type that a view uses',
       hint,
     ])
+  }
+}
+
+/** A trigger's condition follows the columns of OLD and NEW, but names all other fields in its text. */
+function checkConditions(
+  table: TableDefinition,
+  resolution: Omit<NameResolution, 'namespace'>,
+  meter: QueryMeter,
+): void {
+  for (const trigger of triggersOf(table)) {
+    try {
+      bindTriggerCondition(trigger, table, resolution, meter)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      const hint = `drop the trigger ${trigger.name} on ${table.name} first, and create it again`
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'this change of a type that a trigger WHEN condition uses',
+        hint,
+      ])
+    }
   }
 }
 

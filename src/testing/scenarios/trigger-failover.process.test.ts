@@ -1,4 +1,4 @@
-/** Test of triggers and writing functions while leaders are killed. `npm run faults -- triggers` runs the long version. */
+/** Test of triggers and writing functions under leader kills. `npm run faults -- triggers` runs the long version. */
 import { test } from 'node:test'
 import { triggerFailover } from './trigger-failover.ts'
 

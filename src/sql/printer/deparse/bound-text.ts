@@ -7,7 +7,7 @@ import { SqlTokens } from '../../parser/lexer.ts'
 import type { ExpressionSyntax } from '../../parser/query-syntax.ts'
 
 /** Units of the cost meter for parsing and printing one character. */
-const CHARACTER_COST = 600
+export const CHARACTER_COST = 600
 
 export class BoundText {
   /** The binder must be given these. */

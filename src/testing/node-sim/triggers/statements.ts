@@ -1,6 +1,6 @@
 /**
- * The schema and the statements of the trigger workload. Each write has a unique token. Each definition of the functions
- * has a unique generation, which they store next to the token.
+ * The schema and the statements of the trigger workload. Each write has a unique token. Each definition of the
+ * functions has a unique generation, which they store next to the token.
  */
 
 import type { SeededChoices } from '../../random-choice.ts'
