@@ -3,6 +3,8 @@ require 'logger'
 require 'stringio'
 require 'active_support/all'
 require 'active_record'
+require 'active_record/fixtures'
+require 'tmpdir'
 
 $stdout.sync = true
 ActiveRecord::Base.establish_connection(ENV['DATABASE_URL'])
@@ -62,6 +64,20 @@ first = schema
 check first, /lower\(\(email\)::text\).*on_delete: :cascade/m
 eval(first)
 check schema, first
+
+# The posts are inserted before their users. The second load replaces the rows of the first.
+Dir.mktmpdir do |directory|
+  File.write("#{directory}/posts.yml", { 'hello' => { 'user' => 'eve' } }.to_yaml)
+  File.write("#{directory}/users.yml", { 'eve' => { 'email' => 'eve' } }.to_yaml)
+  2.times do
+    ActiveRecord::FixtureSet.reset_cache
+    ActiveRecord::FixtureSet.create_fixtures(directory, %w[posts users])
+  end
+end
+check Post.joins(:user).pluck(:email), ['eve']
+User.delete_all
+check Post.count, 0
+User.connection.reset_pk_sequence!('posts')
 
 values = { email: 'ann', tags: ['a,b'], profile: { 'city' => 'Bern' }, balance: BigDecimal('12345678901234567.89'),
            trial: 1.month + 90.seconds, address: IPAddr.new('192.0.2.1') }
