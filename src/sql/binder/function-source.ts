@@ -19,6 +19,7 @@ import type { Binder, NameScope, SubquerySyntax, WholeRow } from '../expression-
 import type { SetCall, SetColumn } from '../functions/set-function.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import type { SourceCallSyntax, SourceSyntax } from '../parser/query-syntax.ts'
+import { isPolymorphic } from '../schema/routine-signature.ts'
 import { isOutput } from '../schema/routines.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { isAnyRecord } from '../types/postgres/cast-rules.ts'
@@ -118,7 +119,9 @@ function refuseSubquery(_binder: Binder, { at }: SubquerySyntax): never {
 function routineSource(found: BoundRoutineCall, syntax: SourceCallSyntax, scope: NameScope): SourceCall {
   const { name, at } = syntax.call
   const { definition, resultType } = found.routine
-  const fields = definedColumns(syntax, isAnyRecord(resultType), scope)
+  const isAnonymous =
+    resultType.kind === 'record' && resultType.named === undefined && isPolymorphic(definition.typeOid)
+  const fields = definedColumns(syntax, isAnonymous || isAnyRecord(resultType), scope)
   const typed = fields.length === 0 ? found : withResultType(found, { kind: 'record', fields })
   return {
     call: definition.returnsSet

@@ -241,13 +241,14 @@ class ExpressionBinder implements Binder {
       if (column !== null) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
     }
     const value = this.#input(inputs.literals + number - 1, at)
+    if (variable !== undefined || syntax.isArgument === true) return { ...value, isVariable: true }
     const type = value.type.kind === 'unknown' ? inputs.laterUses?.get(syntax) : undefined
     return type === undefined
       ? value
       : coerce({ ...value, type: { kind: 'unknown' } }, type, 'explicit', at, inputs)
   }
 
-  #input(index: number, at: number): Expression {
+  #input(index: number, at: number): Extract<Expression, { readonly kind: 'value' }> {
     return { kind: 'value', type: this.scope.inputs.types[index] as SqlType, index, at }
   }
 

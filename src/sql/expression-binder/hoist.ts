@@ -8,6 +8,7 @@ import { evaluateOnce } from '../expression/compile.ts'
 import type { CallExpression, EvalFrame, Expression } from '../expression/expression.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { canCast } from '../types/postgres/cast-rules.ts'
 import type { Value } from '../types/value.ts'
 import { condition } from './coerce.ts'
 
@@ -136,7 +137,15 @@ function guarded(expression: Expression, guards: readonly Expression[]): Express
 export function isLiteral(expression: Expression): boolean {
   if (expression.kind !== 'call') return true
   const [arg] = expression.args
+  if (arg?.kind === 'value' && arg.isVariable === true && !canCast(arg.type, expression.type, 'implicit'))
+    return false
   return CASTS.has(expression.function) && (arg?.kind === 'value' || arg?.kind === 'constant')
+}
+
+export function computesWithVariable(expression: Expression): boolean {
+  return hasCall(expression, ({ args }) =>
+    args.some((arg) => arg.kind === 'value' && arg.isVariable === true),
+  )
 }
 
 /** Q2: whether the expression may appear in a write plan unchanged. */

@@ -23,6 +23,8 @@ export type Expression =
       readonly at?: number
       /** It is a column of an enclosing query, so it changes during one execution. */
       readonly isOuter?: boolean
+      /** It is an argument or variable of a routine, whose code may test it before computing with it. */
+      readonly isVariable?: boolean
     }
   /** A constant that the binder inserts, such as INTERVAL '1 day' or the field of EXTRACT. */
   | { readonly kind: 'constant'; readonly type: SqlType; readonly value: Value }

@@ -37,6 +37,8 @@ export type ExpressionSyntax = Positioned &
     | {
         readonly kind: 'parameter'
         readonly number: number
+        /** It is written as $1 in the body of a routine. */
+        readonly isArgument?: boolean
         readonly variable?: {
           readonly table: string
           readonly name: string

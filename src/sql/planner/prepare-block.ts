@@ -3,7 +3,7 @@
 import { type BoundQuery, mapExpressions } from '../binder/bound-query.ts'
 import type { Expression } from '../expression/expression.ts'
 import { conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
-import { hoist, usesStatementContext } from '../expression-binder/hoist.ts'
+import { computesWithVariable, hoist, usesStatementContext } from '../expression-binder/hoist.ts'
 import { isMovable } from './conjuncts.ts'
 import { testOfInputs } from './index-matching.ts'
 import { withoutUnusedJoins } from './join-removal.ts'
@@ -17,12 +17,14 @@ export function prepareBlock(bound: BoundQuery, scope: PlanScope): BoundQuery {
   const { taken, isInBranch, guards, subqueryGuards } = scope.planning
   const subqueries = { enclosing: guards, found: new Map<number, readonly Expression[]>() }
   scope.planning.countReferences(query)
+  // In a routine, SELECT 10 / n WHERE n <> 0 must not fail. A sort key is hoisted, so that an index can match it.
+  const guarded = new Set(query.items.filter(computesWithVariable))
+  for (const { item } of query.order) guarded.delete(query.items[item] as Expression)
   // NOW() - INTERVAL '1 day' is hoisted even in a branch, so that it can select a key range.
+  const isLazy = (expression: Expression): boolean =>
+    guarded.has(expression) || (isInBranch && !usesStatementContext(expression))
   const prepare = (expression: Expression): Expression =>
-    resolveOuter(
-      hoist(expression, taken, true, isInBranch && !usesStatementContext(expression), subqueries),
-      scope,
-    )
+    resolveOuter(hoist(expression, taken, true, isLazy(expression), subqueries), scope)
   // One conjunct can guard the constants of the next, as in $1 <> '' AND id = CAST($1 AS INT).
   const prepared = mapExpressions(query, prepare, (conjuncts) => {
     const whole = conjunction(conjuncts)

@@ -39,7 +39,7 @@ export function replaceVariables(
     if (node.kind === 'parameter') {
       const number = numberOf([`$${node.number}`])
       if (number === null) throw new SqlFailure('NO_PARAMETER', [`$${node.number}`])
-      return { ...node, number }
+      return { ...node, number, isArgument: true }
     }
     if (node.kind === 'star' && node.table !== '') {
       const number = numberOf([node.namespace ?? '', node.table], true)
