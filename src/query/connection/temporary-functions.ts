@@ -6,8 +6,10 @@ import { defineRoutine } from '../../sql/ddl/routines.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
+import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import type { StatementCall, SyntaxOf } from '../call.ts'
-import { checkRoutineBody } from '../routines/routine-check.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import { checkedRoutine } from '../routines/routine-check.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
 import type { RoutineRun } from '../routines/routine-run.ts'
 import { messageResult } from '../runtime/outcome.ts'
@@ -24,7 +26,9 @@ export function performFunctionAction({ change }: SyntaxOf<'temporary routine'>,
       throw new SqlFailure('NOT_SUPPORTED', ['altering a temporary function', 'use CREATE OR REPLACE'])
     yield* run.withCall(parsed, (call, done) => {
       const temporaryRoutines =
-        change.kind === 'create routine' ? withCreated(call, change) : withoutDropped(call, change, run)
+        change.kind === 'create routine'
+          ? withCreated(call, change, new GatewayContext(run.host, call))
+          : withoutDropped(call, change, run)
       const length = temporaryLength({ temporaryRoutines })
       if (length > limits.sqlFunctionsLength) {
         const most = `${limits.sqlFunctionsLength} characters of temporary functions`
@@ -41,8 +45,9 @@ export function performFunctionAction({ change }: SyntaxOf<'temporary routine'>,
 function withCreated(
   call: StatementCall,
   statement: SyntaxOf<'create routine'>,
+  clock: SessionClock,
 ): readonly RoutineDefinition[] {
-  const { environment, session } = call
+  const { session } = call
   const known = temporaryRoutinesOf(call)
   const defined = defineRoutine(call, statement, {
     oid: known.reduce((next, { oid }) => Math.max(next, oid + 1), FIRST_OID),
@@ -53,11 +58,9 @@ function withCreated(
   const old = known.find((other) => other.name === defined.name && inputKey(other) === inputKey(defined))
   if (old !== undefined && !statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [old.name])
   // A copy does not keep the whole message in memory, as a part of its text would.
-  const routine = structuredClone(defined)
+  const routine = structuredClone(checkedRoutine(call, defined, clock))
   // Nothing depends on a temporary routine, so its replacement may have another result.
-  const temporaryRoutines = [...known.filter((other) => other !== old), routine]
-  checkRoutineBody({ ...call, environment: { ...environment, temporaryRoutines } }, routine)
-  return temporaryRoutines
+  return [...known.filter((other) => other !== old), routine]
 }
 
 function withoutDropped(

@@ -17,7 +17,7 @@ import { queryOf } from '../../sql/parser/walk.ts'
 import { programOf } from '../../sql/plpgsql/programs.ts'
 import type { RoutineDefinition, RoutineParameter } from '../../sql/schema/objects.ts'
 import { isPolymorphic } from '../../sql/schema/routine-signature.ts'
-import { isInput, routineOf } from '../../sql/schema/routines.ts'
+import { inputKey, isInput, routineOf, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
 import { typeByOid } from '../../sql/schema/user-types.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
@@ -33,7 +33,7 @@ export function checkedRoutine(
   routine: RoutineDefinition,
   clock: SessionClock,
 ): RoutineDefinition {
-  const { definitions, session } = call
+  const { session } = call
   const sources = new RoutineSources(call, clock)
   const meter = new QueryMeter()
   try {
@@ -53,8 +53,8 @@ export function checkedRoutine(
       dependsOn: [...routine.dependsOn, ...namedInText],
     }
     if (isQuoted && session.setting('check_function_bodies') === 'on') {
-      const changed = withChange(definitions, { objects: [{ oid: after.oid, after }] })
-      checkRoutineBody({ ...call, definitions: changed ?? definitions }, after)
+      if (after.language === 'plpgsql') programOf(after)
+      else checkSqlBody(knowing(call, after), after)
     }
     return after
   } catch (error) {
@@ -63,10 +63,19 @@ export function checkedRoutine(
   }
 }
 
-/** `call` must know the routine, so that it can call itself. Throws SqlFailure. */
-export function checkRoutineBody(call: StatementCall, routine: RoutineDefinition): void {
-  if (routine.language === 'plpgsql') checkDeclaredTypes(programOf(routine), call)
-  else checkSqlBody(call, routine)
+/** The call as if the routine existed, so that its body can call it. */
+function knowing(call: StatementCall, routine: RoutineDefinition): StatementCall {
+  const { definitions, environment } = call
+  const { oid, namespace } = routine
+  if (namespace !== 'pg_temp')
+    return {
+      ...call,
+      definitions: withChange(definitions, { objects: [{ oid, after: routine }] }) ?? definitions,
+    }
+  const others = temporaryRoutinesOf(call).filter(
+    (other) => other.name !== routine.name || inputKey(other) !== inputKey(routine),
+  )
+  return { ...call, environment: { ...environment, temporaryRoutines: [...others, routine] } }
 }
 
 function withBoundDefault(

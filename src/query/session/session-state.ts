@@ -146,8 +146,9 @@ export class SessionState implements GatewaySession {
     values: SettingValues
     environment: SqlEnvironment
   } | null = null
-  /** Those in pg_temp. It is never empty, so that sessions without any can share their plans. */
-  temporaryRoutines: readonly RoutineDefinition[] | undefined
+  #temporaryRoutines: readonly RoutineDefinition[] | undefined
+  /** The copy that environments have. Prepared statements keep old environments, so it is emptied when it is outdated. */
+  #lentRoutines: RoutineDefinition[] | undefined
   #lastCommon = DEFAULT_COMMON
 
   constructor(principal: Principal, node: NodeDefaults, connection = NO_CONNECTION) {
@@ -249,7 +250,7 @@ export class SessionState implements GatewaySession {
       cached.user === currentUser &&
       cached.environment.dialect === dialect &&
       (dialect === 'classic' || cached.environment.database === (database ?? DEFAULT_DATABASE)) &&
-      (dialect === 'classic' || cached.environment.temporaryRoutines === this.temporaryRoutines) &&
+      (dialect === 'classic' || cached.environment.temporaryRoutines === this.#lentRoutines) &&
       cached.environment.clusterVersion === clusterVersion
     )
       return cached.environment
@@ -259,12 +260,30 @@ export class SessionState implements GatewaySession {
         values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
       const user = currentUser ?? actorOf(this.principal)?.user ?? ''
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
-      const { timeZone, intervalStyle, temporaryRoutines } = this
-      environment = { ...environment, searchPath, timeZone, intervalStyle, temporaryRoutines }
+      const { timeZone, intervalStyle } = this
+      environment = {
+        ...environment,
+        searchPath,
+        timeZone,
+        intervalStyle,
+        temporaryRoutines: this.#lentRoutines,
+      }
     }
     if (currentUser !== undefined) environment = { ...environment, hasOtherUser: true }
     this.#cached = { namespace, user: currentUser, values, environment }
     return environment
+  }
+
+  /** Those in pg_temp. It is never empty, so that sessions without any can share their plans. */
+  get temporaryRoutines(): readonly RoutineDefinition[] | undefined {
+    return this.#temporaryRoutines
+  }
+
+  set temporaryRoutines(routines: readonly RoutineDefinition[] | undefined) {
+    if (routines === this.#temporaryRoutines) return
+    this.#lentRoutines?.splice(0)
+    this.#lentRoutines = routines?.slice()
+    this.#temporaryRoutines = routines
   }
 
   setting(name: string): string | null {

@@ -51,6 +51,8 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
       )
     }
     case 'routine':
+      if (target.name.namespace === 'pg_temp')
+        throw new SqlFailure('NOT_SUPPORTED', ['a comment on a temporary function', ''])
       return noted(findRoutine(resolution, target), 'comment', text)
     case 'index':
       return withIndexComment(resolution, target.name, text)

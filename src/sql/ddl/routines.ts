@@ -86,7 +86,11 @@ export function withAttributes(routine: RoutineDefinition, attributes: RoutineAt
     ...parameters.map((each) => each.default ?? ''),
     ...settings.map(({ name, value }) => name + value),
   ]
-  if (texts.reduce((sum, { length }) => sum + length, 0) > limits.sqlRoutineLength)
+  // Temporary routines have a limit for their whole connection instead.
+  if (
+    routine.namespace !== 'pg_temp' &&
+    texts.reduce((sum, { length }) => sum + length, 0) > limits.sqlRoutineLength
+  )
     throw new SqlFailure('SCHEMA_LIMIT', [
       'characters in a function',
       `${limits.sqlRoutineLength}`,

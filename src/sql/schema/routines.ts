@@ -5,6 +5,7 @@ import type { QualifiedName } from '../names/object-name.ts'
 import type { Definitions } from './definition.ts'
 import { reverseIndex } from './object-users.ts'
 import type { RoutineDefinition, RoutineParameter } from './objects.ts'
+import { FIRST_OID } from './oids.ts'
 import { type NameResolution, searchedFor } from './resolver.ts'
 
 export function isInput({ mode }: Pick<RoutineParameter, 'mode'>): boolean {
@@ -35,21 +36,23 @@ export function routineOf(definitions: Definitions, oid: number): RoutineDefinit
   return object?.kind === 'routine' ? object : null
 }
 
-/** No other session knows of a temporary routine, so it cannot keep a type from being dropped. It goes with the type. */
+/** No other session knows of a temporary routine, so it cannot keep anything from being dropped. It goes with what it needs. */
 export function temporaryRoutinesOf({
   definitions,
   environment,
 }: NameResolution): readonly RoutineDefinition[] {
   const all = (environment.temporaryRoutines ?? []) as readonly RoutineDefinition[]
   return all.filter(({ dependsOn }) =>
-    dependsOn.every(({ oid }) => (definitions.tableByOid(oid) ?? definitions.objectByOid(oid)) !== null),
+    dependsOn.every(
+      ({ oid }) => oid < FIRST_OID || (definitions.tableByOid(oid) ?? definitions.objectByOid(oid)) !== null,
+    ),
   )
 }
 
 /** What a routine, parameter or setting counts, besides its texts. */
 const ENTRY_LENGTH = 64
 
-/** The size of temporary routines in characters. Whatever keeps their environment keeps them in memory. */
+/** The size of temporary routines in characters. */
 export function temporaryLength({
   temporaryRoutines = [],
 }: Pick<SqlEnvironment, 'temporaryRoutines'>): number {
