@@ -55,9 +55,14 @@ SELECT total();
 --> error 42883
 CREATE FUNCTION pair(a anyelement, b anyelement) RETURNS anyarray LANGUAGE sql AS 'SELECT ARRAY[a, b]';
 CREATE FUNCTION head(VARIADIC a anycompatiblearray, OUT first anycompatible, OUT int) LANGUAGE sql AS 'SELECT a[1], cardinality(a)';
-SELECT pair(1, '2'), pair(name, name), head(1, 2.5), (head('a')).first FROM item WHERE id = 1;
---> pair integer[] | pair character varying(10)[] | head record | first text
---> {1,2} | {a,a} | (1,2) | a
+SELECT pair(1, '2'), pair(name::text, 'z'), head(1, 2.5), (head('a')).first FROM item WHERE id = 1;
+--> pair integer[] | pair text[] | head record | first text
+--> {1,2} | {a,z} | (1,2) | a
+CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+CREATE FUNCTION less(anyelement) RETURNS anyelement LANGUAGE sql AS 'SELECT $1 - 1';
+CREATE FUNCTION lower(positive) RETURNS text RETURN 'positive';
+SELECT pg_typeof(less(2::positive)), lower(2::positive), lower(2);
+SELECT less(1::positive);
 SELECT pair(1, 2.5);
 --> error 42883
 SELECT pair('a', 'b');

@@ -53,7 +53,7 @@ export function checkedRoutine(
       dependsOn: [...routine.dependsOn, ...namedInText],
     }
     if (isQuoted && session.setting('check_function_bodies') === 'on') {
-      if (after.language === 'plpgsql') programOf(after)
+      if (after.language === 'plpgsql') checkDeclaredTypes(programOf(after), call)
       else checkSqlBody(knowing(call, after), after)
     }
     return after

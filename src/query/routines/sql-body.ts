@@ -1,4 +1,4 @@
-/** SqlBody: the statements of a routine in the language `sql`, with its arguments as their parameters (F1). */
+/** SqlRoutineBody: the statements of a routine in the language `sql`, with its arguments as their parameters (F1). */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/parser/parse.ts'
@@ -17,7 +17,7 @@ import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-ty
 import { canCast, isAnyRecord } from '../../sql/types/postgres/cast-rules.ts'
 import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
 
-export interface SqlBody extends Pick<PlProgram, 'parameters' | 'found' | 'slots'> {
+export interface SqlRoutineBody extends Pick<PlProgram, 'parameters' | 'found' | 'slots'> {
   readonly statements: readonly (EmbeddedSql & { readonly parsed: ParsedStatement })[]
   /** Whether a.b is a field of an argument depends on its type, which can differ between calls. */
   readonly fields: readonly { readonly slot: number; readonly field: string; readonly exists: boolean }[]
@@ -26,7 +26,7 @@ export interface SqlBody extends Pick<PlProgram, 'parameters' | 'found' | 'slots
 const TRANSACTION_CONTROL = /^(?:begin|commit|rollback|savepoint|release)/
 
 /** Throws SqlFailure. */
-export function sqlBodyOf(routine: RoutineDefinition, types: readonly SqlType[]): SqlBody {
+export function sqlBodyOf(routine: RoutineDefinition, types: readonly SqlType[]): SqlRoutineBody {
   return parsedBodyOf(
     routine,
     () => parseBody(routine, types),
@@ -46,9 +46,9 @@ export function fieldType(type: SqlType | undefined, field: string | null): SqlT
   return type?.kind === 'record' ? type.fields.find(({ name }) => name === field)?.type : undefined
 }
 
-function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlBody {
+function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlRoutineBody {
   const parameters = routine.parameters.filter(isInput).map(({ name }, slot) => variableAt(name, slot))
-  const fields = new Map<string, SqlBody['fields'][number]>()
+  const fields = new Map<string, SqlRoutineBody['fields'][number]>()
   const find = ([name, field, other]: readonly string[]): PlReference | null => {
     const variable = parameters.find((one) => one.name === name || `$${one.slot + 1}` === name)
     if (variable === undefined || other !== undefined) return null

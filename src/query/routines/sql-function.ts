@@ -22,7 +22,13 @@ import type { StatementCall } from '../call.ts'
 import { checkRowStructure } from './plpgsql/conversions.ts'
 import { Evaluator, rowTypeOf } from './plpgsql/evaluator.ts'
 import type { Routine, RoutineRun } from './routine-run.ts'
-import { fieldType, refuseTransactionControl, resultForm, type SqlBody, sqlBodyOf } from './sql-body.ts'
+import {
+  fieldType,
+  refuseTransactionControl,
+  resultForm,
+  type SqlRoutineBody,
+  sqlBodyOf,
+} from './sql-body.ts'
 
 const MEMORY_OWNER = 'The SQL function'
 
@@ -65,7 +71,11 @@ export function* runSqlFunction(
   }
 }
 
-function* rowsOf(evaluator: Evaluator<SqlBody>, sql: EmbeddedSql, limit: number): Routine<StatementRows> {
+function* rowsOf(
+  evaluator: Evaluator<SqlRoutineBody>,
+  sql: EmbeddedSql,
+  limit: number,
+): Routine<StatementRows> {
   const { run } = evaluator
   const value = evaluator.compute(sql)
   if (value === undefined) {
@@ -79,7 +89,7 @@ function* rowsOf(evaluator: Evaluator<SqlBody>, sql: EmbeddedSql, limit: number)
 }
 
 function* converted(
-  evaluator: Evaluator<SqlBody>,
+  evaluator: Evaluator<SqlRoutineBody>,
   { definition, resultType }: ResolvedRoutine,
   { type, rows }: StatementRows,
 ): Routine<readonly Value[]> {

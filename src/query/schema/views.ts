@@ -21,7 +21,6 @@ import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { routineOf } from '../../sql/schema/routines.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -42,8 +41,10 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
   const query = defineView(statement, call, known, new GatewayContext(host, call))
   if (known === null) checkNewName(call, namespace, { text: name, at })
+  // Routines have an author, and so do the views that use them.
   const hasAuthor =
-    known?.author !== undefined || query.dependsOn.some(({ oid }) => routineOf(definitions, oid) !== null)
+    known?.author !== undefined ||
+    query.dependsOn.some(({ oid }) => 'author' in (definitions.objectByOid(oid) ?? {}))
   const after: ViewDefinition = {
     kind: 'view',
     oid: definitions.nextOid,

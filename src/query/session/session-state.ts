@@ -147,7 +147,7 @@ export class SessionState implements GatewaySession {
     environment: SqlEnvironment
   } | null = null
   #temporaryRoutines: readonly RoutineDefinition[] | undefined
-  /** The copy that environments have. Prepared statements keep old environments, so it is emptied when it is outdated. */
+  /** The copy in environments. Prepared statements keep old ones, so it is emptied when it is outdated. */
   #lentRoutines: RoutineDefinition[] | undefined
   #lastCommon = DEFAULT_COMMON
 

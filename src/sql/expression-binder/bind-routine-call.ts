@@ -173,7 +173,15 @@ function resolvedTypes(
   if (found === null)
     throw new SqlFailure('CALL_TYPES', ['the polymorphic types of the call are inconsistent'], at)
   if (found.some(({ kind }) => kind === 'unknown')) throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
-  return found.map((type) => (elementOf(type).domain === undefined ? returnedType(type) : type))
+  // Unlike a built-in function, a routine sees the domain that all its `anyelement` arguments have.
+  const isElement = (i: number): boolean => parameters[i] === 'anyelement' || parameters[i] === 'anynonarray'
+  const [first, ...others] = types.filter(({ kind }, i) => isElement(i) && kind !== 'unknown')
+  const shared =
+    first?.domain && others.every(({ domain }) => domain?.oid === first.domain?.oid) ? first : null
+  return found.map(
+    (type, i) =>
+      (isElement(i) && shared) || (elementOf(type).domain === undefined ? returnedType(type) : type),
+  )
 }
 
 function defaultOf(

@@ -35,6 +35,8 @@ export interface StatementInputs extends CoercionInputs {
     calls: number
     /** The whole rows of `classic` among the nodes. */
     wholeRows: number
+    /** What the defaults of parameters have cost. */
+    defaultsCost?: number
   }
   readonly uses: ExpressionUses
   /** The default namespace; a plan is valid only for this one. Undefined where it must not be used. */

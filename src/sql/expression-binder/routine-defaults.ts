@@ -1,6 +1,7 @@
 /** Parameter defaults (F1): their stored text is bound again for each call that omits the argument. */
 
 import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ResolvedRoutine } from '../expression/routine-access.ts'
@@ -13,8 +14,9 @@ import { inputsOf } from './inputs.ts'
 import { chargeNodes } from './plan-size.ts'
 import { type Binder, emptyScope } from './scope.ts'
 
-/** Units of the cost meter for parsing and binding one character. */
-const CHARACTER_COST = 3_000
+/** Units of the cost meter for parsing and binding a default, and each of its characters. */
+const DEFAULT_COST = 10_000
+const CHARACTER_COST = 1_500
 /** After CREATE OR REPLACE, a default can lead back to itself. Each level can be as deep as a statement. */
 const MAX_DEPTH = 4
 
@@ -35,7 +37,9 @@ export function bindDefault(
     defaultDepth = 0,
   } = binder.scope.inputs
   if (defaultDepth >= MAX_DEPTH) throw new SqlFailure('TOO_DEEP', [`${MAX_DEPTH}`], at)
-  meter.charge(CHARACTER_COST * text.length)
+  // Defaults can make even a short, simple statement arbitrarily large.
+  bound.defaultsCost = (bound.defaultsCost ?? 0) + DEFAULT_COST + CHARACTER_COST * text.length
+  if (bound.defaultsCost > limits.sqlPlanningCost) throw new SqlFailure('PLAN_TOO_COMPLEX')
   const { query, literals } = parseViewQuery(`SELECT ${text}`, 'postgres')
   const environment = { ...around, searchPath: routine.searchPath, dependsOn: routine.dependsOn }
   const inputs = {

@@ -35,8 +35,11 @@ function sourceOutline(source: SourceSyntax): string {
       return source.table.name + alias
     case 'query':
       return `${source.isLateral ? 'lateral' : ''}(${outline(source.query)})${alias}`
-    case 'function':
-      return `${source.name}(${source.calls.flatMap(({ definitions }) => definitions.map(({ name, type }) => `${name.text} ${type.name}`))})${source.hasOrdinality ? '#' : ''}${alias}`
+    case 'function': {
+      const defined = source.calls.flatMap(({ definitions }) => definitions)
+      const columns = defined.map(({ name, type }) => `${name.text} ${type.name}`)
+      return `${source.name}(${columns})${source.hasOrdinality ? '#' : ''}${alias}`
+    }
     case 'vector search':
       return source.kind
     case 'join':

@@ -36,7 +36,7 @@ export function routineOf(definitions: Definitions, oid: number): RoutineDefinit
   return object?.kind === 'routine' ? object : null
 }
 
-/** No other session knows of a temporary routine, so it cannot keep anything from being dropped. It goes with what it needs. */
+/** No other session knows of a temporary routine, so it disappears when something that it needs is dropped. */
 export function temporaryRoutinesOf({
   definitions,
   environment,

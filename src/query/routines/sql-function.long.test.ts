@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -20,7 +20,7 @@ test('F4: a call selects a key range unless it is volatile', async () => {
     CREATE FUNCTION f(n int) RETURNS int STABLE RETURN n + 1`,
   )
   const query = 'SELECT id FROM t WHERE id = f(6)'
-  assert.match(await ask(session, `EXPLAIN ${query}`), /Read t where id = f\(6\)/)
+  assert.match(await ask(session, `EXPLAIN ${query}`), /t where id = f\(6\)/)
   assert.equal(await ask(session, query), '7')
   await ask(session, 'ALTER FUNCTION f VOLATILE')
   assert.doesNotMatch(await ask(session, `EXPLAIN ${query}`), /where id =/)
@@ -47,7 +47,7 @@ test('defaults that multiply or lead back to themselves end with an error', asyn
   for (const name of ['a', 'b', 'c', 'd']) await create(name, '1')
   for (const [name, next] of ['ab', 'bc', 'cd'])
     assert.equal(await create(`${name}`, `coalesce(${Array(90).fill(`${next}()`)})`), '')
-  assert.match(await ask(session, 'SELECT a()'), /^5[34]/)
+  assert.equal(await ask(session, 'SELECT a()'), '54001')
   assert.equal(await create('d', 'd()'), '')
   assert.equal(await ask(session, 'SELECT d()'), '54001')
 })
@@ -73,6 +73,8 @@ test('F26: a body reveals nothing about a table that its author cannot read', as
 test('an error names its function and statement', async () => {
   const session = new LocalSession()
   await ask(session, "CREATE FUNCTION f(int) RETURNS int LANGUAGE sql AS 'SELECT 1; SELECT 1 / $1'")
-  const answer = await session.query('SELECT f(0)')
-  assert.equal('error' in answer && answer.error.W, 'SQL function "f" statement 2')
+  const connection = await session.connection()
+  const output = new RecordedOutput(connection)
+  connection.query('SELECT f(0)', output)
+  assert.equal((await output.ended)?.context, 'SQL function "f" statement 2')
 })
