@@ -3,6 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { findRoutine, routineIfExists } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine } from '../../sql/ddl/routines.ts'
+import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
@@ -49,7 +50,11 @@ function withCreated(
 ): readonly RoutineDefinition[] {
   const { session } = call
   const known = temporaryRoutinesOf(call)
-  const defined = defineRoutine(call, statement, {
+  // Its signature can name a row type at any cluster version, because no other node sees it.
+  const clusterVersion = Math.max(call.environment.clusterVersion, USER_TYPES_LEVEL)
+  const resolution = { ...call, environment: { ...call.environment, clusterVersion } }
+  call.executor.authorizeNames(call, resolution)
+  const defined = defineRoutine(resolution, statement, {
     oid: known.reduce((next, { oid }) => Math.max(next, oid + 1), FIRST_OID),
     namespace: 'pg_temp',
     author: SERVICE_AUTHOR,

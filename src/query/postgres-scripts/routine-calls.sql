@@ -62,7 +62,10 @@ CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FUNCTION less(anyelement) RETURNS anyelement LANGUAGE sql AS 'SELECT $1 - 1';
 CREATE FUNCTION lower(positive) RETURNS text RETURN 'positive';
 SELECT pg_typeof(less(2::positive)), lower(2::positive), lower(2);
+--> pg_typeof regtype | lower text | lower integer
+--> positive | positive | 1
 SELECT less(1::positive);
+--> error 23514
 SELECT pair(1, 2.5);
 --> error 42883
 SELECT pair('a', 'b');

@@ -1,5 +1,6 @@
 /** Binding of calls of routines (F1): their arguments in the order of the parameters, and their result types. */
 
+import { USER_TYPES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { type ResolvedRoutine, routinesOf } from '../expression/routine-access.ts'
@@ -26,6 +27,7 @@ import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
+import { checkTypeVersion } from './named-type.ts'
 import {
   builtInOverloads,
   chooseRoutine,
@@ -161,7 +163,25 @@ function passArguments(
       ? (resolvedTypes([...parameters, overloadParameter(type)], [...wanted, UNKNOWN], at).at(-1) as SqlType)
       : type,
   )
-  return { routine: { definition, argumentTypes, resultType, callerAuthor: inputs.author }, args, at }
+  const routine = {
+    definition,
+    argumentTypes: argumentTypes.map((type) => knownToCluster(type, inputs)),
+    resultType: knownToCluster(resultType, inputs),
+    callerAuthor: inputs.author,
+  }
+  return { routine, args, at }
+}
+
+/** A temporary routine can put its rows into write plans, so they are anonymous until all nodes know row types. */
+function knownToCluster(type: SqlType, inputs: StatementInputs): SqlType {
+  if (inputs.environment.clusterVersion >= USER_TYPES_LEVEL) return type
+  if (type.kind === 'record')
+    return {
+      kind: 'record',
+      fields: type.fields.map((field) => ({ ...field, type: knownToCluster(field.type, inputs) })),
+    }
+  checkTypeVersion(type, inputs.environment)
+  return type
 }
 
 function resolvedTypes(
