@@ -84,7 +84,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   'create routine': 'CREATE FUNCTION f(a int) RETURNS int return a',
   'alter routine': 'ALTER FUNCTION f(int) RENAME TO g',
   'drop routine': 'DROP FUNCTION f(int)',
-  'temporary routine': "CREATE FUNCTION pg_temp.f(OUT a int) AS '' LANGUAGE plpgsql",
+  'temporary routine': 'DROP FUNCTION pg_temp.f',
   explain: 'EXPLAIN select 1',
   flush: 'FLUSH TABLE t',
   compact: 'STORAGE COMPACT TABLE t',

@@ -93,3 +93,10 @@ test('a temporary function returns rows of a table before the cluster has stored
   const user = new LocalSession(node, { principal: new TestAccount('ann', 'user').principal })
   assert.equal(await ask(user, text), '42704')
 })
+
+test('a view has ROWS FROM only when every node can read it', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 }))
+  const query = 'SELECT * FROM ROWS FROM (generate_series(1, 2))'
+  assert.equal(await ask(session, query), '1 2')
+  assert.equal(await ask(session, `CREATE VIEW v AS ${query}`), '0A000')
+})

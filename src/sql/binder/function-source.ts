@@ -1,5 +1,6 @@
 /** Binding of a function in FROM, which becomes a lateral subquery that expands one row. */
 
+import { ROUTINES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { binderOf } from '../expression-binder/bind.ts'
@@ -54,6 +55,19 @@ export function bindFunction(
   const first = statement.relations
   const found = syntax.calls.flatMap((one) => callsOf(one, scope))
   const calls = found.map(({ call }) => ({ ...call, relation: statement.newRelation() }))
+  // Every node must be able to read a view.
+  const isNewForm =
+    syntax.isRowsFrom === true || calls.some(({ columns }) => columns[0]?.type.kind === 'record')
+  if (
+    isNewForm &&
+    statement.context.observer !== undefined &&
+    scope.inputs.environment.clusterVersion < ROUTINES_LEVEL
+  )
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['this function in the FROM of a view', 'finish the upgrade of the cluster'],
+      at,
+    )
   const isProcedure = syntax.calls.some(({ call }) => call.isProcedure)
   const items = calls.flatMap((call, i) => {
     // The alias of a function names its column too, unless the function has a name for it.

@@ -118,7 +118,7 @@ function parseRowsFrom(reader: TokenReader): SourceSyntax {
     calls.push({ call, definitions: reader.take('as') ? parseDefinitions(reader) : [] })
   } while (reader.take(','))
   reader.expect(')')
-  return parseFunctionAlias(reader, calls, at)
+  return { ...parseFunctionAlias(reader, calls, at), isRowsFrom: true }
 }
 
 /** [WITH ORDINALITY] [AS alias [(a, b)]], or with a column definition list: AS [alias] (a INT, b TEXT). */
@@ -126,7 +126,7 @@ function parseFunctionAlias(
   reader: TokenReader,
   calls: readonly SourceCallSyntax[],
   at: number,
-): SourceSyntax {
+): Extract<SourceSyntax, { readonly kind: 'function' }> {
   const { call, definitions } = calls[0] as SourceCallSyntax
   const hasOrdinality = reader.takeAll('with ordinality')
   const hasAlias = reader.take('as') || reader.isName()

@@ -244,6 +244,7 @@ export type SourceSyntax = Positioned &
         /** That of the first call. Only ROWS FROM (…) has several. */
         readonly name: string
         readonly calls: readonly SourceCallSyntax[]
+        readonly isRowsFrom?: boolean
         readonly hasOrdinality: boolean
         readonly alias: string
         readonly columns: readonly Name[]
