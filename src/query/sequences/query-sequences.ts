@@ -13,7 +13,14 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
-import { advanced, afterDraw, exhausted, noteDrawn, sequenceOf } from '../../sql/schema/sequence-counter.ts'
+import {
+  advanced,
+  afterDraw,
+  exhausted,
+  isSameCounter,
+  noteDrawn,
+  sequenceOf,
+} from '../../sql/schema/sequence-counter.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
@@ -26,6 +33,8 @@ import { type DrawOutcome, drawValues, lockSequences } from './draw-values.ts'
 import { SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
+/** Replicas count through a block value by value. */
+const RANGE_MAX = 100_000
 
 /** What the query's last command on a sequence has left. */
 interface Block {
@@ -48,6 +57,8 @@ export class QuerySequences implements WaitingSequences {
   readonly #requests: QueryRequests
   readonly #mayRetry: boolean
   readonly #blocks = new Map<number, Block>()
+  /** How many values an attempt has tried to reserve with setval(). The next one draws them at once. */
+  readonly #ranges = new Map<number, number>()
 
   constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, mayRetry: boolean) {
     this.#host = host.hosts.meta
@@ -61,7 +72,7 @@ export class QuerySequences implements WaitingSequences {
     if (block === undefined || block.left === 0) {
       // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
       const most = this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
-      const count = Math.min(most, 2 * (block?.size ?? 0) || 1)
+      const count = this.#ranges.get(oid) ?? Math.min(most, 2 * (block?.size ?? 0) || 1)
       block = yield* this.#draw(this.#sequenceOf(oid, mayUseSequence), { count })
     }
     const counter = advanced(block.sequence, block.counter)
@@ -80,8 +91,15 @@ export class QuerySequences implements WaitingSequences {
     if (counter.value < min || counter.value > max)
       throw new SqlFailure('SEQUENCE_BOUNDS', [`${counter.value}`, name, `${min}`, `${max}`])
     const block = this.#blocks.get(oid)
-    const expected = block?.isObserved && this.#mayRetry ? block.end : null
-    yield* this.#draw(sequence, { expected, replacement: counter })
+    if (block === undefined || !block.isObserved || !this.#mayRetry)
+      yield* this.#draw(sequence, { replacement: counter })
+    else if (block.size > 0 && isSameCounter(counter, block.end)) Object.assign(block, { counter, left: 0 })
+    else {
+      const count = block.size + Number((counter.value - block.end.value) / sequence.increment)
+      if (count > 0 && count <= RANGE_MAX) this.#ranges.set(oid, count)
+      yield* this.#draw(sequence, { expected: block.end, replacement: counter })
+    }
+    this.#ranges.delete(oid)
     if (counter.isCalled) noteDrawn(this.#call.session.sequenceValues, oid, integerOf(counter.value))
   }
 

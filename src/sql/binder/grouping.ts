@@ -1,10 +1,11 @@
 /** Binding of GROUP BY and aggregates: rewrites expressions over rows into expressions over groups. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { callsVolatileRoutine } from '../expression/compile.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { matchByValue } from '../expression-binder/conditions.ts'
 import { ExpressionIndex } from '../expression-binder/expression-index.ts'
-import { callsVolatileRoutine, rewriteExpression } from '../expression-binder/hoist.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { Aggregate } from '../functions/aggregate.ts'

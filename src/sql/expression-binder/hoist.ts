@@ -168,11 +168,6 @@ export function hasSubquery(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).waits)
 }
 
-/** Whether it calls a volatile routine, whose effects show how often and in what order it is evaluated. */
-export function callsVolatileRoutine(expression: Expression): boolean {
-  return hasCall(expression, (call) => call.function === FUNCTION.volatileRoutine)
-}
-
 export function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {
   if (expression.kind !== 'call') return false
   return holds(expression) || expression.args.some((arg) => hasCall(arg, holds))

@@ -94,12 +94,14 @@ const CONDITIONALS = new Set<number>([
 /** Most functions stop at their first NULL argument, whereas PostgreSQL still calls a routine in a later one. */
 function skipsEffects({ function: number, args }: CallExpression): boolean {
   if (CONDITIONALS.has(number) || functionOf(number).waits) return false
-  return args.some((arg, at) => at > 0 && hasVolatileRoutine(arg))
+  return args.some((arg, at) => at > 0 && callsVolatileRoutine(arg))
 }
 
-function hasVolatileRoutine(part: Expression): boolean {
+/** Whether it calls a volatile routine, whose effects show how often and in what order it is evaluated. */
+export function callsVolatileRoutine(part: Expression): boolean {
   return (
-    part.kind === 'call' && (part.function === FUNCTION.volatileRoutine || part.args.some(hasVolatileRoutine))
+    part.kind === 'call' &&
+    (part.function === FUNCTION.volatileRoutine || part.args.some(callsVolatileRoutine))
   )
 }
 

@@ -2,8 +2,9 @@
 
 import type { BoundQuery, NamedExpression } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
+import { callsVolatileRoutine } from '../expression/compile.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
-import { callsVolatileRoutine, hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
+import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { isMovable, partition } from './conjuncts.ts'
 import { planFrom, withLateJoins } from './from-clause.ts'
 import { planGroups } from './grouping.ts'

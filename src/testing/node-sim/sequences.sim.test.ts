@@ -56,9 +56,9 @@ test('P6: a query that sets a value which it has computed from the counter is at
   const cluster = withSchema()
   valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s')
   const reserve = "SELECT setval('s', nextval('s') + 99)"
-  const ends = valuesOf(cluster, cluster.machines, reserve, reserve)
+  const ends = valuesOf(cluster, cluster.machines, ...Array.from({ length: 15 }, () => reserve))
   const sorted = ends.map(Number).sort((a, b) => a - b)
-  assert.equal(sorted.length, 6)
+  assert.equal(sorted.length, 45)
   for (const [at, end] of sorted.entries()) assert.ok(end - (sorted[at - 1] ?? 0) >= 100, `${sorted} overlap`)
 })
 
