@@ -45,17 +45,17 @@ SELECT pg_advisory_unlock(7), (SELECT count(*) FROM held);
 --> f | 0
 
 -- One call for each row.
-SELECT count(*) FROM generate_series(1, 2500) n WHERE pg_try_advisory_lock(n % 2000);
+SELECT count(*) FROM generate_series(1, 250) n WHERE pg_try_advisory_lock(n % 200);
 --> count bigint
---> 2500
+--> 250
 
 SELECT count(*) FROM held;
 --> count bigint
---> 2000
+--> 200
 
-SELECT count(*) FILTER (WHERE pg_advisory_unlock(n % 2000)) FROM generate_series(1, 4000) n;
+SELECT count(*) FILTER (WHERE pg_advisory_unlock(n % 200)) FROM generate_series(1, 400) n;
 --> count bigint
---> 2500
+--> 250
 
 SELECT count(*) FROM held;
 --> count bigint

@@ -1,4 +1,4 @@
-/** QueryEffects: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
+/** EffectfulQuery: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
@@ -19,7 +19,7 @@ const SETVAL_ATTEMPTS = 20
 /** Runs the query, and calls `onAttempt` whenever it starts to read. */
 type RunQuery = (onAttempt: (query: WaitingQuery) => void, done: StatementCallback) => void
 
-export class QueryEffects {
+export class EffectfulQuery {
   readonly #call: StatementCall
   readonly #context: StatementContext
   /** The current attempt. */

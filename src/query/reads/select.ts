@@ -22,7 +22,7 @@ import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
 import { type PointReadTarget, pointRead, pointReadTarget } from './point-read.ts'
-import { QueryEffects } from './query-effects.ts'
+import { EffectfulQuery } from './query-effects.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
 
@@ -107,7 +107,7 @@ export function runSelect(
   }
   const { plan } = prepared
   if (!plan.uses.sequences && !plan.uses.advisoryLocks) run(undefined, done)
-  else new QueryEffects({ host, reads }, call, plan, frame.context).run(run, done)
+  else new EffectfulQuery({ host, reads }, call, plan, frame.context).run(run, done)
 }
 
 function executeSelect(

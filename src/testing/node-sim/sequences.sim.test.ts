@@ -70,6 +70,14 @@ test('F4: returning the rest of a block never hands out a value twice', () => {
   assert.equal(new Set(drawn).size, 2 * 3 * 56)
 })
 
+test('F4: a row that waits for the log keeps its branch, and repeats no call', () => {
+  const cluster = withSchema()
+  valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s', 'CREATE SEQUENCE t')
+  const step = "nextval('s') + 0 * setval('t', 1)"
+  const query = `SELECT max(CASE WHEN random() < 0.5 THEN ${step} ELSE ${step} END) FROM generate_series(1, 30)`
+  assert.deepEqual(valuesOf(cluster, [cluster.follower], query), [30])
+})
+
 test('P4: labels and tables that are added through all nodes at once see each other', () => {
   const cluster = withSchema()
   valuesOf(cluster, [cluster.leader], 'CREATE TYPE e AS ENUM ()')
