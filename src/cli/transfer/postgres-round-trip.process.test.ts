@@ -37,6 +37,7 @@ before(async () => {
   await source.run(FIXTURE_CODE, POSTGRES)
   await source.run(
     `SET search_path = code; ALTER PROCEDURE add_task OWNER TO kvorum_service;
+    ALTER FUNCTION ranking OWNER TO kvorum_service;
     ALTER TABLE agenda OWNER TO kvorum_service; ALTER TRIGGER noted ON tasks OWNER TO kvorum_service;
     CREATE FUNCTION longest() RETURNS numeric BEGIN ATOMIC SELECT 1; SELECT days(max(hours)) FROM tasks; END`,
     POSTGRES,
@@ -50,7 +51,7 @@ test('P3: a SQL dump recreates every object, row and counter', async () => {
   assert.deepEqual(await target.run(FIXTURE_DEFINITIONS, {}), await source.run(FIXTURE_DEFINITIONS, {}))
   assert.deepEqual(await fixtureContents(target.run), await fixtureContents(source.run))
   assert.deepEqual(await target.run(FIXTURE_CODE_USE, POSTGRES), [[FIXTURE_CODE_ANSWER]])
-  assert.equal(source.files.read('all.sql').match(/OWNER TO kvorum_service/g)?.length, 3)
+  assert.equal(source.files.read('all.sql').match(/OWNER TO kvorum_service/g)?.length, 4)
   const owner = "SELECT proowner::regrole::text, code.longest()::text FROM pg_proc WHERE proname = 'add_task'"
   assert.deepEqual(await target.run(owner, POSTGRES), [['kvorum_service', '0.25']])
 })

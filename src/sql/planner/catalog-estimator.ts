@@ -25,8 +25,8 @@ const ROWS_PER_TABLE: Readonly<Partial<Record<CatalogName, number>>> = {
 const DEFAULT_ROWS_PER_TABLE = 3
 
 /** Columns by their number of distinct values: one for each row, one for each table, about ten, and usually one. */
-const UNIQUE = /^(oid|(rel|con|typ|nsp|index|constraint_)name|indexrelid|conindid)$/
-const OF_TABLE = /(relid|obj(o)?id|enumtypid|(table|view|sequence)_?name)$/
+const UNIQUE = /^(oid|(rel|con|typ|nsp|pro|index|constraint_)name|indexrelid|conindid)$/
+const OF_TABLE = /(relid|obj(o)?id|enumtypid|object_table|(table|view|sequence)_?name)$/
 const OF_COLUMN = /(name|num|subid|position|typid)$/
 const CONSTANT = /(namespace|schema|schemaname|catalog|owner)$/
 

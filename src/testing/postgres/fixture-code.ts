@@ -33,6 +33,7 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
 export const FIXTURE_CODE_USE = `CALL code.add_task(2);
-  SELECT concat_ws(' / ', code.open_tasks(), (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','))
+  SELECT concat_ws(' / ', code.open_tasks(),
+    (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','))
   FROM code.history`
 export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2"
