@@ -4,6 +4,7 @@
  */
 
 import { actorOf } from '../../api/actor.ts'
+import { NestedError } from '../../api/command-error.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
@@ -69,7 +70,7 @@ export class RoutineInvoker implements RoutineAccess {
     while (outcome === undefined) yield 'waiting'
     if (!(outcome instanceof RoutineError)) return outcome
     // Nothing has been committed, whatever became of the last command.
-    throw new RoutineError({ ...outcome.error, effect: 'none' }, outcome.isCatchable, outcome.report)
+    throw new NestedError({ ...outcome.error, effect: 'none' })
   }
 
   /** A write opens its own transaction only after it has been planned. */
@@ -143,7 +144,7 @@ export class RoutineInvoker implements RoutineAccess {
     }
   }
 
-  /** Returns what wakes the caller. P17: the routine may wait for the lock of a query that needs this snapshot's room. */
+  /** Returns what wakes the caller. P17: the routine may wait for a query that needs this snapshot's room. */
   #suspend(releaseSnapshot: (() => void) | null, ready: (() => void) | undefined): () => void {
     const { control, options } = this.#call
     const withdraw =

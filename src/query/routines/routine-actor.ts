@@ -1,4 +1,4 @@
-/** The privileges of stored code (F25, F26): it never has more than its author, nor than its caller unless it says so. */
+/** The privileges of stored code (F25, F26): those that both its caller and its author have, by default. */
 
 import type { Actor } from '../../api/actor.ts'
 import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
@@ -11,7 +11,7 @@ export function isTemporary({ namespace }: RoutineDefinition): boolean {
   return namespace === 'pg_temp'
 }
 
-/** The actor of a routine's statements. `account` is the role of the session. Throws SqlFailure if it may not be called. */
+/** The actor of a routine's statements. `account` is the role of the session. Throws SqlFailure to deny the call. */
 export function actorInRoutine(
   given: Actor,
   account: AccountRole,

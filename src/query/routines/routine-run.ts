@@ -1,10 +1,10 @@
 /**
- * RoutineRun: drives one call of a stored routine, or a statement that consists of other statements, such as DO or COPY.
+ * RoutineRun: drives one call of a stored routine, or a statement that consists of others, such as DO or COPY.
  * The routine is a generator, so it reads as a plain procedure. Its statements run in the transaction of their caller,
  * and are authorized like any other. All its work counts toward the time slices of the scheduler.
  */
 
-import { errorOf, NestedError } from '../../api/command-error.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { RowSink, SqlRequest, StatementError, StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -33,7 +33,8 @@ export type Routine<T = void> = Pauses<T>
 export type RoutineBody = (run: RoutineRun) => Routine<() => void>
 
 /** An error that has been put into words. */
-export class RoutineError extends NestedError {
+export class RoutineError extends Error {
+  readonly error: StatementError
   readonly report: ErrorReport
   /** False for a cancellation and for an error of the cluster, which no exception handler may hide. */
   readonly isCatchable: boolean
@@ -42,7 +43,8 @@ export class RoutineError extends NestedError {
 
   /** A position in the text of a nested statement would mean nothing to the client, so the error loses it. */
   constructor(error: StatementError, isCatchable: boolean, report = reportOf(error)) {
-    super({ ...positioned(error, -1), report, isCatchable })
+    super(report.message)
+    this.error = { ...positioned(error, -1), report, isCatchable }
     this.report = report
     this.isCatchable = isCatchable
   }
@@ -343,7 +345,7 @@ export class RoutineRun {
   /** Adds a line to the context of an error, unless this run has done so. */
   errorOf(thrown: unknown, line?: string): RoutineError {
     if (thrown instanceof RoutineError && (line === undefined || thrown.placedBy === this)) return thrown
-    const error = errorOf(this.host, thrown)
+    const error = thrown instanceof RoutineError ? thrown.error : errorOf(this.host, thrown)
     const report = reportOf(error)
     const context = report.context && line ? `${report.context}\n${line}` : (report.context ?? line)
     const own = new RoutineError(error, this.#isCatchable(error), { ...report, context })
