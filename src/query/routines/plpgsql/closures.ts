@@ -16,6 +16,9 @@ import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../../call.ts'
 
+/** A routine starts on top of the closures that call it. A statement with a large plan starts it on an empty stack. */
+const CALLER_NODES_MAX = 32
+
 export interface Closure {
   /** The variables that the expression uses, and the types for which it was bound. */
   readonly slots: readonly number[]
@@ -66,6 +69,7 @@ export function compileExpression(
     const expression = resolveUnknown(bind(syntax, { ...emptyScope(inputs), variables, hasClock: true }))
     const { routines, volatileRoutines: _volatile, ...otherUses } = inputs.uses
     if (Object.keys(otherUses).length > 0) return null
+    if (routines !== undefined && inputs.bound.calls > CALLER_NODES_MAX) return null
     return {
       evaluate: compile(expression),
       type: expression.type,

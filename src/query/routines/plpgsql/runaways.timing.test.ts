@@ -26,6 +26,8 @@ const create = (body: string): string =>
     DECLARE s text := 'x'; t text; a int[]; BEGIN ${body} END $$`
 const FIBONACCI = `CREATE FUNCTION fib(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
   'BEGIN RETURN CASE WHEN n < 2 THEN n ELSE fib(n - 1) + fib(n - 2) END; END'`
+const DEEP = `CREATE FUNCTION deep(n int) RETURNS text LANGUAGE plpgsql AS
+  'BEGIN RETURN deep(n)${' || n'.repeat(480)}; END'`
 const catching = (body: string, levels = 1): string =>
   `${'BEGIN '.repeat(levels)}${body}${' EXCEPTION WHEN OTHERS THEN NULL; END;'.repeat(levels)}`
 /** Cheap steps make a time slice read the clock rarely. */
@@ -48,6 +50,7 @@ const RUNAWAYS: Readonly<Record<string, readonly [body: string, state: string]>>
   ],
   'a recursion that branches': ['n := fib(60);', CANCELED],
   'a recursion without an end': [catching('PERFORM run(n + 1);', 95), '54001'],
+  'a recursion in a deep expression': ['t := deep(n);', '54001'],
   'a recursion with large variables': ['s := repeat(s, 2000000); PERFORM run(n + 1);', '53200'],
   'a string that grows': ["LOOP s := s || 'x'; END LOOP;", CANCELED],
   'a string that doubles': ['LOOP s := s || s; END LOOP;', '54000'],
@@ -73,7 +76,7 @@ test('runaway code ends, and delays a GET by less than 50 ms', {
   const client = await root()
   const bystander = await RespTestClient.connect(frontends.redisPort as number)
   t.after(() => bystander.close())
-  await client.query(FIBONACCI)
+  await client.query(`${FIBONACCI}; ${DEEP}`)
   const longestDelayMs = async (state: string): Promise<number> => {
     let hasEnded = false
     let longestMs = 0
