@@ -173,7 +173,9 @@ const pause = localCommand('client|pause', {
   syntax: 'timeout:integer [( WRITE | ALL )]',
   since: '3.0.0',
   summary: 'Suspends commands from Redis clients on this node for the given time.',
-  note: 'Affects only this node. `CLIENT` commands still run, so `CLIENT UNPAUSE` always works.',
+  note:
+    'Affects only this node. `CLIENT` commands still run, so `CLIENT UNPAUSE` always works. ' +
+    '`WRITE` does not hold a `SELECT` whose function writes.',
   run: (_client, args, frontend) => {
     const ms = parseInteger(args[0] as Buffer)
     const mode = (args[1]?.toString('latin1') ?? 'all').toLowerCase()
