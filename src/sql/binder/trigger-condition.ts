@@ -124,10 +124,7 @@ export function defineTriggerCondition(
       if (part.kind === 'cast' && named?.kind === 'record' && named.named?.name === part.type.name)
         found.push({ at: part.type.at, oid: named.named.owner })
     },
-    onRoutine: (call, { definition: { oid } }) => {
-      // The position of a call is that of the last part of its name.
-      found.push({ at: call.kind === 'call' && call.schema ? call.at - 2 : call.at, oid })
-    },
+    onRoutine: ({ at }, { definition }) => found.push({ at, oid: definition.oid }),
     onLiteral: ({ index, at = -1 }, type) => {
       const literal = given.values[index]
       if (typeof literal !== 'string') return

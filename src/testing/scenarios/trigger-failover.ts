@@ -7,12 +7,11 @@ import { pathToFileURL } from 'node:url'
 import * as current from '../../client/web.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { pace, throttled } from '../processes/throttle.ts'
-import { pause, until } from '../processes/wait.ts'
+import { until } from '../processes/wait.ts'
 import { LATEST_RELEASE, releasedEntry } from '../released/released-build.ts'
 
 type Client = Awaited<ReturnType<typeof current.connect>>
 
-const REPLACE_MS = 250
 const READ_ONLY = '25006'
 const CODE = `
   CREATE OR REPLACE FUNCTION note(w int, n int) RETURNS int LANGUAGE plpgsql AS $$
@@ -98,11 +97,11 @@ export async function triggerFailover({ kills, rounds, shards }: TriggerFailover
           failure ??= error
         })
     }
-    const progress = async (): Promise<void> => {
-      const goals = writers.map((writer) => [writer, writer.rounds + rounds] as const)
+    const progress = async (more = rounds): Promise<void> => {
+      const goals = writers.map((writer) => [writer, writer.rounds + more] as const)
       await until(
         'more rounds',
-        () => failure !== null || goals.every(([writer, goal]) => writer.rounds >= goal),
+        () => isOver || failure !== null || goals.every(([writer, goal]) => writer.rounds >= goal),
       )
       assert.ifError(failure)
     }
@@ -114,9 +113,8 @@ export async function triggerFailover({ kills, rounds, shards }: TriggerFailover
       await admin.query(TRIGGER)
       // The round that is in progress may have changed its counter already.
       audited = writers.map((writer) => [writer, writer.rounds + 2])
-      loops.push(
-        repeat(() => Promise.all([admin.query(TRIGGER).then(() => replacements++), pause(REPLACE_MS)])),
-      )
+      // M8: each replacement ends a shard's open transactions, so the writers need time between two.
+      loops.push(repeat(() => progress(1).then(() => admin.query(TRIGGER).then(() => replacements++))))
       for (let kill = 0; kill < kills; kill++) {
         await progress()
         await killLeader(cluster, (kill + 1) % (shards + 1))

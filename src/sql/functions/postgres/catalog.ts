@@ -281,7 +281,7 @@ export const catalogSet: FunctionSet = {
       (lookup, [view, isPretty = false]) =>
         lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view, isPretty),
     ),
-    // Clients ask for these, although there are no publications, statistics objects, triggers or functions.
+    // Clients ask for these, although there are no publications or statistics objects.
     catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
       lookup.nameOf('regclass', oid) === null ? null : false,
     ),
