@@ -124,6 +124,7 @@ test('short statements cannot make huge types or definitions', async () => {
   assert.equal(answer, '0A000')
   const names = Array.from({ length: 100 }, (_, at) => `c${at}`)
   assert.equal(await root(`ALTER TYPE t0 ${names.map((name) => `ADD ATTRIBUTE ${name} int`)}`), '0A000')
+  assert.equal(await root(`CREATE DOMAIN many AS int ${'CHECK (VALUE > 0) '.repeat(101)}`), '54000')
   await root(`CREATE DOMAIN long AS text CHECK (VALUE <> '${'x'.repeat(100_000)}')`)
   assert.equal(await root(`CREATE TABLE wide (${names.map((name) => `${name} long`)})`), '54000')
 })

@@ -1,7 +1,6 @@
 /** Domains (F10): their definitions, as CREATE DOMAIN and ALTER DOMAIN make them. */
 
 import { must } from '../../lib/assert.ts'
-import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { namedType } from '../expression-binder/named-type.ts'
 import type { Name } from '../parser/query-syntax.ts'
@@ -23,6 +22,9 @@ import { isPseudoType } from './columns.ts'
 import { defaultName } from './default-names.ts'
 import { type DdlContext, storedCheck, storedDefault } from './stored-expression.ts'
 import { newTypeName, withTypeName } from './type-names.ts'
+
+/** Every column of the domain stores a copy of each. */
+const CHECKS_MAX = 100
 
 /** Throws SqlFailure. */
 export function newDomain(
@@ -107,8 +109,12 @@ function withDomainCheck(
   const { at } = syntax
   if (syntax.kind !== 'check')
     throw new SqlFailure('CONFLICTING_CLAUSES', [`${syntax.kind} constraints not possible for domains`], at)
-  if (domain.checks.length >= limits.sqlChecks)
-    throw new SqlFailure('SCHEMA_LIMIT', ['constraints of a domain', `${limits.sqlChecks}`, 'sqlChecks'], at)
+  if (domain.checks.length >= CHECKS_MAX)
+    throw new SqlFailure(
+      'SCHEMA_LIMIT',
+      ['constraints of a domain', `${CHECKS_MAX}`, 'of the storage format'],
+      at,
+    )
   const text =
     syntax.name || defaultName(domain.name, [], 'check', 'postgres', (each) => hasCheck(domain, each))
   const written = { expression: syntax.condition, text: syntax.text }

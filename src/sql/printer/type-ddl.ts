@@ -59,7 +59,8 @@ export function notValidStatements(
 }
 
 function checkClause(domain: DomainDefinition, check: DomainCheck, definitions: Definitions): string {
-  return `CONSTRAINT ${printName(check.name)} CHECK (${currentSource(check.condition, valueTable(domain, definitions), definitions)})`
+  const text = currentSource(check.condition, valueTable(domain, definitions), definitions)
+  return `CONSTRAINT ${printName(check.name)} CHECK (${text})`
 }
 
 function checkComment(check: DomainCheck, target: string): string[] {

@@ -133,8 +133,8 @@ export function withoutModifiers(given: SqlType): SqlType {
 
 /** The type in which a function returns its argument. A `character` keeps its length, which says how it is padded. */
 export function returnedType(type: SqlType): SqlType {
-  if (type.domain !== undefined) return type
   const element = type.kind === 'array' ? type.element : type
+  if ((type.domain ?? element.domain) !== undefined) return type
   return element.kind === 'text' && element.variant === 'bpchar' ? type : withoutModifiers(type)
 }
 
