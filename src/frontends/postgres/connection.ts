@@ -185,7 +185,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   finish(): void {
     if (this.#output.isDiscarding && this.#frontend.isClosing) return this.destroy()
     this.#backpressure.end()
-    this.#schedule()
+    this.scheduleFlush()
   }
 
   activity(): BackendActivity | null {
@@ -276,12 +276,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       this.#startedAtMs = -1
       this.#leaveFlight()
     }
-    if (!this.#isPumping) this.#schedule()
+    if (!this.#isPumping) this.scheduleFlush()
   }
 
   awaitInput(): void {
     this.#onLockWait()
-    this.#schedule()
+    this.scheduleFlush()
   }
 
   wrote(): void {
@@ -309,7 +309,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.out.int32(this.#key.secret)
     this.out.end(at)
     protocol.ready()
-    this.#schedule()
+    this.scheduleFlush()
   }
 
   #data(chunk: Buffer, length: number): void {
@@ -350,7 +350,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#output.send()
   }
 
-  #schedule(): void {
+  scheduleFlush(): void {
     if (this.#isDirty) return
     this.#isDirty = true
     this.#frontend.flushes.add(this)
@@ -360,14 +360,14 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#output.review()
     if (this.#stage === 'open' && !this.#output.isFull) this.#protocol?.resume()
     this.#notify()
-    this.#schedule()
+    this.scheduleFlush()
   }
 
   /** Q11: one commit can have thousands of notifications for each of thousands of listeners. */
   #notify(): void {
     this.runInSteps(() => {
       this.#protocol?.notify()
-      this.#schedule()
+      this.scheduleFlush()
       return false
     }, 'high')
   }
@@ -431,7 +431,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#isYielding = true
     this.runInSteps(() => {
       this.#isYielding = false
-      this.#schedule()
+      this.scheduleFlush()
       return false
     })
   }

@@ -39,6 +39,8 @@ const INLINE_BIND_BYTES = 16 * 1024
 export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worked'> {
   /** Sends the output if enough has accumulated. */
   wrote(): void
+  /** Sends the output after the current time slice, if `isFlushDue` is set. */
+  scheduleFlush(): void
   /** Whether the node's budget for input has room for this many more bytes. */
   hasRoom(bytes: number): boolean
   /** Calls `start` when the gate lets the statement pass. `isWrite` is null if only the text can tell. */
@@ -173,6 +175,12 @@ export class QueryProtocol implements ResultHost {
   writeTag(tag: string): void {
     this.out.message(ServerMessage.commandComplete, this.copy.complete(tag))
     this.#host.wrote()
+  }
+
+  writeNotice(report: ErrorReport): void {
+    this.out.report(report)
+    this.isFlushDue = true
+    this.#host.scheduleFlush()
   }
 
   worked(text: string, workMs: number): void {

@@ -26,6 +26,8 @@ export interface ResultHost {
   /** Returns the size of the message. */
   writeRow(format: RowEncoder | null, row: readonly Value[]): number
   writeTag(tag: string): void
+  /** It does not wait for the end of the statement, whose progress it may report. */
+  writeNotice(report: ErrorReport): void
   /** The run has answered the message that started or continued it. */
   answered(error: ErrorReport | null): void
   /** The run has ended after this much execution time. */
@@ -80,7 +82,7 @@ export class QueryResults implements ResultWriter {
   }
 
   notice(report: ErrorReport): void {
-    this.#host.out.report(report)
+    this.#host.writeNotice(report)
   }
 
   end(error: ErrorReport | null, workMs: number): void {
@@ -171,7 +173,7 @@ export class Portal implements ResultWriter, OpenPortal {
   }
 
   notice(report: ErrorReport): void {
-    this.#host.out.report(report)
+    this.#host.writeNotice(report)
   }
 
   end(error: ErrorReport | null, workMs: number): void {
@@ -276,7 +278,7 @@ export class DeferredBatch implements ResultWriter {
   }
 
   notice(report: ErrorReport): void {
-    this.#host.out.report(report)
+    this.#host.writeNotice(report)
   }
 
   end(error: ErrorReport | null, workMs: number): void {

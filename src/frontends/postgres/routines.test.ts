@@ -1,4 +1,4 @@
-/** The time limit of COPY and DO, over sockets. Their ordinary answers are in exchanges.ts and plpgsql.sql. */
+/** COPY and DO while they run, over sockets. Their ordinary answers are in exchanges.ts and plpgsql.sql. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { copyData, exchange, query } from '../../testing/postgres/messages.ts'
@@ -19,4 +19,15 @@ test('P26: statement_timeout ends an endless block despite its handlers, and a C
     await exchange(client, query('RESET statement_timeout; TABLE t')),
     'C(RESET) T(id:23) C(SELECT 0) Z',
   )
+})
+
+test('P26: the notices of a block arrive while it runs', async (t) => {
+  const { root } = await postgresFixtureFor(t)
+  const [client, other] = [await root(), await root()]
+  await other.query('SELECT pg_advisory_lock(1)')
+  await client.query('SET lock_timeout = 5000')
+  client.socket.write(query("DO $$ BEGIN RAISE NOTICE 'waiting'; PERFORM pg_advisory_lock(1); END $$"))
+  assert.equal((await client.next())?.type, 'N')
+  await other.query('SELECT pg_advisory_unlock(1)')
+  assert.equal((await client.untilReady())[0]?.type, 'C')
 })
