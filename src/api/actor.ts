@@ -26,6 +26,12 @@ export function actorOf({ account }: Principal): Actor | null {
   return { user: now.name, owner: ownerOf(now), role: now.role, revision: now.revision }
 }
 
+/** An account that was dropped or disabled has the lowest role. */
+export function roleOf({ account }: Principal): Actor['role'] {
+  if (account === null) return ROOT.role
+  return account.now?.isOn === true ? account.now.role : 'user'
+}
+
 /** The error for a principal without an actor. If the node has only forgotten the account, a new request succeeds. */
 export function missingActorCode({ account }: Principal): ErrorCode {
   return account?.isForgotten === true ? 'NOT_READY' : 'UNAUTHENTICATED'

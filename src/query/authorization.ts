@@ -251,12 +251,12 @@ export function limitedByAuthor(author: number, actor: Actor, account: AccountRo
 /** Authorizes a bound query or write. `start` is its source position. Throws SqlFailure. */
 export function authorizeUses(
   { role, isConfined }: Actor,
-  { relations }: StatementUses,
+  uses: StatementUses,
   definitions: Definitions,
   start: number,
 ): void {
-  if (isAtLeast(role, 'dba')) return
-  for (const { relation, use, at } of relations) {
+  if (isAtLeast(role, 'dba')) return authorizeServiceViews(uses, definitions)
+  for (const { relation, use, at } of uses.relations) {
     if (isConfined && isTable(relation) && isOwned(relation)) {
       const what = `use an administrator's rows of '${relation.namespace}.${relation.name}' in the code of a service`
       throw new SqlFailure('NOT_PERMITTED', [what], at)
@@ -267,6 +267,21 @@ export function authorizeUses(
     else authorizeTableUse(role, relation, use, at)
   }
 }
+
+/** F26: a service's view must not pass to a routine what it shows only to an administrator. */
+function authorizeServiceViews(uses: StatementUses, definitions: Definitions): void {
+  if (uses.routines === undefined) return
+  for (const { relation, at } of uses.relations) {
+    if (relation.kind !== 'view' || relation.author !== SERVICE_AUTHOR) continue
+    if (uses.catalogCallsOfService || showsAdministratorsMore(definitions, relation))
+      throw new SqlFailure('VIEW_OF_SERVICE', [relation.name], at)
+  }
+}
+
+const showsAdministratorsMore = foldViews(
+  (table) => table.kind !== 'shared' || !mayRead(WRITER, table),
+  (inputs) => inputs.includes(true),
+)
 
 /** Authorizes what only the planned change shows. `committed` is null outside a transaction. Throws SqlFailure. */
 export function authorizeSchemaChange(
@@ -281,10 +296,11 @@ export function authorizeSchemaChange(
   if (objects.some(({ after }) => after?.kind === 'topic'))
     throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)
   // F25: services change only their own routines, also through CASCADE.
-  for (const { oid } of objects) {
+  for (const { oid, after } of objects) {
     const old = definitions.objectByOid(oid)
     if (old?.kind === 'routine' && (old.author !== SERVICE_AUTHOR || !isAtLeast(role, WRITER)))
       throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
+    if (after?.kind === 'routine') authorizeOverload(definitions, after, at)
   }
   for (const { id, after } of tables) {
     const table = definitions.tableById(id)
@@ -302,6 +318,17 @@ export function authorizeSchemaChange(
         at,
       )
   }
+}
+
+/** F26: a new overload could capture even the qualified calls of an administrator's routine. */
+function authorizeOverload(
+  definitions: Definitions,
+  { oid, namespace, name }: RoutineDefinition,
+  at: number,
+): void {
+  const overloads = definitions.routines(namespace, name)
+  if (overloads.some(({ author }) => author === ROOT_AUTHOR) && !overloads.some((one) => one.oid === oid))
+    throw new SqlFailure('NOT_PERMITTED', [`overload '${name}', which an administrator created`], at)
 }
 
 /** F25: a service changes only the triggers of services, and only on shared tables that it may alter. */

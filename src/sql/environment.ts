@@ -24,6 +24,8 @@ export interface SqlEnvironment {
   readonly intervalStyle: IntervalStyle
   /** Within a SECURITY DEFINER routine, current_user may differ from session_user. */
   readonly hasOtherUser?: true
+  /** F26: the statement has the privileges of an administrator. It is set only in `postgres`. */
+  readonly isAdministrator?: boolean
   /** Within a view: the zone of its creator, in which its literals are read. */
   readonly literalZone?: string
   /** Within a view: what it uses. Newer objects on the search path do not hide these. */
@@ -50,6 +52,7 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.clusterVersion === b.clusterVersion &&
       a.database === b.database &&
       a.temporaryRoutines === b.temporaryRoutines &&
+      a.isAdministrator === b.isAdministrator &&
       a.hasOtherUser === b.hasOtherUser &&
       a.timeZone === b.timeZone &&
       a.intervalStyle === b.intervalStyle &&

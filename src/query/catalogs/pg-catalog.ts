@@ -88,12 +88,14 @@ export const pgCatalogRows: Readonly<
   pg_collation: collations,
   pg_constraint: constraints,
   pg_cursors: ({ reader }) =>
-    [...reader.session.connection.cursors()].map(([name, { portal, openedMs }]) => ({
-      name,
-      statement: portal.text,
-      is_holdable: portal.isHoldable === true,
-      creation_time: openedMs * 1000,
-    })),
+    (reader.actor.isConfined ? [] : [...reader.session.connection.cursors()]).map(
+      ([name, { portal, openedMs }]) => ({
+        name,
+        statement: portal.text,
+        is_holdable: portal.isHoldable === true,
+        creation_time: openedMs * 1000,
+      }),
+    ),
   pg_database: databases,
   pg_depend: dependencyRows,
   pg_description: descriptions,

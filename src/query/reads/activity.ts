@@ -165,8 +165,10 @@ export class ClusterActivity implements BackendAccess {
   }
 
   private constructor(host: QueryHost, reader: Reader, { backends, statements }: BackendListing) {
-    const { role, owner } = reader.actor
-    this.#statements = statements.filter(({ identity }) => isAtLeast(role, 'dba') || identity.owner === owner)
+    const { role, owner, isConfined } = reader.actor
+    this.#statements = statements.filter(
+      ({ identity }) => isAtLeast(role, 'dba') || (identity.owner === owner && !isConfined),
+    )
     this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))

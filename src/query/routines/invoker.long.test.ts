@@ -149,6 +149,90 @@ test('F26: a SECURITY DEFINER trigger has the privileges of its author, and the 
   assert.equal(await ask(root, 'SELECT max(n) FROM log'), '2')
 })
 
+/** Services cannot read `secret`, nor root's row in `own`. */
+async function startWithSecrets(t: TestContext, schema = '') {
+  const { node, root, connect } = await start(t, `CREATE SCHEMA other; ${schema}`)
+  await node.rows(`CREATE TABLE secret (a INT PRIMARY KEY, b TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'DBA');
+    CREATE USER TABLE own (a INT PRIMARY KEY); INSERT INTO secret VALUES (1, 'hidden'); INSERT INTO own VALUES (7)`)
+  return { node, root, service: connect('service'), user: connect('user') }
+}
+
+test("F26: a service's overload never takes the place of what an administrator calls", async (t) => {
+  const overload = (head: string): string => `CREATE FUNCTION ${head} RETURNS text RETURN 'service';`
+  const { root, service } = await startWithSecrets(t)
+  const heads = ['format(text, text)', 'ulid()', 'text(int)', 'other.run(varchar)', 'lower(int)']
+  const view = "CREATE VIEW v AS SELECT format('a', 'b'::text)"
+  assert.equal(await ask(service, heads.map(overload).join('') + view), '')
+  // With one search path, only the role keeps their plans apart.
+  for (const session of [root, service]) await session.query('SET search_path = public, other')
+  for (const call of ["format('a', 'b'::text)", 'ulid()', 'text(1)', "run(''::varchar)"]) {
+    assert.equal(await ask(service, `SELECT ${call}`), 'service', call)
+    for (const text of [
+      `SELECT ${call}`,
+      `DO $$ BEGIN EXECUTE ${call}; END $$`,
+      `SELECT run($$SELECT ${call}$$)`,
+      `CREATE VIEW w AS SELECT ${call}`,
+      `CREATE FUNCTION g() RETURNS text RETURN ${call}`,
+    ])
+      assert.equal(await ask(root, text), '42725', text)
+  }
+  assert.equal(
+    await ask(root, "SELECT pg_catalog.format('a', 'b'::text), public.ulid(), lower(1), * FROM v"),
+    'a service service service',
+  )
+  for (const text of [overload('run(varchar)'), 'ALTER FUNCTION other.run SET SCHEMA public'])
+    assert.equal(await ask(service, text), '42501', text)
+})
+
+test('F26: the caller of a SECURITY DEFINER trigger neither chooses its tables nor sees its rows', async (t) => {
+  const body = `INSERT INTO log SELECT b FROM secret;
+    IF NEW.a = 2 THEN EXECUTE 'UPDATE secret SET a = NULL WHERE b = ''hidden'' AND a = 1'; END IF; RETURN NULL;`
+  const { node, root, user } = await startWithSecrets(
+    t,
+    `CREATE TABLE log (a text); ${plpgsql('FUNCTION f() RETURNS trigger SECURITY DEFINER', body)}`,
+  )
+  await root.query('CREATE TRIGGER g AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION f()')
+  await user.query("CREATE TABLE other.log (a text PRIMARY KEY) WITH (TYPE = 'USER')")
+  assert.equal(await ask(user, 'SET search_path = other, public; INSERT INTO own VALUES (1); TABLE log'), '')
+  assert.equal(await ask(root, 'TABLE log'), 'hidden')
+  const failing = 'INSERT INTO own VALUES (2)'
+  assert.match(JSON.stringify(await root.query(failing)), /hidden/)
+  const { error } = await node.answer(failing, [], { principal: new TestAccount('bob', 'user').principal })
+  assert.match(JSON.stringify(error), /23502.*function f\(\) line 2/)
+  assert.doesNotMatch(JSON.stringify([error, await user.query(failing)]), /hidden/)
+})
+
+test("F26: a service's views and triggers cannot pass to its functions what only an administrator sees", async (t) => {
+  const { node, root, service } = await startWithSecrets(t)
+  const queries = ['a::text) FROM own', 'relname) FROM pg_class', 'pg_get_viewdef(1))', 'n::text) FROM t']
+  const code = `CREATE FUNCTION see(text) RETURNS text RETURN $1;
+    ${plpgsql('FUNCTION stamp() RETURNS trigger', 'NEW.n := 5; RETURN NEW;')}
+    CREATE TRIGGER g BEFORE INSERT OR UPDATE ON t FOR EACH ROW EXECUTE FUNCTION stamp();
+    ${queries.map((query, at) => `CREATE VIEW v${at} AS SELECT see(${query};`).join('')}`
+  assert.equal(await ask(service, `${code} SELECT FROM v0, v1, v2`), '')
+  assert.equal(await ask(root, 'SELECT see, b FROM v3, secret'), '0 hidden')
+  await node.rows('ALTER TABLE t SET ACCESS LEVEL DBA')
+  for (const text of [
+    ...queries.map((_query, at) => `TABLE v${at}`),
+    'INSERT INTO t VALUES (2)',
+    'UPDATE t SET n = 1',
+  ])
+    assert.equal(await ask(root, text), '42501', text)
+  assert.equal(await ask(root, "SELECT count(definition) FROM pg_views WHERE viewname LIKE 'v_'"), '4')
+})
+
+test("F26: a service's code cannot read the statements of the administrator who runs it", async (t) => {
+  const { root, service } = await startWithSecrets(t)
+  const body = `GET DIAGNOSTICS seen = PG_CONTEXT;
+    RAISE '% % %', seen, ARRAY(SELECT statement FROM pg_cursors), ARRAY(SELECT query FROM pg_stat_statements);`
+  await service.query(plpgsql('FUNCTION look(OUT seen text)', body))
+  const answer = await root.query("BEGIN; DECLARE c CURSOR FOR SELECT 1; SELECT run('SELECT look()')")
+  assert.equal(
+    'error' in answer && answer.error.M,
+    'PL/pgSQL function look() line 1 at GET DIAGNOSTICS {} {}',
+  )
+})
+
 test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
   const read = (name: string): string =>
     plpgsql(

@@ -3,12 +3,13 @@
  * RoutineRun that drives itself, so it always runs to its end, and the JavaScript stack does not grow with recursion.
  */
 
-import { actorOf } from '../../api/actor.ts'
+import { roleOf } from '../../api/actor.ts'
 import { NestedError } from '../../api/command-error.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
-import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
+import { canonicalDatabase, databaseOf, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -16,7 +17,7 @@ import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { LANGUAGES } from './languages.ts'
-import { actorInRoutine, isTemporary } from './routine-actor.ts'
+import { actorInRoutine, isTemporary, redactedError } from './routine-actor.ts'
 import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
 
 /** A call starts on an empty stack if this many others are on the current one. */
@@ -69,8 +70,14 @@ export class RoutineInvoker implements RoutineAccess {
     if (outcome === undefined) resume = this.#suspend(own?.release ?? control.releaseSnapshot, ready)
     while (outcome === undefined) yield 'waiting'
     if (!(outcome instanceof RoutineError)) return outcome
+    const error = this.#exceedsCaller(frame) ? redactedError(outcome) : outcome.error
     // Nothing has been committed, whatever became of the last command.
-    throw new NestedError({ ...outcome.error, effect: 'none' })
+    throw new NestedError({ ...error, effect: 'none' })
+  }
+
+  /** F26: only the SECURITY DEFINER function of a trigger can have more privileges than its caller. */
+  #exceedsCaller({ actor }: RoutineFrame): boolean {
+    return !isAtLeast(this.#call.actor.role, actor.role)
   }
 
   /** A write opens its own transaction only after it has been planned. */
@@ -110,7 +117,7 @@ export class RoutineInvoker implements RoutineAccess {
       isTemporary(definition) || databaseOf(namespace) === canonicalDatabase(environment.database)
     return {
       definition,
-      actor: actorInRoutine(actor, actorOf(session.principal)?.role ?? 'user', routine, trigger),
+      actor: actorInRoutine(actor, roleOf(session.principal), routine, trigger),
       database: isLocal ? environment.database : databaseOf(namespace),
       transaction: mayCommit ? undefined : this.#transaction,
       snapshot,
@@ -130,9 +137,12 @@ export class RoutineInvoker implements RoutineAccess {
     const { definition } = routine
     const saved = session.saveSettings()
     const { isConfined } = session
-    session.isConfined = run.executor.routine?.actor.isConfined === true
+    const frame = run.executor.routine as RoutineFrame
+    session.isConfined = frame.actor.isConfined === true
     try {
-      if (environment.dialect === 'postgres' && environment.database !== run.executor.routine?.database)
+      // Such a caller could otherwise put its own tables and functions first.
+      if (this.#exceedsCaller(frame)) session.set('search_path', PUBLIC_SCHEMA, true)
+      else if (environment.dialect === 'postgres' && environment.database !== frame.database)
         session.set('search_path', DEFAULT_PATH, true)
       for (const { name, value } of definition.settings) session.set(name, value, true)
       const result = yield* LANGUAGES[definition.language](run, routine, args, trigger)

@@ -1,11 +1,16 @@
 /** The privileges of stored code (F25, F26): those that both its caller and its author have, by default. */
 
 import type { Actor } from '../../api/actor.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../../sql/schema/objects.ts'
 import { limitedByAuthor, mayExecute } from '../authorization.ts'
+import type { RoutineError } from './routine-run.ts'
+
+/** A class of SQLSTATEs. */
+const CONSTRAINT_VIOLATIONS = '23'
 
 export function isTemporary({ namespace }: RoutineDefinition): boolean {
   return namespace === 'pg_temp'
@@ -31,4 +36,16 @@ export function actorInRoutine(
       `execute the SECURITY DEFINER ${isProcedure ? 'procedure' : 'function'} '${name}'`,
     ])
   return limitedByAuthor(author, { user, owner: caller.owner, role, revision: caller.revision }, account)
+}
+
+/** For a caller with fewer privileges: omits the text of statements, and the row that has violated a constraint. */
+export function redactedError({ error, report }: RoutineError): StatementError {
+  const shown = { ...report, context: report.context?.slice(report.context.lastIndexOf('\n') + 1) }
+  if (error.kind !== 'sql' || !error.failure.form.state.startsWith(CONSTRAINT_VIOLATIONS))
+    return { ...error, report: shown }
+  return {
+    ...error,
+    failure: new SqlFailure('RAISED', [report.message, '']),
+    report: { ...shown, detail: undefined },
+  }
 }

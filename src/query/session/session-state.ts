@@ -3,7 +3,7 @@
  * transaction: a rollback undoes SET, and a commit undoes SET LOCAL.
  */
 
-import { type Actor, actorOf } from '../../api/actor.ts'
+import { type Actor, actorOf, roleOf } from '../../api/actor.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { splitHostPort } from '../../lib/host-port.ts'
@@ -143,6 +143,7 @@ export class SessionState implements GatewaySession {
   #cached: {
     namespace: string
     user: string | undefined
+    role: Actor['role']
     values: SettingValues
     environment: SqlEnvironment
   } | null = null
@@ -241,6 +242,7 @@ export class SessionState implements GatewaySession {
     namespace: string,
     clusterVersion: number,
     currentUser?: string,
+    role = roleOf(this.principal),
   ): SqlEnvironment {
     const values = this.#values
     const cached = this.#cached
@@ -248,6 +250,7 @@ export class SessionState implements GatewaySession {
       cached?.values === values &&
       cached.namespace === namespace &&
       cached.user === currentUser &&
+      cached.role === role &&
       cached.environment.dialect === dialect &&
       (dialect === 'classic' || cached.environment.database === (database ?? DEFAULT_DATABASE)) &&
       (dialect === 'classic' || cached.environment.temporaryRoutines === this.#lentRoutines) &&
@@ -267,10 +270,11 @@ export class SessionState implements GatewaySession {
         timeZone,
         intervalStyle,
         temporaryRoutines: this.#lentRoutines,
+        isAdministrator: isAtLeast(role, 'dba'),
       }
     }
     if (currentUser !== undefined) environment = { ...environment, hasOtherUser: true }
-    this.#cached = { namespace, user: currentUser, values, environment }
+    this.#cached = { namespace, user: currentUser, role, values, environment }
     return environment
   }
 
@@ -447,7 +451,7 @@ export class SessionState implements GatewaySession {
     if (key === 'max_connections' && socket !== undefined) return `${socket.maxConnections()}`
     if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
     if (key === 'is_superuser')
-      return !this.isConfined && isAtLeast(actorOf(this.principal)?.role ?? 'user', 'dba') ? 'on' : 'off'
+      return !this.isConfined && isAtLeast(roleOf(this.principal), 'dba') ? 'on' : 'off'
     const namespace = this.#cached?.namespace ?? 'default'
     return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
   }

@@ -557,9 +557,16 @@ export class StatementExecutor implements SessionExecutor {
     const { routine, session } = this
     const { engineLevel } = this.#host.group.state
     if (routine === null) return session.environment(dialect, database, namespace, engineLevel)
-    const { user } = routine.actor
+    const { user, role } = routine.actor
     const definer = user === actorOf(session.principal)?.user ? undefined : user
-    const environment = session.environment('postgres', routine.database, namespace, engineLevel, definer)
+    const environment = session.environment(
+      'postgres',
+      routine.database,
+      namespace,
+      engineLevel,
+      definer,
+      role,
+    )
     const { bodyForm, searchPath, dependsOn } = routine.definition
     return bodyForm === 'string' ? environment : { ...environment, searchPath, dependsOn }
   }

@@ -1,5 +1,6 @@
 /** Trigger matching (F3): which triggers a write fires, on its own table and through foreign key actions. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
 import type { ExpressionUses } from '../expression-binder/inputs.ts'
 import {
@@ -12,6 +13,7 @@ import {
   triggersOf,
 } from '../schema/definition.ts'
 import type { TriggerEvent } from '../schema/definition-parts.ts'
+import { type RoutineDefinition, SERVICE_AUTHOR } from '../schema/objects.ts'
 import { routineOf } from '../schema/routines.ts'
 import type { BoundWrite } from './bound-write.ts'
 import type { RowOperation } from './write-operation.ts'
@@ -127,4 +129,14 @@ function actionOf(parent: TableEvent, table: TableDefinition, key: ForeignKeyDef
 export function withTriggerAssignments(change: TableEvent): TableEvent {
   if (change.event !== 'update' || !firedTriggers(change).some(isBeforeRow)) return change
   return { ...change, assigned: change.table.columns.map(({ id }) => id) }
+}
+
+/** F26: a trigger sees the rows of its table, whose access level can change later. Throws SqlFailure. */
+export function checkTriggerAuthors(
+  table: TableDefinition,
+  trigger: TriggerDefinition,
+  routine: RoutineDefinition,
+): void {
+  if (table.options.accessLevel === 'dba' && [trigger.author, routine.author].includes(SERVICE_AUTHOR))
+    throw new SqlFailure('TRIGGER_OF_SERVICE', [trigger.name, table.name])
 }

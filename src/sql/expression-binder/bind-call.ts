@@ -8,6 +8,7 @@ import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { catalogSet } from '../functions/postgres/catalog.ts'
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
@@ -157,6 +158,8 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
+  if (inputs.author !== undefined && callees.some((callee) => catalogSet.functions.includes(callee)))
+    inputs.uses.catalogCallsOfService = true
   if (name === 'session_user' && inputs.environment.hasOtherUser && call.kind === 'call')
     return { ...call, function: SESSION_USER }
   if (

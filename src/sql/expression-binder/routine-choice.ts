@@ -3,10 +3,15 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { aggregatesNamed, functionsNamed } from '../functions/function-table.ts'
-import { bestCandidates, type Overload, type OverloadParameter } from '../functions/postgres/resolve.ts'
+import {
+  bestCandidates,
+  type Overload,
+  type OverloadParameter,
+  targetTypes,
+} from '../functions/postgres/resolve.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
-import type { RoutineDefinition } from '../schema/objects.ts'
+import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
 import { pathNamespaces } from '../schema/resolver.ts'
 import {
   type RoutineSignature,
@@ -17,6 +22,7 @@ import {
 import { lookUpRoutines, routineOf } from '../schema/routines.ts'
 import { asPostgresType, declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { isAnyRecord, withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { builtinNamed } from '../types/postgres/type-names.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
 import type { StatementInputs } from './inputs.ts'
 import type { CallSyntax } from './scope.ts'
@@ -68,10 +74,12 @@ export function chooseRoutine(
 ): RoutineChoice | null {
   const definitions = must(inputs.definitions, 'schema of a routine')
   const byTypes = new Map<string, RoutineChoice[]>()
+  const ofRoot: Overload[] = []
   for (const definition of routines) {
     inputs.meter.charge(PARAMETER_COST * (1 + definition.parameters.length + types.length))
     const choice = matchArguments(definition, signatureOf(definitions, definition), syntax)
     if (choice === null) continue
+    if (definition.author === ROOT_AUTHOR) ofRoot.push(choice.signature)
     const key = keyOf(choice.signature.parameters)
     byTypes.set(key, unhidden(byTypes.get(key) ?? [], choice))
   }
@@ -85,6 +93,7 @@ export function chooseRoutine(
     const [first] = found
     if (first === undefined) return null
     if (found.length < best.length && !winsTie(first, types, inputs)) return null
+    if (first.definition.author !== ROOT_AUTHOR) refuseCapture(ofRoot, syntax, types, inputs)
     if (found.length === 1) return first
   }
   throw new SqlFailure(
@@ -92,6 +101,24 @@ export function chooseRoutine(
     [`${syntax.isProcedure ? 'procedure' : 'function'} ${shownCall(syntax, types)}`],
     syntax.at,
   )
+}
+
+/**
+ * F26: a service's routine must not capture an administrator's unqualified call of something else. It would see the
+ * arguments and choose the result, which may be the text for an EXECUTE. Stored text was checked when it was created.
+ */
+function refuseCapture(
+  ofRoot: readonly Overload[],
+  syntax: CallSyntax,
+  types: readonly SqlType[],
+  { environment }: StatementInputs,
+): void {
+  const { schema, name, at } = syntax
+  if (!environment.isAdministrator || schema || environment.dependsOn !== undefined) return
+  const isCast =
+    types.length === 1 && builtinNamed({ name, isExact: true, parameters: [], isArray: false, at }) !== null
+  if (isCast || [...ofRoot, ...builtInOverloads(syntax)].some((other) => targetTypes(other, types) !== null))
+    throw new SqlFailure('OVERLOAD_OF_SERVICE', [shownCall(syntax, types)], at)
 }
 
 function keyOf(parameters: readonly OverloadParameter[]): string {

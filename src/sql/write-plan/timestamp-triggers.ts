@@ -7,6 +7,7 @@ import type { BoundAssignment, BoundWrite } from '../binder/bound-write.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
 import {
   actionsFireTriggers,
+  checkTriggerAuthors,
   eventsOfWrite,
   firedTriggers,
   isBeforeRow,
@@ -123,6 +124,7 @@ function bindBody(
 ): BoundAssignment | null {
   const routine = routineOf(definitions, trigger.routine)
   if (routine?.language !== 'plpgsql' || routine.isSecurityDefiner || routine.settings.length > 0) return null
+  checkTriggerAuthors(table, trigger, routine)
   const program = programOf(routine)
   const body = timestampAssignment(program)
   if (body === null || [...program.calledNames].some((name) => routinesNamed(definitions, name).length > 0))

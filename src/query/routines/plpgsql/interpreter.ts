@@ -3,6 +3,8 @@
  * that does not wait costs no generator. Only a block with exception handlers, which is a savepoint, recurses.
  */
 
+import { roleOf } from '../../../api/actor.ts'
+import { type AccountRole, isAtLeast } from '../../../engine/accounts/account.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { isCaught, STACKED_ITEMS } from '../../../sql/plpgsql/conditions.ts'
 import type { PlAction, PlFor, PlLabel, PlStatement, PlTry, PlType } from '../../../sql/plpgsql/syntax.ts'
@@ -90,6 +92,11 @@ export class Interpreter implements RunningCall {
 
   get code(): object {
     return this.#evaluator.program
+  }
+
+  get role(): AccountRole {
+    const { executor, session } = this.#evaluator.run
+    return executor.routine?.actor.role ?? roleOf(session.principal)
   }
 
   *call(): Routine<Value> {
@@ -314,6 +321,7 @@ export class Interpreter implements RunningCall {
           target,
           TEXT,
           run.callStack
+            .filter(({ role }) => isAtLeast(this.role, 'dba') || isAtLeast(this.role, role))
             .map(({ context }) => context)
             .reverse()
             .join('\n'),

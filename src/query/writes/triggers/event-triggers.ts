@@ -1,6 +1,11 @@
 /** Bound triggers: those of one operation on a table, with their functions and conditions. Each schema caches them. */
 
-import { firedTriggers, isBeforeRow, type TableEvent } from '../../../sql/binder/fired-triggers.ts'
+import {
+  checkTriggerAuthors,
+  firedTriggers,
+  isBeforeRow,
+  type TableEvent,
+} from '../../../sql/binder/fired-triggers.ts'
 import { type BoundTriggerCondition, bindTriggerCondition } from '../../../sql/binder/trigger-condition.ts'
 import type { WrittenCell } from '../../../sql/binder/write-operation.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../../sql/environment.ts'
@@ -125,6 +130,7 @@ function bindTrigger(
   const definition = routineOf(definitions, trigger.routine)
   // A shard can know a trigger whose function has yet to reach this node's replica of the meta group.
   if (definition === null) throw new SqlFailure('SCHEMA_CHANGES')
+  checkTriggerAuthors(table, trigger, definition)
   const condition = bindTriggerCondition(trigger, table, { definitions, environment })
   return {
     definition: trigger,

@@ -1,6 +1,6 @@
 /** TriggerRun (F7): fires the BEFORE triggers of one statement, and queues its AFTER events until it ends. */
 
-import { actorOf } from '../../../api/actor.ts'
+import { roleOf } from '../../../api/actor.ts'
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { sizeOfValues } from '../../../sql/executor/pipeline/retained-values.ts'
 import { routinesOf } from '../../../sql/expression/routine-access.ts'
@@ -138,7 +138,7 @@ export class TriggerRun {
   #waiterOf(author: number): Waiter {
     const waiter = this.#waiter
     const { actor, session, transaction } = this.#call
-    const limited = limitedByAuthor(author, actor, actorOf(session.principal)?.role ?? 'user')
+    const limited = limitedByAuthor(author, actor, roleOf(session.principal))
     if (limited === actor) return waiter
     const context = new GatewayContext(
       transaction.host,

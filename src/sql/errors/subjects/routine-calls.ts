@@ -26,4 +26,22 @@ export const routineCallErrors = {
     hint: '{1}',
   },
   NOT_IN_SQL_FUNCTION: { number: 2207, state: '0A000', text: '{0} is not allowed in an SQL function' },
+  OVERLOAD_OF_SERVICE: {
+    number: 2220,
+    state: '42725',
+    text: "the call {0} would run a service's routine instead of a built-in one or an administrator's",
+    hint: 'name the schema of the one that you mean, such as pg_catalog or public',
+  },
+  VIEW_OF_SERVICE: {
+    number: 2221,
+    state: '42501',
+    text: 'view "{0}" belongs to a service, and would pass to a function what only an administrator may see',
+    hint: 'read the view as a service, or review it and replace it as an administrator',
+  },
+  TRIGGER_OF_SERVICE: {
+    number: 2222,
+    state: '42501',
+    text: 'trigger "{0}" or its function belongs to a service, which may not read table "{1}"',
+    hint: 'drop the trigger, or replace it as an administrator with a function that root owns',
+  },
 } as const satisfies SqlErrorSpecs
