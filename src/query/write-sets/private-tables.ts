@@ -47,12 +47,18 @@ export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environm
 }
 
 /** Whether the caller may make the table private, whatever its size. */
-export function mayBePrivate({ call }: TransactionWork, table: TableDefinition): boolean {
-  const linked = linkedTables(call.transaction.schema.newest, table)
-  // F5: a running statement cannot follow the table that it writes to a new id.
+export function mayBePrivate(run: TransactionWork, table: TableDefinition): boolean {
+  return !isOuterTarget(run, table) && isEligible(run, table)
+}
+
+/** F5: a running statement cannot follow a table that it writes or locks to a new id. */
+function isOuterTarget({ call }: TransactionWork, table: TableDefinition): boolean {
   const isTarget = ({ relation, use }: RelationUse): boolean => use !== 'read' && relation.oid === table.oid
-  if (call.executor.routine !== null && call.control.isInside(({ relations }) => relations.some(isTarget)))
-    return false
+  return call.executor.routine !== null && call.control.isInside(({ relations }) => relations.some(isTarget))
+}
+
+function isEligible({ call }: TransactionWork, table: TableDefinition): boolean {
+  const linked = linkedTables(call.transaction.schema.newest, table)
   return (
     mayBeLarge(call) && table.kind === 'shared' && linked.every((each) => mayWrite(call.actor.role, each))
   )
@@ -86,11 +92,13 @@ export function makeRoom(run: TransactionWork): WorkStep {
     if (excess === null && !needsLocks(session)) return stageIfDue(run)(done)
     const candidates = [...writeSet.tableIds]
       .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
-      .filter((table) => mayBePrivate(run, table))
+      .filter((table) => (needsLocks(session) ? mayBePrivate(run, table) : isEligible(run, table)))
       .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
     const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
     // The copy of a table fails if it has uploaded files.
     const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
+    // The enclosing statement makes room when it ends. Until then, the limits on locks and memory bound the excess.
+    if (chosen !== undefined && isOuterTarget(run, chosen)) return stageIfDue(run)(done)
     if (chosen !== undefined)
       return inSequence([makePrivate(run, must(chosen.oid, 'OID of a table')), step])(done)
     if (excess === null) return stageIfDue(run)(done)
