@@ -25,7 +25,7 @@ export const setConstraints: RunnerOf<'set constraints'> = (_host, call, { names
   const before = transaction.state.constraints
   const constraints: ConstraintModes =
     keys === undefined
-      ? { areAllDeferred: isDeferred, named: new Map() }
+      ? { ...before, areAllDeferred: isDeferred, named: new Map() }
       : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
   const isDue = (key: ForeignKeyDefinition): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
