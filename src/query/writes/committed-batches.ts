@@ -7,6 +7,7 @@ import { effectOfError } from '../../api/sql.ts'
 import { hasInsertTriggers } from '../../sql/binder/fired-triggers.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementCall } from '../call.ts'
+import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { mayDrawDefaults } from '../sequences/drawing-writes.ts'
@@ -61,7 +62,9 @@ export class CommittedBatches {
             this.batches === batchesBefore ? { kind: 'again' } : failed(new SqlFailure('SCHEMA_CHANGES')),
           )
         const { error } = outcome
-        if (size > 1 && isSizeError(error)) return send(from, size >> 1)
+        // The rows that triggers write count toward the limits of the batch's transaction.
+        const isTooLarge = isSizeError(error) || (hasTriggers && needsFewerKeys(obstacleOf(error)))
+        if (size > 1 && isTooLarge) return send(from, size >> 1)
         this.isInDoubt = effectOfError(error) !== 'none'
         const row = error.kind !== 'sql' ? -1 : inputs.rows.length === 1 ? 0 : error.failure.row
         done(

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, type TestContext, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
+import { patch } from '../../../testing/patch.ts'
 import { LocalSession, RecordedOutput } from '../../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../../testing/postgres/port-fixture.ts'
@@ -83,6 +84,55 @@ test('F7: a large statement fires each trigger once, and its AFTER triggers see 
     '',
   )
   assert.equal(await run(session, 'SELECT n, count(*) FROM t GROUP BY 1 ORDER BY 1'), `1,${MANY};7,${MANY}`)
+})
+
+test('F5: a transaction of small writes with triggers can become large', async () => {
+  const count = 'UPDATE log SET n = n + 1'
+  const inserts = Array.from({ length: MANY }, (_none, id) => `INSERT INTO t VALUES (${id})`)
+  const isLocked =
+    "SELECT count(*) FROM pg_locks WHERE locktype = 'relation' AND relation = 'log'::regclass AND mode = 'ExclusiveLock'"
+  for (const [when, body, locks] of [
+    ['AFTER', count, '0'],
+    ['AFTER', "INSERT INTO log VALUES ('a', 1), ('a', 0)", '1'],
+    ['BEFORE', count, '0'],
+  ] as const) {
+    const session = await sessionWith(
+      "INSERT INTO log VALUES ('a', 0)",
+      trigger('a', `${when} INSERT ON t FOR EACH ROW`, body),
+    )
+    const locked = await run(session, 'BEGIN', ...inserts, isLocked)
+    const counted = await run(session, 'COMMIT', 'SELECT sum(n) FROM log')
+    assert.deepEqual([locked, counted], [locks, `${MANY}`], body)
+  }
+})
+
+test('F3: a batch is halved if its triggers write too many rows', async (t) => {
+  const rows = limits.sqlChangedRows / 2
+  const session = await sessionWith(
+    'INSERT INTO t VALUES (0); INSERT INTO log VALUES (NULL)',
+    trigger(
+      'a',
+      'AFTER INSERT OR UPDATE ON t FOR EACH ROW',
+      `INSERT INTO log (n) SELECT generate_series(1, ${rows})`,
+    ),
+    "SET wide_statements = 'batches'",
+  )
+  t.after(patch(limits as { sqlCopiedRows: number }, 'sqlCopiedRows', () => 0))
+  const writes = [`INSERT INTO t SELECT generate_series(1, ${MANY})`, 'UPDATE t SET n = 1 WHERE id > 0']
+  assert.equal(await run(session, ...writes, 'SELECT count(n) FROM log'), `${2 * MANY * rows}`)
+})
+
+test('P23: SET CONSTRAINTS in a trigger leaves a large statement its checks', async () => {
+  for (const mode of ['DEFERRED', 'IMMEDIATE']) {
+    const session = await sessionWith(
+      'ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES t',
+      trigger('a', `BEFORE INSERT ON t FOR EACH ROW WHEN (NEW.id = ${MANY})`, `SET CONSTRAINTS ALL ${mode}`),
+    )
+    const insert = (parent: number): string =>
+      `INSERT INTO t SELECT id, CASE id WHEN 1 THEN ${parent} END FROM generate_series(1, ${MANY}) id`
+    assert.equal(await run(session, insert(-1)), '23503', mode)
+    assert.equal(await run(session, insert(MANY)), '', mode)
+  }
 })
 
 test('F8: a large cascade fires for each child, and a trigger cannot leave an orphan', async () => {
