@@ -8,6 +8,7 @@
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { ExecutableStatement, StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import type { QueryHost } from '../host.ts'
@@ -35,8 +36,9 @@ export interface DeferrableStatement {
   readonly isChange: boolean
 }
 
+const WORD = /\w+/g
 const WRITING_WORD =
-  /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|call|perform|(pg_)?notify|setval)\b/i
+  /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|pg_temp|(pg_)?notify|setval)\b/i
 
 /** Only such a statement may pause for its client: any other must be over before the next one begins. */
 export function isPlainQuery(parsed: ParsedStatement): boolean {
@@ -49,10 +51,21 @@ export function needsTransaction({ statement }: ParsedStatement): boolean {
 }
 
 /** Errs toward true. The statements of a DO block are not parsed before it runs, so its words decide. */
-export function mayWrite(parsed: ParsedStatement): boolean {
+export function mayWrite(parsed: ParsedStatement, definitions: Definitions): boolean {
   const { statement } = parsed
-  if (statement.kind === 'do') return WRITING_WORD.test(statement.body)
+  if (statement.kind === 'do')
+    return WRITING_WORD.test(statement.body) || namesVolatileRoutine(statement.body, definitions)
   return isChange(parsed) || needsTransaction(parsed) || statement.kind === 'execute'
+}
+
+function namesVolatileRoutine(body: string, definitions: Definitions): boolean {
+  const words = new Set(body.toLowerCase().match(WORD))
+  return [...definitions.objects].some(
+    (object) =>
+      object.kind === 'routine' &&
+      object.volatility === 'volatile' &&
+      (object.name.toLowerCase().match(WORD) ?? []).every((word) => words.has(word)),
+  )
 }
 
 function isRead(parsed: ParsedStatement): boolean {
