@@ -1,10 +1,10 @@
-/** Tests of composite types and domains (F10) for which PostgreSQL has no answer to compare with. */
+/** Tests of types (F10) and of the names in stored texts, for which PostgreSQL has no answer to compare with. */
 
 import assert from 'node:assert/strict'
 import { afterEach, test } from 'node:test'
 import type { SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
-import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
+import { type ObjectDdl, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { rowTypeOfRelation } from '../../sql/schema/user-types.ts'
 import { postgresBinary, readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -53,10 +53,14 @@ async function assertSchemaWorks(client: Client): Promise<void> {
   assert.equal(await client("SELECT '({},)'::filled"), '23514')
 }
 
+function ddlOf(node: SqlNode): ObjectDdl[] {
+  return [...new SchemaDdl(node.executor.engine.tables.definitions).objects()]
+}
+
 test('the generated DDL recreates the types in an order that works', async () => {
   const { node } = await withSchema()
   const restored = connect(new SqlNode())
-  for (const { statements } of new SchemaDdl(node.executor.engine.tables.definitions).objects())
+  for (const { statements } of ddlOf(node))
     for (const text of statements) assert.equal(await restored(text), '', text)
   await assertSchemaWorks(restored)
 })
@@ -144,4 +148,29 @@ test('an older cluster version stores none of the new types', async () => {
   assert.equal(await root('CREATE TYPE c AS (a int)'), '57P03')
   await root('CREATE TABLE t (a int)')
   assert.equal(await root('INSERT INTO t VALUES (1) RETURNING pg_typeof(t)'), 'record')
+})
+
+test('newer functions do not take over the calls of built-in ones, even in the generated DDL', async () => {
+  const node = new SqlNode().withBackfill()
+  const [root, restored] = [connect(node), connect(new SqlNode().withBackfill())]
+  const schema = `CREATE DOMAIN word AS varchar CHECK (length(VALUE) > 0);
+    CREATE TABLE t (v varchar, w word, n int DEFAULT length('a'::varchar) CONSTRAINT c CHECK (length(v) > n));
+    CREATE VIEW shown AS SELECT length(v), nvl(x, 0) FROM t, abs(3) length(x);
+    CREATE FUNCTION f(a int DEFAULT nvl(4, 0)) RETURNS int BEGIN ATOMIC SELECT 1; SELECT nvl(a, 0); END;
+    CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+    CREATE TRIGGER empty BEFORE INSERT ON t FOR EACH ROW WHEN (length(NEW.v) = 0) EXECUTE FUNCTION skip()`
+  const rivals = `CREATE FUNCTION length(varchar) RETURNS int RETURN 0;
+    CREATE FUNCTION nvl(int, int) RETURNS int RETURN 0`
+  assert.equal(await root(`${schema}; ${rivals}`), '')
+  assert.equal(await restored(rivals), '')
+  for (const { statements } of ddlOf(node).filter(({ name }) => !/^(length|nvl)/.test(name)))
+    for (const text of statements) assert.equal(await restored(text), '', text)
+  for (const client of [root, restored]) {
+    assert.equal(
+      await client("SELECT pg_get_constraintdef(oid, true) FROM pg_constraint WHERE conname = 'c'"),
+      'CHECK (length(v::text) > n)',
+    )
+    assert.equal(await client("ALTER TABLE t ALTER n TYPE numeric; INSERT INTO t VALUES ('ab')"), '')
+    assert.equal(await client('SELECT n, shown.*, f() FROM t, shown'), '1,2,3,4')
+  }
 })

@@ -11,6 +11,7 @@ import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { TableChange } from '../parser/syntax.ts'
+import { qualifyCalls } from '../printer/built-in-calls.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import { storedScale } from '../rows/layout.ts'
 import type {
@@ -193,7 +194,7 @@ function unrounded(stored: StoredExpression, ddl: TableDdlContext): StoredExpres
   // The names in a text with dependencies may have changed.
   if (source === undefined || dependsOn !== undefined) return stored
   if (folded.kind !== 'value' || !NUMBERS.includes(folded.type.kind)) return stored
-  const { expression, literals } = parseExpressionText(source)
+  const { expression, literals } = parseExpressionText(qualifyCalls(source, ddl.definitions))
   const { meter, environment } = ddl.inputs
   const inputs = inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, ddl.definitions)
   try {

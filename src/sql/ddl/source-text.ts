@@ -17,6 +17,7 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { replaceTokens } from '../parser/replace-tokens.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
+import { qualifyCalls } from '../printer/built-in-calls.ts'
 import { printText } from '../printer/expression.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import {
@@ -160,8 +161,8 @@ export function currentSource(
   const { source, references, expression, values } = stored
   const printer = new DdlPrinter(definitions, 'postgres')
   if (source !== undefined && references !== undefined)
-    return withCurrentNames({ source, references }, table, definitions)
-  if (source !== undefined && isUpToDate(source, stored, table)) return source
+    return qualifyCalls(withCurrentNames({ source, references }, table, definitions), definitions)
+  if (source !== undefined && isUpToDate(source, stored, table)) return qualifyCalls(source, definitions)
   const value = expression.kind === 'value' ? (values[expression.index] ?? null) : null
   const text = value === null ? '' : postgresText(value, expression.type, 'UTC')
   // A number needs no cast to be the default of a numeric column.

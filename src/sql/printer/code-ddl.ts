@@ -9,6 +9,7 @@ import { type RoutineDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/
 import { pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput, routineOf } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
+import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { RoutinePrinter } from './routine-text.ts'
 import { commentOn } from './table-ddl.ts'
@@ -30,10 +31,13 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
   const inputs = routine.parameters.filter(isInput).map(({ typeOid }) => type(typeOid))
   // With the modes, the list cannot be taken for one that includes the outputs of another overload.
   const target = `ROUTINE ${name}(${inputs.map((input) => `IN ${input}`).join(', ')})`
+  const body =
+    routine.bodyForm === 'atomic' ? qualifyCallsInStatements(routine.body, definitions) : routine.body
+  const expression = (text: string): string => qualifyCalls(text, definitions)
   const create = atomically([
     // The body may name objects that are created later, or that no longer exist.
     'SET LOCAL check_function_bodies = off',
-    new RoutinePrinter(routine, { name, type, expression: (text) => text }).definition('CREATE').trimEnd(),
+    new RoutinePrinter({ ...routine, body }, { name, type, expression }).definition('CREATE').trimEnd(),
     ...ownerOf(target, routine.author),
   ])
   return {
@@ -53,7 +57,10 @@ export function triggerDdl(
   const create = triggerText(trigger, table, {
     table: target,
     routine: printer.qualified(must(routineOf(definitions, trigger.routine), 'function of a trigger')),
-    condition: condition === undefined ? null : withCurrentNames(condition, table, definitions),
+    condition:
+      condition === undefined
+        ? null
+        : qualifyCalls(withCurrentNames(condition, table, definitions), definitions),
   })
   return {
     name: `${name} on ${table.name}`,

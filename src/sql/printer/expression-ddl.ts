@@ -14,6 +14,7 @@ import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.t
 import { postgresText } from '../types/postgres/text-form.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import { qualifyCalls } from './built-in-calls.ts'
 import { columnTypeText, storedText } from './describe.ts'
 import { printCall, printLiteral, printText } from './expression.ts'
 
@@ -68,7 +69,10 @@ export class DdlPrinter {
     // The column adds its cast again. An explicit one would cut a string that is too long, and not refuse it.
     const { expression } = stored
     const isAssigned = expression.kind === 'call' && ASSIGNMENTS.includes(expression.function)
-    return print(isAssigned ? (expression.args[0] as Expression) : expression)
+    return qualifyCalls(
+      print(isAssigned ? (expression.args[0] as Expression) : expression),
+      this.#definitions,
+    )
   }
 
   #literal(value: Value, type: SqlType): string {

@@ -10,13 +10,16 @@ import type { Definitions } from '../../schema/definition.ts'
 import { databaseOf } from '../../schema/namespace-names.ts'
 import type { ViewDefinition } from '../../schema/objects.ts'
 import { pathNamespaces } from '../../schema/resolver.ts'
+import { qualifyCallsInStatements } from '../built-in-calls.ts'
 import { DdlPrinter } from '../expression-ddl.ts'
 import { unprintable } from './bound-text.ts'
 import { printView } from './view-text.ts'
 
 export function exportedQuery(definitions: Definitions, view: ViewDefinition): string {
   const printed = needsPrinting(definitions, view) ? printedQuery(definitions, view) : null
-  return printed !== null && printed.length <= limits.sqlViewLength ? printed : viewText(definitions, view)
+  const text =
+    printed !== null && printed.length <= limits.sqlViewLength ? printed : viewText(definitions, view)
+  return view.queryDialect === 'postgres' ? qualifyCallsInStatements(text, definitions) : text
 }
 
 /**
