@@ -174,3 +174,13 @@ test('newer functions do not take over the calls of built-in ones, even in the g
     assert.equal(await client('SELECT n, shown.*, f() FROM t, shown'), '1,2,3,4')
   }
 })
+
+test('the generated DDL warns of objects that need each other', async () => {
+  const node = new SqlNode()
+  await connect(node)(`CREATE VIEW v AS SELECT 1 AS a; CREATE FUNCTION f(v) RETURNS int RETURN 1;
+    CREATE OR REPLACE VIEW v AS SELECT f(NULL) AS a; CREATE VIEW other AS TABLE v`)
+  assert.deepEqual(
+    ddlOf(node).flatMap(({ name, warning }) => (warning === '' ? [] : name)),
+    ['v'],
+  )
+})

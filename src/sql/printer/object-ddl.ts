@@ -134,8 +134,7 @@ export class SchemaDdl {
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     const domains = this.#all('domain')
     const hasFields = ({ base }: DomainDefinition): boolean => hasPart(base, isComposite)
-    for (const domain of inDependencyOrder(domains.filter((each) => !hasFields(each))))
-      yield this.#type(domain)
+    yield* this.#ordered(domains.filter((each) => !hasFields(each)))
     for (const table of this.#definitions.tables) yield this.table(table)
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
@@ -146,12 +145,7 @@ export class SchemaDdl {
       ...this.#all('routine'),
       ...this.#all('view'),
     ]
-    for (const object of inDependencyOrder(late))
-      yield object.kind === 'view'
-        ? this.#view(object)
-        : object.kind === 'routine'
-          ? this.#routine(object)
-          : this.#type(object)
+    yield* this.#ordered(late)
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of this.#definitions.tables)
       for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
@@ -246,6 +240,26 @@ export class SchemaDdl {
   /** The statement that sets the counter of a sequence, in `postgres`. */
   setCounter(sequence: SequenceDefinition, { value, isCalled }: SequenceCounter): string {
     return `SELECT setval(${printText(this.#postgres.qualified(sequence))}, ${printText(`${value}`)}, ${isCalled})`
+  }
+
+  /** OR REPLACE can make a cycle, for which there is no order. */
+  *#ordered(
+    objects: readonly (ViewDefinition | RoutineDefinition | CompositeDefinition | DomainDefinition)[],
+  ): Generator<ObjectDdl> {
+    const missing = new Set(objects.map(({ oid }) => oid))
+    for (const object of inDependencyOrder(objects)) {
+      const ddl =
+        object.kind === 'view'
+          ? this.#view(object)
+          : object.kind === 'routine'
+            ? this.#routine(object)
+            : this.#type(object)
+      const isCircular = ddl.dependsOn.some((oid) => missing.has(oid))
+      missing.delete(object.oid)
+      yield isCircular
+        ? { ...ddl, warning: 'it depends on itself, so its statement fails in an empty database' }
+        : ddl
+    }
   }
 
   #all<Kind extends SchemaObject['kind']>(kind: Kind): Extract<SchemaObject, { kind: Kind }>[] {

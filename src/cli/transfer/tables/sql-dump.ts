@@ -92,7 +92,12 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
     yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined, script)
   }
-  for (const object of late) yield `\n${script.text(object)}`
+  for (const object of late) {
+    const { kind, namespace, name, warning } = object
+    if (warning !== '')
+      task.tally.warn(`A ${kind} is not exported exactly: ${warning}`, `${namespace}.${name}`)
+    yield `\n${script.text(object)}`
+  }
   yield* countersOf(link, newer, script)
   // They come last, because a foreign key fails if its parent is missing, or if the tables changed during the export.
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
