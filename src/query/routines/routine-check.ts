@@ -23,6 +23,7 @@ import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import type { StatementCall } from '../call.ts'
 import { checkDeclaredTypes } from './plpgsql/declared-types.ts'
+import { sqlBodyOf } from './sql-body.ts'
 import { checkSqlBody } from './sql-function.ts'
 
 const SELECT = 'SELECT '
@@ -42,8 +43,7 @@ export function checkedRoutine(
     )
     checkDefaultTypes(call, { ...routine, parameters, dependsOn: sources.dependencies }, meter)
     const isQuoted = routine.bodyForm === 'string'
-    if (!isQuoted) checkSqlBody(call, routine, sources)
-    const body = isQuoted ? routine.body : sources.qualify(routine.body)
+    const body = isQuoted ? routine.body : boundBody(call, routine, sources)
     const namedInText = sources.dependencies
     const after = {
       ...routine,
@@ -76,6 +76,16 @@ function knowing(call: StatementCall, routine: RoutineDefinition): StatementCall
     (other) => other.name !== routine.name || inputKey(other) !== inputKey(routine),
   )
   return { ...call, environment: { ...environment, temporaryRoutines: [...others, routine] } }
+}
+
+function boundBody(call: StatementCall, routine: RoutineDefinition, sources: RoutineSources): string {
+  checkSqlBody(call, routine, sources)
+  // The binder sees parameter.field as a parameter of its own.
+  const types = routine.parameters
+    .filter(isInput)
+    .flatMap(({ typeOid }) => typeByOid(call.definitions, typeOid) ?? [])
+  for (const { slot, field } of sqlBodyOf(routine, types).fields) sources.noteField(types[slot], field)
+  return sources.qualify(routine.body)
 }
 
 function withBoundDefault(

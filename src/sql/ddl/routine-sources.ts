@@ -23,7 +23,7 @@ import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { readPostgresText } from '../types/postgres/text-form.ts'
 import type { SessionClock } from '../types/postgres/text-settings.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { elementOf } from '../types/sql-type.ts'
+import { elementOf, isComposite, type SqlType } from '../types/sql-type.ts'
 import { type TypedLiteral, withFixedLiterals } from './source-text.ts'
 
 type Definition = TableDefinition | SchemaObject
@@ -64,6 +64,7 @@ export class RoutineSources {
       const found = builtinNamed(type) === null ? lookUpType(type, this.#resolution) : null
       if (found !== null) this.#note(type.at, found.member, type.name)
     }
+    const types = new Map<ExpressionSyntax, SqlType>()
     return {
       onRoutine: ({ at }, { definition }) => {
         if (definitions.objectByOid(definition.oid) === null)
@@ -87,13 +88,23 @@ export class RoutineSources {
         this.#depend(typeDependency(type))
         if (type.kind === 'oid' && type.variant === 'regclass') this.#noteLiteral(at, literal)
       },
-      onBound: (syntax) => {
+      onBound: (syntax, { type }) => {
+        types.set(syntax, type)
+        if (syntax.kind === 'field') this.noteField(types.get(syntax.operand), syntax.name)
         // The name in nextval('s') becomes a constant without passing onLiteral.
         let [name] = syntax.kind === 'call' && /^(next|curr|set)val$/.test(syntax.name) ? syntax.args : []
         while (name?.kind === 'cast') name = name.operand
         if (name?.kind === 'literal') this.#noteLiteral(name.at, literals[name.index])
       },
     }
+  }
+
+  /** Records that the text reads this field from a value of the type. */
+  noteField(type: SqlType | undefined, field: string | null): void {
+    if (type === undefined || field === null || !isComposite(type)) return
+    const { owner } = type.named
+    const table = this.#resolution.definitions.tableByOid(owner)
+    this.#depend(owner, table === null ? 0 : liveColumns(table).find(({ name }) => name === field)?.id)
   }
 
   /** The text of the statements that were observed since the last call, in a form that depends on no session. */
