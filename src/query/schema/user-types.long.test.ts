@@ -202,3 +202,12 @@ test('an unquoted body keeps the fields that it reads', async () => {
   )
   assert.equal(await root("SELECT f('(1)', '(2,3)')"), '6')
 })
+
+test('the text of a view has the casts of ROW that PostgreSQL requires', async () => {
+  const root = connect(new SqlNode())
+  await root('CREATE TABLE t (a int)')
+  for (const query of ['SELECT t FROM t UNION SELECT ROW(7)', 'VALUES (NULL::t), (ROW(7))']) {
+    assert.equal(await root(`CREATE OR REPLACE VIEW v (r) AS ${query}`), '')
+    assert.match(await root("SELECT pg_get_viewdef('v')"), /ROW\(7\)::t/)
+  }
+})

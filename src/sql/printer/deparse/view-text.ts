@@ -30,7 +30,7 @@ import { ExpressionPrinter, type PrintedQuery } from './expression-printer.ts'
 import { FromNames } from './from-names.ts'
 import { FromPrinter, nameList } from './from-text.ts'
 import { clause, HALF_STEP, lineBreak, render, STEP, separated, type TextLayout } from './layout.ts'
-import type { NamedTerm } from './term.ts'
+import type { NamedTerm, PrintedTerm } from './term.ts'
 import type { PrintStyle } from './term-builder.ts'
 
 export interface ViewStyle extends PrintStyle {
@@ -243,7 +243,7 @@ class ViewPrinter {
     const texts = rows.map((row) => [
       '(',
       separated(
-        row.map((term, at) => this.#printer.build.typed(term, types[at]).text),
+        row.map((term, at) => this.#column(term, types[at]).text),
         ',',
       ),
       ')',
@@ -259,6 +259,12 @@ class ViewPrinter {
     ])
     const select = [{ indent: STEP }, ' SELECT ', separated(columns, [',', clause('', HALF_STEP)])]
     return { text: [select, clause([' FROM (VALUES ', separated(texts), ') "*VALUES*"'], 2)], types, names }
+  }
+
+  /** Implicit casts to the type of a column are not shown, but PostgreSQL has none for ROW(…). */
+  #column(term: PrintedTerm, type: SqlType | undefined): PrintedTerm {
+    const { build } = this.#printer
+    return term.isRow && type !== undefined ? build.coerced(term, type) : build.typed(term, type)
   }
 
   /** A sort key of a set operation or of VALUES. */
@@ -287,7 +293,7 @@ class ViewPrinter {
     })
     return all.map(({ term, name }, at) => {
       const isShadowed = (counts.get(texts[at]) ?? 0) > 1 || (positions.get(term.text) ?? at) !== at
-      return { name, term: this.#printer.build.typed(term, types?.[at]), isShadowed }
+      return { name, term: this.#column(term, types?.[at]), isShadowed }
     })
   }
 

@@ -138,11 +138,11 @@ export function declaredOid(type: SqlType): number {
   return type.domain?.oid ?? elementOf(type).domain?.arrayOid ?? oidOfType(type)
 }
 
-/** The OID by which a client decodes a value. For a domain, it is that of the base type. */
 function isCatalogVector({ variant }: { readonly variant?: string }): boolean {
   return variant === 'int2vector' || variant === 'oidvector'
 }
 
+/** The OID by which a client decodes a value. For a domain, it is that of the base type. */
 export function oidOfType(given: SqlType): number {
   const type = asPostgresType(given)
   if (isComposite(type)) return type.named.oid
