@@ -144,7 +144,7 @@ export class CopyLoad {
             answer(outcome.kind === 'done' ? messageResult('') : outcome),
           )
       }
-      inTransaction(deps, call, write, (outcome) => {
+      inTransaction(deps, call, table, write, (outcome) => {
         if (excess !== null) return holder.release(lastCommand, () => done(null))
         if (outcome.kind !== 'result') return done(outcome)
         if (hasTriggers) this.#count = outcome.result.count

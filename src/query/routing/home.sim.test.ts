@@ -177,6 +177,28 @@ test('M14: what needs two homes is refused without an effect, and the error name
   assert.equal(root.query(`SELECT ${counts.map((from) => `(SELECT count(*) FROM ${from})`)}`), '0|2|0|0')
 })
 
+test('M14: a routine cannot move the transaction of its statement to another group', () => {
+  const { root, ann } = start()
+  succeed(
+    root,
+    "CREATE FUNCTION note() RETURNS int LANGUAGE sql AS 'INSERT INTO counted (n) VALUES (1) RETURNING n'",
+    `CREATE FUNCTION tag() RETURNS trigger LANGUAGE plpgsql AS
+      'BEGIN DELETE FROM tags WHERE id = 2; RETURN NEW; END'`,
+    'CREATE TRIGGER a BEFORE UPDATE ON notes FOR EACH ROW EXECUTE FUNCTION tag()',
+    'CREATE TRIGGER b AFTER DELETE ON notes FOR EACH ROW EXECUTE FUNCTION tag()',
+  )
+  succeed(ann, 'INSERT INTO notes VALUES (1)')
+  const accepted = [
+    'UPDATE notes SET tag = 1',
+    'DELETE FROM notes WHERE id = 1',
+    'UPDATE tags SET name = note()',
+    'SELECT note() FROM tags FOR UPDATE',
+    'SELECT note(), pg_advisory_lock(1)',
+  ].filter((text) => !CROSS_GROUP.test(ann.query(text)))
+  assert.deepEqual(accepted, [])
+  assert.equal(ann.query('SELECT count(*) - (SELECT count(*) FROM counted) FROM tags'), '2')
+})
+
 test('M14: a statement needs only the groups of its tables', () => {
   const { ann, bob } = start()
   for (const id of [0, groupOfOwner('bob', SHARDS)])

@@ -38,9 +38,11 @@ export function homeOf(uses: StatementUses, actor: Actor): StatementHome {
   }
   if (uses.advisoryLocks) checkSameGroup(locked, ADVISORY_LOCK)
   const anchor = locked ?? (uses.advisoryLocks ? ADVISORY_LOCK : (sharded ?? shared))
+  // A routine that moved the transaction would replace the holder with which the query takes its session locks.
+  const keepsHolder = uses.advisoryLocks === true && uses.volatileRoutines === true
   return {
     anchor,
-    isLocking: locked !== null || uses.transactionLocks === true,
+    isLocking: locked !== null || uses.transactionLocks === true || keepsHolder,
     foreign: isInShard(anchor) ? shared : sharded,
   }
 }

@@ -25,7 +25,6 @@ export function inSchemaTransaction(
   const attempt = (own: TransactionCall, end: StatementCallback): void => {
     const current = withNewestSchema(own)
     let isOver = false
-    own.transaction.fixHome({ host, reads }, SCHEMA_CHANGE)
     own.transaction.schema.idempotency = record?.idempotency ?? null
     try {
       call.executor.authorizeNames(current, current)
@@ -39,7 +38,7 @@ export function inSchemaTransaction(
       end({ kind: 'error', error: errorOf(host, error) })
     }
   }
-  inTransaction({ host, reads }, call, attempt, (outcome) => {
+  inTransaction({ host, reads }, call, SCHEMA_CHANGE, attempt, (outcome) => {
     if (record !== null && outcome.kind === 'result') record.isChecked = true
     done(outcome)
   })

@@ -1,10 +1,11 @@
 /** Runs a statement that needs a write set: in the open transaction, or else in one of its own. */
 
 import { errorOf } from '../../api/command-error.ts'
+import { must } from '../../lib/assert.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { Transaction } from '../transactions/transaction.ts'
+import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
 import { commitTransaction } from './commit.ts'
 import { makeRoom, needsRoom } from './private-tables.ts'
 import { isStagingDue, stageAll } from './staging.ts'
@@ -12,10 +13,14 @@ import { workOf } from './work.ts'
 
 type Done = (outcome: StatementOutcome) => void
 
-/** If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. */
+/**
+ * If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. M14: `anchor` is
+ * what it writes or locks. That ties a transaction of its own to `host`, so that no routine can move it.
+ */
 export function inTransaction(
   { host, reads }: ReadDeps,
   call: StatementCall,
+  anchor: HomeAnchor | null,
   run: (call: TransactionCall, done: Done) => void,
   done: Done,
 ): void {
@@ -39,6 +44,7 @@ export function inTransaction(
     })
   }
   const transaction = new Transaction(host, reads, call.session)
+  transaction.fixHome({ host, reads }, must(anchor, 'anchor of a transaction'))
   const own = { ...call, options, transaction, tables: transaction.tables }
   let isOver = false
   call.executor.ownTransaction = transaction

@@ -276,7 +276,7 @@ export class SqlDispatcher {
       holdValues(deps, own, context)
       runPartLocally(deps, own, part, context.nowMs, planned.plan.afterEvent, end)
     }
-    inTransaction(deps, call, run, (outcome) => {
+    inTransaction(deps, call, planned.plan.table, run, (outcome) => {
       // An error with a report comes from a trigger, which has tried its own routes.
       if (outcome.kind !== 'error' || outcome.error.report !== undefined) return done(outcome)
       const { holder } = call.session
@@ -317,7 +317,13 @@ export class SqlDispatcher {
       return runSelect(deps.host, deps.reads, call, prepared, frame, done)
     // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.
     call.control.output = null
-    inTransaction(deps, call, (own, end) => runSelect(deps.host, deps.reads, own, prepared, frame, end), done)
+    inTransaction(
+      deps,
+      call,
+      null,
+      (own, end) => runSelect(deps.host, deps.reads, own, prepared, frame, end),
+      done,
+    )
   }
 }
 

@@ -36,7 +36,8 @@ const polls = new WeakSet<PreparedQuery['prepared']>()
 /** Throws SqlFailure before it starts, if the result type of a prepared statement has changed. */
 export function runQueryWrite(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
   const own = checkResult(call, query) ? call : { ...call, rows: () => ({ add: () => 0 }) }
-  inTransaction(deps, own, (inner, end) => runAtAnySize(deps, inner, query, end), done)
+  const [anchor = null] = query.prepared.plan.locked
+  inTransaction(deps, own, anchor, (inner, end) => runAtAnySize(deps, inner, query, end), done)
 }
 
 /** Plans the statement as a query for `run`. It is for a callback, so a failure goes to `done`. */

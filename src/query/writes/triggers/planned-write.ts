@@ -215,10 +215,8 @@ export function commitWithTriggers(
     inTransaction(
       deps,
       { ...call, executor, control, definitions },
-      (own, answer) => {
-        own.transaction.fixHome(deps, plan.table)
-        runWithTriggers(own, plan, answer)
-      },
+      plan.table,
+      (own, answer) => runWithTriggers(own, plan, answer),
       (outcome) => {
         // Only the caller can make another plan.
         isOutdated = outcome.kind === 'again'
