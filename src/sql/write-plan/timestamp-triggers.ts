@@ -35,6 +35,9 @@ import { routinesNamed } from '../plpgsql/table-use.ts'
 import { liveColumns, type TableDefinition, type TriggerDefinition } from '../schema/definition.ts'
 import { routineOf } from '../schema/routines.ts'
 
+/** Planning cannot pause, so it leaves the parsing of a longer body to the call. */
+const MAX_BODY = 8_192
+
 export interface WriteWithoutTriggers {
   readonly write: BoundWrite
   /** The constants that triggers have replaced. They must still be evaluated, because their casts may fail. */
@@ -124,6 +127,7 @@ function bindBody(
 ): BoundAssignment | null {
   const routine = routineOf(definitions, trigger.routine)
   if (routine?.language !== 'plpgsql' || routine.isSecurityDefiner || routine.settings.length > 0) return null
+  if (routine.body.length > MAX_BODY) return null
   checkTriggerAuthors(table, trigger, routine)
   const program = programOf(routine)
   const body = timestampAssignment(program)

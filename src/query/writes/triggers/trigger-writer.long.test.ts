@@ -207,6 +207,7 @@ test('F9: only a trigger that cannot change a result leaves an update one comman
     ['NEW.n := OLD.n + 1', 'n = n * 2', 'lock commit'],
     ['NEW.n := NEW.n + 1', 'n = 0', 'lock commit'],
     ['NEW.updated := clock_timestamp()', 'n = 0', 'lock commit'],
+    [`NEW.updated := ${' '.repeat(10_000)}now()`, 'n = 0', 'lock commit'],
   ] as const) {
     assert.equal(await run(session, trigger('a', 'BEFORE UPDATE ON t FOR EACH ROW', body)), '')
     assert.equal(await commandsOf(session, `UPDATE t SET ${assignment} WHERE id = 1`), commands, body)
