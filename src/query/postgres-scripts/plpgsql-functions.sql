@@ -178,3 +178,24 @@ SELECT * FROM seen;
 --> 1qtrue
 --> each_row BEFORE ROW INSERT item public item 2 [0:1]={p,q} p (4,,,)
 --> once AFTER STATEMENT INSERT item public item 0
+-- An untyped record keeps its fields on its way from one routine to another.
+CREATE FUNCTION untyped(n int) RETURNS record LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN IF n = 1 THEN SELECT 1 AS a, 'x y'::text AS b INTO r
+  ; ELSIF n = 2 THEN SELECT ROW(2.50, 'pg_class'::regclass) AS c INTO r; END IF; RETURN r; END $$;
+CREATE FUNCTION passed_on(n int) RETURNS record LANGUAGE plpgsql AS 'BEGIN RETURN untyped((SELECT n)); END';
+CREATE FUNCTION selected(n int) RETURNS record LANGUAGE sql AS 'SELECT passed_on(n)';
+CREATE FUNCTION received(n int) RETURNS text LANGUAGE plpgsql AS 'DECLARE r record; BEGIN r := selected(n); RETURN to_json(r); END';
+SELECT n, selected(n)::text FROM generate_series(0, 2) n;
+--> n integer | selected text
+--> 0 | NULL
+--> 1 | (1,"x y")
+--> 2 | ("(2.50,pg_class)")
+SELECT n, received(n) FROM generate_series(0, 2) n;
+--> n integer | received text
+--> 0 | NULL
+--> 1 | {"a":1,"b":"x y"}
+--> 2 | {"c":{"f1":2.50,"f2":"pg_class"}}
+SELECT * FROM selected(1) AS one (a int, b text), selected(0) AS nothing (c int);
+--> a integer | b text | c integer
+--> 1 | x y | NULL
+SELECT * FROM passed_on(1) AS one (a int, b int);
+--> error 42804

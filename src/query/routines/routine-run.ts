@@ -124,6 +124,7 @@ export class RoutineRun {
       noticeBytes: 0,
       onStack: 0,
       callStack: [],
+      records: null,
     }
     this.#outerBytes = outer && outer.memory.bytes - outer.noticeBytes
     this.memory = this.#shared.memory
@@ -160,6 +161,14 @@ export class RoutineRun {
 
   get callStack(): RoutineMemory['callStack'] {
     return this.#shared.callStack
+  }
+
+  get records(): RoutineMemory['records'] {
+    return this.#shared.records
+  }
+
+  set records(records: RoutineMemory['records']) {
+    this.#shared.records = records
   }
 
   get slice(): Slice {

@@ -36,6 +36,7 @@ export class SessionMark {
         noticeBytes: 0,
         onStack: 0,
         callStack: [],
+        records: null,
       }
       control.routines = this.#memory
     }

@@ -16,6 +16,7 @@ import { SYNTAX_BYTES } from '../../sql/plpgsql/syntax.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { signatureOf } from '../../sql/schema/routine-signature.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import { isAnyRecord } from '../../sql/types/postgres/cast-rules.ts'
 import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
@@ -101,6 +102,7 @@ function* converted(
   if (
     form === 'column' &&
     from.kind === 'record' &&
+    !isAnyRecord(from) &&
     resultType.kind === 'record' &&
     resultType.named === undefined
   )

@@ -10,6 +10,8 @@ import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { RelationUse } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { RowType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
 import type { QueryMemory } from './query-memory.ts'
 
 /** Q11: a routine and all that are nested in it have one memory limit. */
@@ -21,6 +23,8 @@ export interface RoutineMemory {
   readonly callStack: RunningCall[]
   /** The number of these routines that are on the JavaScript stack. */
   onStack: number
+  /** Collects the untyped records that are returned to the innermost nested statement, if its rows are needed. */
+  records: { add(text: Value, record: Value, type: RowType): void } | null
 }
 
 const NO_RELATIONS: readonly RelationUse[] = []

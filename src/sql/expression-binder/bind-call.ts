@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { POSTGRES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
+import { RECORD_TEXT } from '../expression/routine-access.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
@@ -65,7 +66,7 @@ export function bindCall(
   const isShown =
     isAnyRecord(found.routine.resultType) &&
     (takesText || resultItems.some(({ expression }) => expression === syntax))
-  const call = isShown ? withResultType(found, TEXT) : found
+  const call = isShown ? withResultType(found, takesText ? TEXT : RECORD_TEXT) : found
   if (!call.routine.definition.returnsSet) return routineValue(call)
   if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [syntax.name, 'here'], syntax.at)
   return setCall(routineRows(call))

@@ -7,6 +7,9 @@ import type { RowType, SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { StatementContext } from './expression.ts'
 
+/** The type of a result column that holds the text of untyped records. Only its identity tells it from `text`. */
+export const RECORD_TEXT: SqlType = { kind: 'text' }
+
 /** A routine with the types of one call site. Its plan keeps this object, so a language can cache by its identity. */
 export interface ResolvedRoutine {
   readonly definition: RoutineDefinition

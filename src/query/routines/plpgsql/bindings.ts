@@ -70,16 +70,16 @@ export interface ExpressionSite extends EvalFrame {
 export class Surroundings {
   /** By the index of the expression. */
   sites: (ExpressionSite | undefined)[] = []
-  readonly #run: RoutineRun
+  readonly run: RoutineRun
   #context: GatewayContext | null = null
   #bindings: Bindings | null = null
 
   constructor(run: RoutineRun) {
-    this.#run = run
+    this.run = run
   }
 
   get context(): GatewayContext {
-    this.#context ??= this.#run.context
+    this.#context ??= this.run.context
     return this.#context
   }
 

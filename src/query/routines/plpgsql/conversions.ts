@@ -3,6 +3,7 @@
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { compile } from '../../../sql/expression/compile.ts'
 import type { Evaluate } from '../../../sql/expression/expression.ts'
+import { RECORD_TEXT } from '../../../sql/expression/routine-access.ts'
 import { coerce, withObjectNames } from '../../../sql/expression-binder/coerce.ts'
 import { checkDomains } from '../../../sql/expression-binder/domain-check.ts'
 import { checkLength } from '../../../sql/functions/characters.ts'
@@ -30,6 +31,11 @@ export class Conversions {
     if (value === null) return hasDomain(to) ? this.checkDomains(null, to) : null
     if (to.kind === 'record' && from.kind === 'record')
       return this.#convertRow(value as readonly Value[], from, to)
+    if (to === RECORD_TEXT && from.kind === 'record') {
+      const text = this.print(value, from)
+      this.#around.run.records?.add(text, value, from)
+      return text
+    }
     const cast = this.#castOf(from, to)
     return cast === null ? this.convert(this.print(value, from), UNKNOWN, to) : this.#apply(cast, value)
   }

@@ -16,6 +16,7 @@ import { type InnerResult, type Routine, type RoutineRun, VALUE_BYTES } from '..
 import { type ExpressionSite, Surroundings } from './bindings.ts'
 import { type Closure, type CompiledExpression, compileExpression, findClosure } from './closures.ts'
 import { Conversions } from './conversions.ts'
+import { ReturnedRecords } from './returned-records.ts'
 import { bytesOfType, MEMORY_OWNER, Variables } from './variables.ts'
 
 /** One trigger function can serve many tables, whose rows differ in type. */
@@ -201,12 +202,19 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     if (parameters > values.length) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
     this.around.forget()
     if (isShown) this.statementText = shortened(text)
-    const { columns, rows, count, bytes } = yield* this.run.execute(
-      { statement, text, literals, parameters, values },
-      limit,
-    )
-    this.statementText = ''
-    return { columns, rows, count, bytes, parameters: values }
+    const { run } = this
+    const outer = run.records
+    const records = limit > 0 ? new ReturnedRecords(run) : null
+    run.records = records
+    try {
+      const result = yield* run.execute({ statement, text, literals, parameters, values }, limit)
+      const { columns, rows, count, bytes } = records === null ? result : yield* records.restore(result)
+      this.statementText = ''
+      return { columns, rows, count, bytes, parameters: values }
+    } finally {
+      run.records = outer
+      records?.release()
+    }
   }
 }
 
