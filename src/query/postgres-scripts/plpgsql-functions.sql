@@ -199,3 +199,15 @@ SELECT * FROM selected(1) AS one (a int, b text), selected(0) AS nothing (c int)
 --> 1 | x y | NULL
 SELECT * FROM passed_on(1) AS one (a int, b int);
 --> error 42804
+-- An array that is changed in place shares nothing with its earlier values.
+CREATE FUNCTION overwritten(a int[]) RETURNS int LANGUAGE plpgsql AS 'BEGIN a[1] := 0; RETURN a[1]; END';
+CREATE FUNCTION copies() RETURNS SETOF text LANGUAGE plpgsql AS $$ DECLARE a int[] := '{1}'; b int[]; n int; d numeric(2, 1)[]; BEGIN a[2] := a[1] + 1
+  ; b := a; a[1] := 3; RETURN NEXT b; b := coalesce(a, b); a := a || 4; RETURN NEXT b; b := a || 5; a[5] := overwritten(a); RETURN NEXT b
+  ; FOREACH n IN ARRAY a LOOP a[2] := 6; RETURN NEXT n; END LOOP
+  ; FOR i IN 7..8 LOOP a[1] := i; RETURN QUERY SELECT g::text FROM generate_series(7, 8) g WHERE g = ANY (a); END LOOP
+  ; a := b; a[1] := 9; RETURN NEXT b; d[1] := 1.26; d := array_append(d, 2.26); RETURN NEXT d
+  ; BEGIN d := d || 10.0; EXCEPTION WHEN numeric_value_out_of_range THEN RETURN NEXT d; END; END $$;
+SELECT string_agg(c, ' ') FROM generate_series(1, 2) g, LATERAL (SELECT copies() AS c, g) s GROUP BY s.g;
+--> string_agg text
+--> {1,2} {3,2} {3,2,4,5} 3 2 4 0 7 8 {3,2,4,5} {1.3,2.3} {1.3,2.3}
+--> {1,2} {3,2} {3,2,4,5} 3 2 4 0 7 8 {3,2,4,5} {1.3,2.3} {1.3,2.3}

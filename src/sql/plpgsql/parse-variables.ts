@@ -106,8 +106,8 @@ function assignmentOf(
     const target = { variable, field: typeof first === 'string' ? first : null }
     const operand =
       typeof first === 'object'
-        ? parser.embed(`SELECT ${partText(text, first)}, ${value}`, asElementAssignment)
-        : parser.embed(`SELECT ${value}`)
+        ? parser.embed(`SELECT ${partText(text, first)}, ${value}`, asElementAssignment, variable.slot)
+        : parser.embed(`SELECT ${value}`, undefined, first === undefined ? variable.slot : undefined)
     return [{ kind: 'assign', target, operand }]
   }
   const actions: PlAction[] = []

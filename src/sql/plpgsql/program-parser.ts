@@ -207,8 +207,8 @@ export class ProgramParser {
   }
 
   /** The result is complete only after parseEmbedded(). */
-  embed(text: string, rewrite?: PendingSql['rewrite']): EmbeddedSql {
-    const sql = { index: this.#embedded++, parsed: UNPARSED, references: [], expression: null }
+  embed(text: string, rewrite?: PendingSql['rewrite'], target?: number): EmbeddedSql {
+    const sql = { index: this.#embedded++, parsed: UNPARSED, references: [], expression: null, target }
     this.#pending.push({ sql, text, rewrite, scope: this.#scope, line: this.line })
     return sql
   }

@@ -37,6 +37,8 @@ export interface EmbeddedSql {
   readonly references: readonly PlReference[]
   /** Set if the statement only selects this expression, and has no subquery. */
   readonly expression: ExpressionSyntax | null
+  /** The slot of the variable that the result is assigned to as a whole. */
+  readonly target?: number | undefined
 }
 
 export type PlType =

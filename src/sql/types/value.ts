@@ -79,6 +79,19 @@ function extentOfList(list: readonly Value[]): number {
   return extent
 }
 
+/** The extent that an array has after putElement(). */
+export function extentWithElement(list: readonly Value[], at: number, item: Value): number {
+  const added = Math.max(at + 1 - list.length, 0)
+  return extentOfList(list) + ELEMENT_EXTENT * added + extentOf(item) - extentOf(list[at] ?? null)
+}
+
+/** Changes an array that nothing else refers to. An offset past the end extends it with NULLs. */
+export function putElement(list: Value[], at: number, item: Value): void {
+  if (extents.has(list)) extents.set(list, extentWithElement(list, at, item))
+  while (list.length < at) list.push(null)
+  list[at] = item
+}
+
 /** What the cost of a function is proportional to: the extent, but the number of dimensions for an embedding. */
 export function lengthOf(value: Value): number {
   return value instanceof Float32Array ? value.length : extentOf(value)

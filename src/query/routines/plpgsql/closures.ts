@@ -1,7 +1,6 @@
 /** Closures (F5): expressions of PL/pgSQL that are evaluated without a statement, because they use no table. */
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { compile } from '../../../sql/expression/compile.ts'
 import type { Evaluate, Expression } from '../../../sql/expression/expression.ts'
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
@@ -15,6 +14,7 @@ import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../../call.ts'
+import { compileOnVariables } from './array-updates.ts'
 
 /** A routine starts on top of the closures that call it. A statement with a large plan starts it on an empty stack. */
 const CALLER_NODES_MAX = 32
@@ -61,6 +61,7 @@ export function compileExpression(
   syntax: ExpressionSyntax,
   { literals }: ParsedStatement,
   variables: readonly Expression[],
+  target: number | undefined,
   authorize: () => StatementCall,
 ): CompiledExpression | null {
   try {
@@ -71,7 +72,7 @@ export function compileExpression(
     if (Object.keys(otherUses).length > 0) return null
     if (routines !== undefined && inputs.bound.calls > CALLER_NODES_MAX) return null
     return {
-      evaluate: compile(expression),
+      evaluate: compileOnVariables(expression, target),
       type: expression.type,
       literals: inputs.values,
       isVolatile: isVolatile(expression),

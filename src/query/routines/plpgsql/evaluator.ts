@@ -109,7 +109,9 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     const columns = references.map(
       (reference): Expression => ({ kind: 'column', ...variables.columnOf(reference) }),
     )
-    const code = compileExpression(syntax, parsed, columns, () => this.run.callOf({ ...parsed, values: [] }))
+    const code = compileExpression(syntax, parsed, columns, sql.target, () =>
+      this.run.callOf({ ...parsed, values: [] }),
+    )
     const slots = [...new Set(references.map(({ variable }) => variable.slot))]
     const closure = { slots, types: slots.map((slot) => variables.types[slot] as SqlType), code }
     const bytes = closure.types.reduce((sum, type) => sum + bytesOfType(type), code?.bytes ?? 0)

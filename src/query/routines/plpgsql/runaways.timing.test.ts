@@ -55,6 +55,8 @@ const RUNAWAYS: Readonly<Record<string, readonly [body: string, state: string]>>
   'a string that grows': ["LOOP s := s || 'x'; END LOOP;", CANCELED],
   'a string that doubles': ['LOOP s := s || s; END LOOP;', '54000'],
   'an array that doubles': ['a[1] := 1; LOOP a := a || a; END LOOP;', '54000'],
+  'an array that is appended to': ['LOOP a := a || n; END LOOP;', '54000'],
+  'an array that is filled': ['a[1] := 1; LOOP n := cardinality(a); a[n + 1] := a[n]; END LOOP;', '54000'],
   'a result that grows': ['LOOP RETURN NEXT repeat(s, 1000); END LOOP;', '53200'],
   'notices without an end': ["LOOP RAISE NOTICE 'again'; END LOOP;", CANCELED],
 }

@@ -3,12 +3,22 @@
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { detached } from '../../../sql/expression/compile.ts'
 import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
+import { checkLength } from '../../../sql/functions/characters.ts'
+import { assignedOffset } from '../../../sql/functions/postgres/container-forms.ts'
 import type { PlReference, PlVariable } from '../../../sql/plpgsql/syntax.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import { isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
-import { type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import { elementOf, type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { weightOf } from '../../../sql/types/type-weight.ts'
-import { contentBytesOf, ELEMENT_EXTENT, isList, type Tuple, type Value } from '../../../sql/types/value.ts'
+import {
+  contentBytesOf,
+  ELEMENT_EXTENT,
+  extentWithElement,
+  isList,
+  putElement,
+  type Tuple,
+  type Value,
+} from '../../../sql/types/value.ts'
 import { type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
 import type { Conversions } from './conversions.ts'
 
@@ -35,6 +45,8 @@ export class Variables implements Tuple {
   readonly #values: Value[] = []
   /** The memory of each value's contents. */
   readonly #bytes: number[] = []
+  /** The slots whose arrays nothing else refers to (array-updates.ts). */
+  #unshared: Set<number> | null = null
   readonly #run: RoutineRun
   readonly #conversions: Conversions
 
@@ -72,7 +84,32 @@ export class Variables implements Tuple {
 
   get(reference: PlReference): TypedValue {
     const { column, type } = this.columnOf(reference)
+    this.share(column)
     return { type, value: this.at(column) }
+  }
+
+  share(column: number): void {
+    this.#unshared?.delete(column)
+  }
+
+  /** Returns the changed array. Without an index, the element is appended. */
+  setElement(slot: number, index: Value | undefined, from: SqlType, given: Value): Value {
+    const { memory, slice } = this.#run
+    const before = (this.#values[slot] ?? []) as Value[]
+    const at = assignedOffset(before, index === undefined ? before.length + 1 : index)
+    const item = detached(this.#conversions.convert(given, from, elementOf(this.types[slot] as SqlType)))
+    checkLength(extentWithElement(before, at, item))
+    const added = ELEMENT_EXTENT * Math.max(at + 1 - before.length, 0) + contentBytesOf(item)
+    const removed = contentBytesOf(before[at] ?? null)
+    memory.take(added - removed, MEMORY_OWNER)
+    this.#unshared ??= new Set()
+    const items = this.#unshared.has(slot) ? before : before.slice()
+    slice.weigh?.(added + removed + (items === before ? 0 : ELEMENT_EXTENT * items.length))
+    putElement(items, at, item)
+    this.#unshared.add(slot)
+    this.#bytes[slot] = (this.#bytes[slot] as number) + added - removed
+    this.#values[slot] = items
+    return items
   }
 
   declaredType(reference: PlReference): SqlType {
@@ -97,6 +134,8 @@ export class Variables implements Tuple {
 
   #setWhole(variable: PlVariable, from: SqlType, given: Value): void {
     const { slot } = variable
+    // setElement() has already stored its result.
+    if (this.#unshared?.has(slot) && given === this.#values[slot]) return
     const declared = this.#declared[slot] as SqlType
     const type = keepsType(from, declared) ? from : declared
     const isAccepted = isIdenticalType(from, type)
@@ -170,6 +209,7 @@ export class Variables implements Tuple {
     }
     if (growth !== 0) this.#run.memory.take(growth, MEMORY_OWNER)
     if (bytes > 0) this.#run.slice.weigh?.(bytes)
+    this.share(slot)
     this.#bytes[slot] = bytes
     this.types[slot] = type
     this.#values[slot] = value

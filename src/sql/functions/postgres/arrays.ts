@@ -31,6 +31,7 @@ import {
   type ValueList,
   withLowerBound,
 } from './container-forms.ts'
+import { CONTAINER } from './container-numbers.ts'
 import type { FunctionSet } from './function-set.ts'
 import { seriesFunctions } from './series.ts'
 
@@ -139,7 +140,7 @@ const functions: readonly SqlFunction[] = [
   ),
   define(1222, '&&', PAIR, strict(overlaps), hashing),
   define(1223, '||,array_cat', 'anycompatiblearray anycompatiblearray -> anycompatiblearray', concatenate),
-  define(1224, '||,array_append', `${SEARCH} -> anycompatiblearray`, append),
+  define(CONTAINER.append, '||,array_append', `${SEARCH} -> anycompatiblearray`, append),
   define(1225, '||,array_prepend', 'anycompatible anycompatiblearray -> anycompatiblearray', prepend),
   define(
     1226,

@@ -6,7 +6,7 @@ import { type HashKey, setKeyOf } from '../../executor/pipeline/hash-key.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { checkElements, otherLowerBound } from '../../types/postgres/array-text.ts'
 import type { ArrayType } from '../../types/sql-type.ts'
-import type { Value } from '../../types/value.ts'
+import { putElement, type Value } from '../../types/value.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, specialForm, strict } from '../function.ts'
 import { CASTS } from '../function-numbers.ts'
 import { CONTAINER } from './container-numbers.ts'
@@ -92,15 +92,18 @@ const quantified: CompileCall = (call, args, compile) => {
   }
 }
 
-/** A subscript past the end extends the array with NULLs. */
-function withElement([given, index, value = null]: ValueList): ValueList {
+/** The offset of the element that a subscript assigns. Throws SqlFailure. */
+export function assignedOffset(items: ValueList, index: Value): number {
   if (index === null) throw new SqlFailure('NULL_NOT_ALLOWED', ['array subscript in assignment'])
-  const items = [...((given ?? []) as ValueList)]
   const at = (index as number) - 1
   if (at < 0 || (at > 0 && items.length === 0)) throw otherLowerBound()
   checkElements(at + 1)
-  while (items.length < at) items.push(null)
-  items[at] = value
+  return at
+}
+
+function withElement([given, index = null, value = null]: ValueList): ValueList {
+  const items = [...((given ?? []) as ValueList)]
+  putElement(items, assignedOffset(items, index), value)
   return items
 }
 

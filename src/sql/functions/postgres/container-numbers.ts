@@ -22,4 +22,5 @@ export const CONTAINER = {
   styledIntervals: 3300,
   withSlice: 1217,
   withJsonbElement: 1218,
+  append: 1224,
 } as const
