@@ -211,3 +211,11 @@ SELECT string_agg(c, ' ') FROM generate_series(1, 2) g, LATERAL (SELECT copies()
 --> string_agg text
 --> {1,2} {3,2} {3,2,4,5} 3 2 4 0 7 8 {3,2,4,5} {1.3,2.3} {1.3,2.3}
 --> {1,2} {3,2} {3,2,4,5} 3 2 4 0 7 8 {3,2,4,5} {1.3,2.3} {1.3,2.3}
+-- Only a variable with fields hides a table of the same name.
+CREATE DOMAIN item_id AS int;
+CREATE FUNCTION name_of(item item_id) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT item.name || count(item.*) FROM item WHERE item.id = $1 GROUP BY item.name); END';
+SELECT name_of(2);
+--> name_of text
+--> bolt1
+DO 'DECLARE item item_id; BEGIN PERFORM item.id; END';
+--> error 42P01

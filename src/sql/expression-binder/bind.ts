@@ -42,7 +42,7 @@ import { bindLike, matchedText, REGEX_OPERATOR } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
 import { bindAsJson, bindOperands } from './classic-json.ts'
 import { castTo, coerce, condition } from './coerce.ts'
-import { leastInteger } from './inputs.ts'
+import { leastInteger, NO_FIELD } from './inputs.ts'
 import { literalStyle } from './interval-style.ts'
 import { namedType } from './named-type.ts'
 import { chargeCopies, chargeNodes } from './plan-size.ts'
@@ -233,19 +233,29 @@ class ExpressionBinder implements Binder {
     const { variable, number, at } = syntax
     const { inputs } = this.scope
     if (this.scope.variables !== undefined) return must(this.scope.variables[number - 1], 'variable')
-    if (variable !== undefined && variable.conflict !== 'variable') {
-      const { table, name, conflict } = variable
-      const row = name === '*' ? rowNamed(this.scope, table) : null
-      const column = row === null ? this.scope.column(table, name, at) : recordOfRow(row, at)
-      if (column !== null && conflict === 'column') return column
-      if (column !== null) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
-    }
+    const column = this.#columnInstead(syntax)
+    if (column !== null) return column
     const value = this.#input(inputs.literals + number - 1, at)
     if (variable !== undefined || syntax.isArgument === true) return { ...value, isVariable: true }
     const type = value.type.kind === 'unknown' ? inputs.laterUses?.get(syntax) : undefined
     return type === undefined
       ? value
       : coerce({ ...value, type: { kind: 'unknown' } }, type, 'explicit', at, inputs)
+  }
+
+  /** The column that has the name of a routine's variable, if it takes precedence. */
+  #columnInstead({ variable, number, at }: Of<'parameter'>): Expression | null {
+    if (variable === undefined) return null
+    const { table, name, conflict } = variable
+    const { types, literals } = this.scope.inputs
+    const type = types[literals + number - 1]
+    const lacksFields = name === '*' ? type?.kind !== 'record' : type === NO_FIELD.type
+    if (conflict === 'variable' && !lacksFields) return null
+    const row = name === '*' ? rowNamed(this.scope, table) : null
+    const column = row === null ? this.scope.column(table, name, at) : recordOfRow(row, at)
+    if (column === null && lacksFields) throw new SqlFailure('UNKNOWN_SOURCE', [table], at)
+    if (column === null || conflict === 'column' || lacksFields) return column
+    throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
   }
 
   #input(index: number, at: number): Extract<Expression, { readonly kind: 'value' }> {

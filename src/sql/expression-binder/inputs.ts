@@ -301,3 +301,6 @@ export function leastInteger(inputs: StatementInputs, index: number): Expression
   if (kind !== 'numeric' || !assume(inputs, index, isLeast)) return null
   return { kind: 'constant', type: { kind: 'bigint' }, value: -BIGINT_MAX - 1n }
 }
+
+/** The parameter for `a.b` in a routine whose variable `a` turns out to have no fields. The name then means a column. */
+export const NO_FIELD: TypedValue = { type: { kind: 'void' }, value: null }

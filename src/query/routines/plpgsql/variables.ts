@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { detached } from '../../../sql/expression/compile.ts'
-import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
+import { NO_FIELD, type TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import { checkLength } from '../../../sql/functions/characters.ts'
 import { assignedOffset } from '../../../sql/functions/postgres/container-forms.ts'
 import type { PlReference, PlVariable } from '../../../sql/plpgsql/syntax.ts'
@@ -82,7 +82,9 @@ export class Variables implements Tuple {
     }
   }
 
+  /** The value of a statement's parameter. */
   get(reference: PlReference): TypedValue {
+    if (reference.field !== null && this.types[reference.variable.slot]?.kind !== 'record') return NO_FIELD
     const { column, type } = this.columnOf(reference)
     this.share(column)
     return { type, value: this.at(column) }
