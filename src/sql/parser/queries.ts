@@ -415,15 +415,5 @@ export function parseProcedureCall(reader: TokenReader): QuerySyntax {
     at,
   } as const
   const body = plainSelect([{ kind: 'star', table: '', at }], from, at)
-  return {
-    kind: 'query',
-    with: [],
-    isRecursive: false,
-    body,
-    order: [],
-    limit: null,
-    withTies: false,
-    offset: null,
-    at,
-  }
+  return queryOf({ with: [], isRecursive: false }, body, at)
 }

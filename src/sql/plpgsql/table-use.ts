@@ -14,8 +14,8 @@ const SELECT_WITHOUT_TABLES = /^\s*select\b(?![\s\S]*\b(?:from|table|into)\b)[^;
 
 const routinesByName = new WeakMap<Definitions, ReadonlyMap<string, readonly RoutineDefinition[]>>()
 
-/** In all schemas, because the search path is known only when the body runs. */
-export function routinesNamed(definitions: Definitions, name: string): readonly RoutineDefinition[] {
+/** The routines that a name in a body may mean. The search path is known only when the body runs. */
+export function routinesInAnySchema(definitions: Definitions, name: string): readonly RoutineDefinition[] {
   const known = routinesByName.get(definitions)
   if (known !== undefined) return known.get(name) ?? []
   const all = new Map<string, RoutineDefinition[]>()
@@ -35,7 +35,7 @@ export function mayUseTables(definitions: Definitions, called: Iterable<RoutineD
     const names = reached.size > MAX_FOLLOWED ? null : calledNames(routine)
     if (names === null || SEQUENCE_FUNCTIONS.some((name) => names.has(name))) return true
     for (const name of names)
-      for (const callee of routinesNamed(definitions, name).filter(isVolatile)) reached.add(callee)
+      for (const callee of routinesInAnySchema(definitions, name).filter(isVolatile)) reached.add(callee)
   }
   return false
 }

@@ -31,7 +31,7 @@ import { inputsOf } from '../expression-binder/inputs.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { programOf, timestampAssignment } from '../plpgsql/programs.ts'
-import { routinesNamed } from '../plpgsql/table-use.ts'
+import { routinesInAnySchema } from '../plpgsql/table-use.ts'
 import { liveColumns, type TableDefinition, type TriggerDefinition } from '../schema/definition.ts'
 import { routineOf } from '../schema/routines.ts'
 
@@ -131,7 +131,10 @@ function bindBody(
   checkTriggerAuthors(table, trigger, routine)
   const program = programOf(routine)
   const body = timestampAssignment(program)
-  if (body === null || [...program.calledNames].some((name) => routinesNamed(definitions, name).length > 0))
+  if (
+    body === null ||
+    [...program.calledNames].some((name) => routinesInAnySchema(definitions, name).length > 0)
+  )
     return null
   const { parsed, references, expression } = body.value
   const columns = new Map(liveColumns(table).map((column) => [column.name, column]))
