@@ -219,3 +219,11 @@ SELECT name_of(2);
 --> bolt1
 DO 'DECLARE item item_id; BEGIN PERFORM item.id; END';
 --> error 42P01
+-- A long text is extended in place.
+CREATE FUNCTION extended(tail text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE s text := repeat('x', 2000); t varchar(2001) := s; u text
+  ; BEGIN FOR i IN 1..20 LOOP u := s; s := s || length(s) || tail; END LOOP; t := t || tail; RETURN md5(s || t || u); END $$;
+SELECT extended('a'), extended('€'), extended(NULL);
+--> extended text | extended text | extended text
+--> 9d2d72897655d49b436df8b8225834ca | c6c3f2e44e03100ceff11c8d6e6b3156 | NULL
+SELECT extended('ab');
+--> error 22001

@@ -302,5 +302,5 @@ export function leastInteger(inputs: StatementInputs, index: number): Expression
   return { kind: 'constant', type: { kind: 'bigint' }, value: -BIGINT_MAX - 1n }
 }
 
-/** The parameter for `a.b` in a routine whose variable `a` turns out to have no fields. The name then means a column. */
+/** The parameter for `a.b` in a routine whose variable `a` has no fields. The name then means a column. */
 export const NO_FIELD: TypedValue = { type: { kind: 'void' }, value: null }

@@ -14,7 +14,7 @@ import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../../call.ts'
-import { compileOnVariables } from './array-updates.ts'
+import { compileOnVariables } from './in-place-updates.ts'
 
 /** A routine starts on top of the closures that call it. A statement with a large plan starts it on an empty stack. */
 const CALLER_NODES_MAX = 32

@@ -53,6 +53,7 @@ const RUNAWAYS: Readonly<Record<string, readonly [body: string, state: string]>>
   'a recursion in a deep expression': ['t := deep(n);', '54001'],
   'a recursion with large variables': ['s := repeat(s, 2000000); PERFORM run(n + 1);', '53200'],
   'a string that grows': ["LOOP s := s || 'x'; END LOOP;", CANCELED],
+  'a string that is appended to': ["LOOP s := s || n || repeat('x', 100); END LOOP;", '54000'],
   'a string that doubles': ['LOOP s := s || s; END LOOP;', '54000'],
   'an array that doubles': ['a[1] := 1; LOOP a := a || a; END LOOP;', '54000'],
   'an array that is appended to': ['LOOP a := a || n; END LOOP;', '54000'],

@@ -16,11 +16,11 @@ import {
   extentWithElement,
   isList,
   putElement,
-  type Tuple,
   type Value,
 } from '../../../sql/types/value.ts'
 import { type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
 import type { Conversions } from './conversions.ts'
+import type { UpdatableVariables } from './in-place-updates.ts'
 
 export const MEMORY_OWNER = 'The PL/pgSQL block'
 /** The type `record`, which a variable keeps only until it is given a row. */
@@ -29,11 +29,14 @@ export const ANY_RECORD: RowType = { kind: 'record', fields: [] }
 /** More than a program can have variables, because each takes a token. */
 const FIELD_FACTOR = 2 ** 18
 
+/** The memory with which the runtime links a piece to a string. */
+const PIECE_BYTES = 96
+
 /** Values of these types have no contents. */
 const FIXED_KINDS: ReadonlySet<string> = new Set(['boolean', 'smallint', 'int', 'bigint', 'real', 'double'])
 
 /** A closure reads a variable as a column. Every method throws SqlFailure. */
-export class Variables implements Tuple {
+export class Variables implements UpdatableVariables {
   /** The current type in each slot. */
   readonly types: SqlType[] = []
   typeChanges = 0
@@ -45,7 +48,7 @@ export class Variables implements Tuple {
   readonly #values: Value[] = []
   /** The memory of each value's contents. */
   readonly #bytes: number[] = []
-  /** The slots whose arrays nothing else refers to (array-updates.ts). */
+  /** The slots that were last updated in place, and have not been shared since. */
   #unshared: Set<number> | null = null
   readonly #run: RoutineRun
   readonly #conversions: Conversions
@@ -94,23 +97,40 @@ export class Variables implements Tuple {
     this.#unshared?.delete(column)
   }
 
-  /** Returns the changed array. Without an index, the element is appended. */
+  /** The runtime links the pieces. Once the links take much memory, the assignment copies the text as usual. */
+  appendText(slot: number, suffix: Value): Value {
+    const before = this.#values[slot]
+    if (typeof before !== 'string' || typeof suffix !== 'string') return null
+    checkLength(before.length + suffix.length)
+    const text = before + detached(suffix)
+    const counted = this.#bytes[slot] as number
+    const characterBytes = counted > 0 && counted >= 2 * before.length ? 2 : 1
+    const added = characterBytes * suffix.length + PIECE_BYTES
+    const isWider = contentBytesOf(suffix) > characterBytes * suffix.length
+    if (isWider || counted + added > (characterBytes + 0.25) * text.length) return text
+    this.#putUpdated(slot, text, added)
+    return text
+  }
+
+  #putUpdated(slot: number, value: Value, addedBytes: number): void {
+    this.#run.memory.take(addedBytes, MEMORY_OWNER)
+    this.#unshared ??= new Set()
+    this.#unshared.add(slot)
+    this.#bytes[slot] = (this.#bytes[slot] as number) + addedBytes
+    this.#values[slot] = value
+  }
+
   setElement(slot: number, index: Value | undefined, from: SqlType, given: Value): Value {
-    const { memory, slice } = this.#run
     const before = (this.#values[slot] ?? []) as Value[]
     const at = assignedOffset(before, index === undefined ? before.length + 1 : index)
     const item = detached(this.#conversions.convert(given, from, elementOf(this.types[slot] as SqlType)))
     checkLength(extentWithElement(before, at, item))
     const added = ELEMENT_EXTENT * Math.max(at + 1 - before.length, 0) + contentBytesOf(item)
     const removed = contentBytesOf(before[at] ?? null)
-    memory.take(added - removed, MEMORY_OWNER)
-    this.#unshared ??= new Set()
-    const items = this.#unshared.has(slot) ? before : before.slice()
-    slice.weigh?.(added + removed + (items === before ? 0 : ELEMENT_EXTENT * items.length))
+    const items = this.#unshared?.has(slot) ? before : before.slice()
+    this.#run.slice.weigh?.(added + removed + (items === before ? 0 : ELEMENT_EXTENT * items.length))
+    this.#putUpdated(slot, items, added - removed)
     putElement(items, at, item)
-    this.#unshared.add(slot)
-    this.#bytes[slot] = (this.#bytes[slot] as number) + added - removed
-    this.#values[slot] = items
     return items
   }
 
@@ -136,7 +156,7 @@ export class Variables implements Tuple {
 
   #setWhole(variable: PlVariable, from: SqlType, given: Value): void {
     const { slot } = variable
-    // setElement() has already stored its result.
+    // An update in place has already stored its result.
     if (this.#unshared?.has(slot) && given === this.#values[slot]) return
     const declared = this.#declared[slot] as SqlType
     const type = keepsType(from, declared) ? from : declared
