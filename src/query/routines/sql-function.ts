@@ -78,12 +78,12 @@ function* rowsOf(
   limit: number,
 ): Routine<StatementRows> {
   const { run } = evaluator
-  const value = evaluator.compute(sql)
-  if (value === undefined) {
+  if (!evaluator.hasClosure(sql)) {
     const result = yield* evaluator.query({ kind: 'static', sql }, limit)
     run.memory.take(result.bytes, MEMORY_OWNER)
     return { type: result.columns && rowTypeOf(result, ''), rows: result.rows }
   }
+  const value = yield* evaluator.value(sql)
   // The expression may have called pg_sleep().
   if (run.isDue()) yield* evaluator.pause()
   return { type: { kind: 'record', fields: [{ name: '', type: evaluator.type }] }, rows: [[detached(value)]] }

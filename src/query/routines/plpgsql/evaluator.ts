@@ -61,6 +61,11 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     return this.#evaluate(code, site)
   }
 
+  /** Whether value() needs no statement for it. */
+  hasClosure(sql: EmbeddedSql): boolean {
+    return this.#siteOf(sql).code !== null
+  }
+
   #evaluate(code: CompiledExpression, site: ExpressionSite): Value {
     site.context.beginRow()
     this.type = code.type
