@@ -227,3 +227,8 @@ SELECT extended('a'), extended('€'), extended(NULL);
 --> 9d2d72897655d49b436df8b8225834ca | c6c3f2e44e03100ceff11c8d6e6b3156 | NULL
 SELECT extended('ab');
 --> error 22001
+-- An argument in ORDER BY is a constant.
+CREATE FUNCTION ordered(int) RETURNS SETOF int LANGUAGE sql AS 'SELECT g FROM generate_series(1, 2) g ORDER BY $1, g DESC';
+SELECT ARRAY(SELECT ordered(1));
+--> array integer[]
+--> {2,1}

@@ -92,6 +92,7 @@ export function sortKey(
   if (
     order.expression.kind === 'parameter' &&
     order.expression.variable === undefined &&
+    order.expression.isArgument !== true &&
     assume(inputs, inputs.literals + order.expression.number - 1, mayMeanColumn)
   )
     throw new SqlFailure('ORDER_BY_PARAMETER', [], order.expression.at)
