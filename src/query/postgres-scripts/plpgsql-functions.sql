@@ -232,3 +232,9 @@ CREATE FUNCTION ordered(int) RETURNS SETOF int LANGUAGE sql AS 'SELECT g FROM ge
 SELECT ARRAY(SELECT ordered(1));
 --> array integer[]
 --> {2,1}
+-- Appending checks a domain.
+CREATE DOMAIN one_number AS int[] CHECK (cardinality(VALUE) < 2);
+DO $$ DECLARE a one_number := '{1}'; BEGIN a := a || 2; END $$;
+--> error 23514
+DO $$ DECLARE a one_number := '{1}'; BEGIN a[2] := 2; END $$;
+--> error 23514

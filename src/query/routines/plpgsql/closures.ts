@@ -14,7 +14,7 @@ import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../../call.ts'
-import { compileOnVariables } from './in-place-updates.ts'
+import { compileOnVariables, isUpdatable } from './in-place-updates.ts'
 
 /** A routine starts on top of the closures that call it. A statement with a large plan starts it on an empty stack. */
 const CALLER_NODES_MAX = 32
@@ -71,8 +71,12 @@ export function compileExpression(
     const { routines, volatileRoutines: _volatile, ...otherUses } = inputs.uses
     if (Object.keys(otherUses).length > 0) return null
     if (routines !== undefined && inputs.bound.calls > CALLER_NODES_MAX) return null
+    // The binder may relabel a column, so only `variables` have the declared types.
+    const mayUpdate = variables.some(
+      (one) => one.kind === 'column' && one.column === target && isUpdatable(one.type),
+    )
     return {
-      evaluate: compileOnVariables(expression, target),
+      evaluate: compileOnVariables(expression, mayUpdate ? target : undefined),
       type: expression.type,
       literals: inputs.values,
       isVolatile: isVolatile(expression),

@@ -22,7 +22,15 @@ export interface UpdatableVariables extends Tuple {
   appendText(slot: number, suffix: Value): Value
 }
 
-/** The row of the closure must be UpdatableVariables. `target` is the slot that its result is assigned to. */
+/** A domain or a maximum length must check the whole new value before the old one is lost. */
+export function isUpdatable(type: SqlType): boolean {
+  return (
+    type.domain === undefined &&
+    (type.kind === 'array' || (type.kind === 'text' && isBinaryCoercible(TEXT, type)))
+  )
+}
+
+/** The row of the closure must be UpdatableVariables. `target` is the updatable variable that gets its result. */
 export function compileOnVariables(expression: Expression, target = -1): Evaluate {
   const suffix = expression.kind === 'call' ? appendedText(expression, target) : null
   if (suffix !== null) {
@@ -50,7 +58,7 @@ function compileOperand(expression: Expression): Evaluate {
 /** Returns `'' || a || b` for `s := s || a || b`, and otherwise null. */
 function appendedText(expression: Expression, target: number): Expression | null {
   const { type } = expression
-  if (type.kind !== 'text' || type.domain !== undefined || !isBinaryCoercible(TEXT, type)) return null
+  if (type.kind !== 'text') return null
   if (expression.kind === 'column')
     return expression.column === target ? { kind: 'constant', type, value: '' } : null
   if (expression.kind !== 'call' || functionOf(expression.function).name !== '||') return null
@@ -63,8 +71,7 @@ function elementOperands(expression: Expression, target: number): readonly Expre
   if (expression.kind !== 'call') return []
   if (expression.function !== CONTAINER.withElement && expression.function !== CONTAINER.append) return []
   const [array, ...operands] = expression.args
-  // The checks of a domain need the new array before the old one is lost.
-  return isArrayColumn(array) && array.column === target && array.type.domain === undefined ? operands : []
+  return isArrayColumn(array) && array.column === target ? operands : []
 }
 
 /** Whether it is an array that starts at 1. */
