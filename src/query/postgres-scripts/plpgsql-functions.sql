@@ -238,3 +238,11 @@ DO $$ DECLARE a one_number := '{1}'; BEGIN a := a || 2; END $$;
 --> error 23514
 DO $$ DECLARE a one_number := '{1}'; BEGIN a[2] := 2; END $$;
 --> error 23514
+-- An expression finds a field again after its record has changed its type.
+CREATE FUNCTION moved_field() RETURNS int LANGUAGE plpgsql AS $$ DECLARE r record; other record; n int := 0; BEGIN SELECT 1 AS a, 20 AS b INTO r
+  ; SELECT 300 AS b, 4000 AS a INTO other; FOR i IN 1..2 LOOP n := n + r.a; r := other; END LOOP; RETURN n; END $$;
+SELECT moved_field() FROM generate_series(1, 3);
+--> moved_field integer
+--> 4001
+--> 4001
+--> 4001
