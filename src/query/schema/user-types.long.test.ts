@@ -211,3 +211,11 @@ test('the text of a view has the casts of ROW that PostgreSQL requires', async (
     assert.match(await root("SELECT pg_get_viewdef('v')"), /ROW\(7\)::t/)
   }
 })
+
+test('a view from an older cluster version keeps its anonymous rows', async () => {
+  const node = new SqlNode({ engineLevel: USER_TYPES_LEVEL - 1 })
+  const query = 'SELECT to_json(coalesce(ROW(2), t))::text FROM t'
+  await connect(node)(`CREATE TABLE t (a int); INSERT INTO t VALUES (1); CREATE VIEW kept AS ${query}`)
+  node.executor.engine.raiseLevel(USER_TYPES_LEVEL)
+  assert.equal(await connect(node)(`SELECT *, (${query}) FROM kept`), '{"f1":2},{"a":2}')
+})
