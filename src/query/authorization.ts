@@ -273,7 +273,7 @@ function authorizeServiceViews(uses: StatementUses, definitions: Definitions): v
   if (uses.routines === undefined) return
   for (const { relation, at } of uses.relations) {
     if (relation.kind !== 'view' || relation.author !== SERVICE_AUTHOR) continue
-    if (uses.catalogCallsOfService || showsAdministratorsMore(definitions, relation))
+    if (uses.privilegedCallsOfService || showsAdministratorsMore(definitions, relation))
       throw new SqlFailure('VIEW_OF_SERVICE', [relation.name], at)
   }
 }

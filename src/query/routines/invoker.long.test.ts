@@ -160,7 +160,14 @@ async function startWithSecrets(t: TestContext, schema = '') {
 test("F26: a service's overload never takes the place of what an administrator calls", async (t) => {
   const overload = (head: string): string => `CREATE FUNCTION ${head} RETURNS text RETURN 'service';`
   const { root, service } = await startWithSecrets(t)
-  const heads = ['format(text, text)', 'ulid()', 'text(int)', 'other.run(varchar)', 'lower(int)']
+  const heads = [
+    'format(text, text)',
+    'ulid()',
+    'text(int)',
+    'other.run(varchar)',
+    'lower(int)',
+    'unnest(int[], int[])',
+  ]
   const view = "CREATE VIEW v AS SELECT format('a', 'b'::text)"
   assert.equal(await ask(service, heads.map(overload).join('') + view), '')
   // With one search path, only the role keeps their plans apart.
@@ -180,6 +187,7 @@ test("F26: a service's overload never takes the place of what an administrator c
     await ask(root, "SELECT pg_catalog.format('a', 'b'::text), public.ulid(), lower(1), * FROM v"),
     'a service service service',
   )
+  assert.equal(await ask(root, 'SELECT * FROM unnest(ARRAY[1], ARRAY[2])'), '42725')
   for (const text of [overload('run(varchar)'), 'ALTER FUNCTION other.run SET SCHEMA public'])
     assert.equal(await ask(service, text), '42501', text)
 })
@@ -204,8 +212,14 @@ test('F26: the caller of a SECURITY DEFINER trigger neither chooses its tables n
 
 test("F26: a service's views and triggers cannot pass to its functions what only an administrator sees", async (t) => {
   const { node, root, service } = await startWithSecrets(t)
-  const queries = ['a::text) FROM own', 'relname) FROM pg_class', 'pg_get_viewdef(1))', 'n::text) FROM t']
-  const code = `CREATE FUNCTION see(text) RETURNS text RETURN $1;
+  const queries = [
+    'a::text) FROM own',
+    'relname) FROM pg_class',
+    'pg_get_viewdef(1))',
+    'n::text) FROM t',
+    "nextval('s')::text)",
+  ]
+  const code = `CREATE FUNCTION see(text) RETURNS text RETURN $1; CREATE SEQUENCE s;
     ${plpgsql('FUNCTION stamp() RETURNS trigger', 'NEW.n := 5; RETURN NEW;')}
     CREATE TRIGGER g BEFORE INSERT OR UPDATE ON t FOR EACH ROW EXECUTE FUNCTION stamp();
     ${queries.map((query, at) => `CREATE VIEW v${at} AS SELECT see(${query};`).join('')}`
@@ -218,7 +232,16 @@ test("F26: a service's views and triggers cannot pass to its functions what only
     'UPDATE t SET n = 1',
   ])
     assert.equal(await ask(root, text), '42501', text)
-  assert.equal(await ask(root, "SELECT count(definition) FROM pg_views WHERE viewname LIKE 'v_'"), '4')
+  assert.equal(await ask(root, "SELECT count(definition) FROM pg_views WHERE viewname LIKE 'v_'"), '5')
+})
+
+test("F26: a service's trigger limits the function of an administrator", async (t) => {
+  const { root, service } = await startWithSecrets(
+    t,
+    plpgsql('FUNCTION f() RETURNS trigger', 'EXECUTE TG_ARGV[0]; RETURN NULL;'),
+  )
+  await service.query("CREATE TRIGGER g AFTER UPDATE ON t EXECUTE FUNCTION f('TABLE secret')")
+  assert.equal(await ask(root, 'UPDATE t SET n = 1'), '42501')
 })
 
 test("F26: a service's code cannot read the statements of the administrator who runs it", async (t) => {

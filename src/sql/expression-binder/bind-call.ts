@@ -124,8 +124,9 @@ export function bindBuiltInCall(
   refuseAggregateClauses(syntax)
   if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
   const ofSequence = bindSequenceCall(binder, syntax)
-  if (ofSequence !== null) return ofSequence
   const { inputs, setCall } = binder.scope
+  if (inputs.author && (ofSequence || readsCatalogs(name))) inputs.uses.privilegedCallsOfService = true
+  if (ofSequence !== null) return ofSequence
   if (isSetReturning(name, dialect)) {
     if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
     return setCall(bindSetCall(binder, syntax, known))
@@ -159,8 +160,6 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
-  if (inputs.author !== undefined && callees.some((callee) => catalogSet.functions.includes(callee)))
-    inputs.uses.catalogCallsOfService = true
   if (name === 'session_user' && inputs.environment.hasOtherUser && call.kind === 'call')
     return { ...call, function: SESSION_USER }
   if (
@@ -172,6 +171,10 @@ export function bindBuiltInCall(
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
+}
+
+function readsCatalogs(name: string): boolean {
+  return catalogSet.functions.some((callee) => callee.name === name)
 }
 
 function noteCall(name: string, uses: ExpressionUses): void {

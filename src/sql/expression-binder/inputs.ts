@@ -84,8 +84,8 @@ export interface ExpressionUses {
   /** It also reads or resets pg_stat_statements. */
   statementStatistics?: true
   changesSettings?: true
-  /** F26: the view of a service calls a catalog function, whose result depends on the reader's role. */
-  catalogCallsOfService?: true
+  /** F26: the view of a service calls a catalog or sequence function, which depends on the reader's role. */
+  privilegedCallsOfService?: true
   routines?: Set<RoutineDefinition>
   volatileRoutines?: true
 }

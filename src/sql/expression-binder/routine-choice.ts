@@ -117,7 +117,12 @@ function refuseCapture(
   if (!environment.isAdministrator || schema || environment.dependsOn !== undefined) return
   const isCast =
     types.length === 1 && builtinNamed({ name, isExact: true, parameters: [], isArray: false, at }) !== null
-  if (isCast || [...ofRoot, ...builtInOverloads(syntax)].some((other) => targetTypes(other, types) !== null))
+  // No signature describes a cast that is written as a call, or unnest() of several arrays.
+  if (
+    isCast ||
+    name === 'unnest' ||
+    [...ofRoot, ...builtInOverloads(syntax)].some((other) => targetTypes(other, types) !== null)
+  )
     throw new SqlFailure('OVERLOAD_OF_SERVICE', [shownCall(syntax, types)], at)
 }
 
