@@ -91,9 +91,10 @@ export class QuerySequences implements WaitingSequences {
     if (counter.value < min || counter.value > max)
       throw new SqlFailure('SEQUENCE_BOUNDS', [`${counter.value}`, name, `${min}`, `${max}`])
     const block = this.#blocks.get(oid)
+    const left = block === undefined ? null : leftAt(block, counter)
     if (block === undefined || !block.isObserved || !this.#mayRetry)
       yield* this.#draw(sequence, { replacement: counter })
-    else if (block.size > 0 && isSameCounter(counter, block.end)) Object.assign(block, { counter, left: 0 })
+    else if (left !== null) Object.assign(block, { counter, left })
     else {
       const count = block.size + Number((counter.value - block.end.value) / sequence.increment)
       if (count > 0 && count <= RANGE_MAX) this.#ranges.set(oid, count)
@@ -160,6 +161,17 @@ export class QuerySequences implements WaitingSequences {
     session.returnUnusedValues = this.returnUnused
     return block
   }
+}
+
+/** How many values of the block remain after `counter`; null if that is no position in the block. */
+function leftAt(
+  { sequence: { increment, isCyclic }, end, size }: Block,
+  counter: SequenceCounter,
+): number | null {
+  if (size > 0 && isSameCounter(counter, end)) return 0
+  const distance = end.value - counter.value
+  const left = Number(distance / increment) + Number(!counter.isCalled)
+  return !isCyclic && distance % increment === 0n && left > 0 && left <= size ? left : null
 }
 
 function drawOf(sequence: SequenceDefinition, change: Change): SequenceDraw {

@@ -62,6 +62,21 @@ test('P6: a query that sets a value which it has computed from the counter is at
   for (const [at, end] of sorted.entries()) assert.ok(end - (sorted[at - 1] ?? 0) >= 100, `${sorted} overlap`)
 })
 
+test('F4: contention cannot starve a setval that only returns values of its own query', () => {
+  const cluster = withSchema()
+  const alone = (text: string): Value[] => valuesOf(cluster, [cluster.leader], text)
+  alone('CREATE SEQUENCE s START 10')
+  const [peek, reserve] = [
+    "SELECT setval('s', nextval('s') - 1)",
+    "SELECT setval('s', nextval('s') + 5, false)",
+  ]
+  assert.deepEqual([peek, peek, reserve, "SELECT nextval('s')"].flatMap(alone), [9, 9, 15, 15])
+  const together = (text: string): Value[] => valuesOf(cluster, cluster.machines, ...Array(15).fill(text))
+  assert.equal(together(peek).length, 45)
+  const ends = together(reserve).map(Number)
+  assert.equal(new Set(ends.flatMap((end) => [1, 2, 3, 4, 5].map((back) => end - back))).size, 5 * 45)
+})
+
 test('F4: returning the rest of a block never hands out a value twice', () => {
   const cluster = withSchema()
   valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s')
