@@ -197,6 +197,20 @@ test('F2: a transaction whose snapshot is older than a trigger does not miss it'
   }
 })
 
+test('F2: a local run does not use a timestamp trigger that was replaced after its snapshot', async () => {
+  const admin = await sessionWith(
+    'INSERT INTO t VALUES (1)',
+    trigger('a', 'BEFORE UPDATE ON t FOR EACH ROW', 'NEW.n := 1'),
+  )
+  const old = new LocalSession(admin.node, { processId: 2 })
+  await run(old, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'TABLE log')
+  await run(
+    admin,
+    "CREATE OR REPLACE FUNCTION a() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := 2; RETURN NEW; END'",
+  )
+  assert.equal(await run(old, 'UPDATE t SET n = 0 WHERE id = 1 RETURNING n'), '2')
+})
+
 test('F9: only a trigger that cannot change a result leaves an update one command', async () => {
   const session = await sessionWith('ALTER TABLE t ADD updated timestamptz', 'INSERT INTO t VALUES (1, 1)')
   for (const [body, assignment, commands] of [
