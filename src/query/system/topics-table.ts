@@ -29,7 +29,8 @@ function routeOf(definitions: Definitions, { table: oid, op, payload, filter }: 
   const text =
     filter?.source === undefined
       ? filter && new DdlPrinter(definitions, 'classic').expression(filter, table)
-      : currentSource(filter, table, definitions)
+      : // Programs may compare this text, so it keeps its spaces around names.
+        currentSource(filter, table, definitions, false)
   return {
     table_id: `${table.namespace}.${table.name}`,
     op: capitalized(op),

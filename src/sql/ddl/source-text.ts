@@ -157,11 +157,15 @@ export function currentSource(
   stored: StoredExpression,
   table: TableDefinition,
   definitions: Definitions,
+  keepsLayout = true,
 ): string {
   const { source, references, expression, values } = stored
   const printer = new DdlPrinter(definitions, 'postgres')
   if (source !== undefined && references !== undefined)
-    return qualifyCalls(withCurrentNames({ source, references }, table, definitions), definitions)
+    return qualifyCalls(
+      withCurrentNames({ source, references }, table, definitions, keepsLayout),
+      definitions,
+    )
   if (source !== undefined && isUpToDate(source, stored, table)) return qualifyCalls(source, definitions)
   const value = expression.kind === 'value' ? (values[expression.index] ?? null) : null
   const text = value === null ? '' : postgresText(value, expression.type, 'UTC')
@@ -173,6 +177,7 @@ export function withCurrentNames(
   { source, references }: Pick<GatewayExpression, 'source' | 'references'>,
   table: TableDefinition,
   definitions: Definitions,
+  keepsLayout = true,
 ): string {
   const printer = new DdlPrinter(definitions, 'postgres')
   const byToken = new Map(references.map((reference) => [reference.at, reference]))
@@ -188,7 +193,7 @@ export function withCurrentNames(
       if (isUserType(object) && object.oid !== oid) return `${printer.qualified(object)}[]`
       return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
     },
-    true,
+    keepsLayout,
   )
 }
 
