@@ -94,6 +94,9 @@ export class RoutineRun {
   readonly session: SessionState
   /** Q11: what the routine takes is released when it ends. */
   readonly memory: QueryMemory
+  /** Every statement of a loop reads these two. */
+  readonly #control: RunControl
+  readonly #scheduler: QueryHost['scheduler']
   readonly #shared: RoutineMemory
   /** What the enclosing routines hold, apart from notices. Null if there are none. */
   readonly #outerBytes: number | null
@@ -119,6 +122,8 @@ export class RoutineRun {
     this.reads = reads
     this.executor = executor
     this.session = session
+    this.#control = control
+    this.#scheduler = host.scheduler
     this.#shared = outer ?? {
       memory: reads.memory.open(session.principal),
       noticeBytes: 0,
@@ -172,7 +177,7 @@ export class RoutineRun {
   }
 
   get slice(): Slice {
-    return this.host.scheduler.currentSlice
+    return this.#scheduler.currentSlice
   }
 
   /** For the expressions that the routine evaluates itself. It is valid until the next pause. Throws SqlFailure. */
@@ -198,7 +203,7 @@ export class RoutineRun {
 
   /** Whether pause() has anything to do. Every loop of a routine must ask, or call that. */
   isDue(): boolean {
-    const { control } = this.executor
+    const control = this.#control
     return !this.slice.shouldContinue() || control.sleepMs > 0 || control.failure !== null
   }
 

@@ -1,13 +1,16 @@
 /** Closures (F5): expressions of PL/pgSQL that are evaluated without a statement, because they use no table. */
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { Evaluate, Expression } from '../../../sql/expression/expression.ts'
+import { compileUncharged } from '../../../sql/expression/compile.ts'
+import { type Evaluate, type Expression, nodesOf } from '../../../sql/expression/expression.ts'
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
 import { isVolatile } from '../../../sql/expression-binder/hoist.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
 import { emptyScope } from '../../../sql/expression-binder/scope.ts'
+import { cheapOperationOf } from '../../../sql/functions/arithmetic.ts'
+import { CASTS } from '../../../sql/functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
@@ -18,6 +21,7 @@ import { compileOnVariables, isUpdatable } from './in-place-updates.ts'
 
 /** A routine starts on top of the closures that call it. A statement with a large plan starts it on an empty stack. */
 const CALLER_NODES_MAX = 32
+const CHEAP_NODES_MAX = 16
 
 export interface Closure {
   /** The variables that the expression uses, and the types for which it was bound. */
@@ -33,6 +37,8 @@ export interface CompiledExpression {
   readonly literals: readonly Value[]
   /** It may use the node's reserved ids. */
   readonly isVolatile: boolean
+  /** It does not use the cost meter, which would take longer than the expression itself. */
+  readonly isCheap: boolean
   readonly callsRoutines: boolean
   readonly bytes: number
 }
@@ -75,8 +81,12 @@ export function compileExpression(
     const mayUpdate = variables.some(
       (one) => one.kind === 'column' && one.column === target && isUpdatable(one.type),
     )
+    const isCheap = nodesOf(expression) <= CHEAP_NODES_MAX && isIntegerArithmetic(expression)
     return {
-      evaluate: compileOnVariables(expression, mayUpdate ? target : undefined),
+      evaluate: isCheap
+        ? compileUncharged(expression)
+        : compileOnVariables(expression, mayUpdate ? target : undefined),
+      isCheap,
       type: expression.type,
       literals: inputs.values,
       isVolatile: isVolatile(expression),
@@ -87,4 +97,11 @@ export function compileExpression(
     if (error instanceof SqlFailure) return null
     throw error
   }
+}
+
+function isIntegerArithmetic(expression: Expression): boolean {
+  if (expression.type.kind !== 'int' && expression.type.kind !== 'bigint') return false
+  if (expression.kind !== 'call') return true
+  const isCheap = CASTS.has(expression.function) || cheapOperationOf(expression) !== null
+  return isCheap && expression.args.every(isIntegerArithmetic)
 }

@@ -67,7 +67,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
   }
 
   #evaluate(code: CompiledExpression, site: ExpressionSite): Value {
-    site.context.beginRow()
+    if (!code.isCheap) site.context.beginRow()
     this.type = code.type
     return code.evaluate(this.variables, site)
   }
