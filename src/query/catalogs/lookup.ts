@@ -388,9 +388,10 @@ export class SchemaLookup implements CatalogLookup {
     const table = this.#objects.owner(oid)
     if (table === null || !isTable(table)) return null
     const trigger = triggersOf(table).find((each) => each.oid === oid)
-    return trigger === undefined
-      ? null
-      : triggerText(trigger, table, this.triggerParts(trigger, table, isPretty))
+    if (trigger === undefined) return null
+    // pg_dump empties its search path. Other tools compare the text with their own, so they get PostgreSQL's.
+    const showsOwner = this.#objects.reader.environment.searchPath.length === 0
+    return triggerText(trigger, table, this.triggerParts(trigger, table, isPretty), showsOwner)
   }
 
   triggerParts(

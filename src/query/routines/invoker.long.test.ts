@@ -235,13 +235,22 @@ test("F26: a service's views and triggers cannot pass to its functions what only
   assert.equal(await ask(root, "SELECT count(definition) FROM pg_views WHERE viewname LIKE 'v_'"), '5')
 })
 
-test("F26: a service's trigger limits the function of an administrator", async (t) => {
+test("F26: a service's trigger limits the function of an administrator, also after pg_dump", async (t) => {
   const { root, service } = await startWithSecrets(
     t,
     plpgsql('FUNCTION f() RETURNS trigger', 'EXECUTE TG_ARGV[0]; RETURN NULL;'),
   )
   await service.query("CREATE TRIGGER g AFTER UPDATE ON t EXECUTE FUNCTION f('TABLE secret')")
   assert.equal(await ask(root, 'UPDATE t SET n = 1'), '42501')
+  const definition = 'SELECT pg_get_triggerdef(oid, false) FROM pg_trigger'
+  const plain = await ask(root, definition)
+  const dumped = await ask(root, `SELECT set_config('search_path', '', true); ${definition}`)
+  // The parse cache must not take one text for the other.
+  for (const text of [plain, plain, plain, dumped.replace('public.f', 'f'), dumped]) {
+    await root.query('DROP TRIGGER g ON t')
+    assert.equal(await ask(root, text), '')
+    assert.equal(await ask(root, 'UPDATE t SET n = 1'), text === plain ? '' : '42501', text)
+  }
 })
 
 test("F26: a service's code cannot read the statements of the administrator who runs it", async (t) => {

@@ -18,7 +18,7 @@ import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
-  const author = isAtLeast(call.actor.role, 'dba') ? ROOT_AUTHOR : SERVICE_AUTHOR
+  const author = isAtLeast(call.actor.role, 'dba') && !statement.isOfService ? ROOT_AUTHOR : SERVICE_AUTHOR
   changeTriggers(host, call, statement, 'created', done, (table) =>
     withCreatedTrigger(table, statement, author, ddlContext(host, call, table)),
   )

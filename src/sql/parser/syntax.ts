@@ -147,6 +147,8 @@ export interface TableContents {
 export interface CreateTriggerSyntax extends Positioned {
   readonly kind: 'create trigger'
   readonly isReplace: boolean
+  /** SERVICE_TRIGGER_MARK precedes EXECUTE. */
+  readonly isOfService: boolean
   readonly name: Name
   readonly table: QualifiedName
   readonly timing: 'before' | 'after'

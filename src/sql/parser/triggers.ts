@@ -2,7 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import { TRIGGER_EVENTS, type TriggerEvent } from '../schema/definition-parts.ts'
-import { SERVICE_ROLE } from '../schema/objects.ts'
+import { SERVICE_ROLE, SERVICE_TRIGGER_MARK } from '../schema/objects.ts'
 import { parseWritten } from './indexes.ts'
 import { INTEGER, NUMBER, TEXT } from './lexer.ts'
 import type { Name } from './query-syntax.ts'
@@ -75,6 +75,8 @@ function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number)
     condition = parseWritten(reader)
     reader.expect(')')
   }
+  const { text, starts, ends } = reader.tokens
+  const isOfService = text.slice(ends[reader.at - 1], starts[reader.at]).includes(SERVICE_TRIGGER_MARK)
   reader.expect('execute')
   reader.expectOne(['function', 'procedure'])
   const routine = reader.qualified('a function name')
@@ -82,6 +84,7 @@ function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number)
   return {
     kind: 'create trigger',
     isReplace,
+    isOfService,
     name,
     timing,
     ...events,
