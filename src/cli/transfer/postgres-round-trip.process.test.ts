@@ -92,3 +92,21 @@ test('a SQL dump keeps the rows of a table that has no column to insert into', a
     assert.deepEqual(await target.run(`SELECT count(*)::integer FROM ${table}`, POSTGRES), [[2]])
   }
 })
+
+test("F25: the output of pg_dump restores a service's overloads", async () => {
+  const routines = ['twin(integer)', 'twin(text)'].map(
+    (head) => `CREATE FUNCTION public.${head} RETURNS integer RETURN 1;
+      ALTER FUNCTION public.${head} OWNER TO kvorum_service;`,
+  )
+  const lines = [
+    '--',
+    '-- PostgreSQL database dump',
+    '--',
+    ...routines,
+    '-- PostgreSQL database dump complete',
+    '',
+  ]
+  assert.deepEqual(errorsOf(await target.files.import(target.files.write('twins.sql', lines.join('\n')))), [])
+  const owners = "SELECT proowner::regrole::text FROM pg_proc WHERE proname = 'twin'"
+  assert.deepEqual(await target.run(owners, POSTGRES), [['kvorum_service'], ['kvorum_service']])
+})

@@ -265,6 +265,18 @@ test("F26: a service's code cannot read the statements of the administrator who 
   )
 })
 
+test("F26: a service's function captures neither a field nor an administrator's later function", async (t) => {
+  const { root, service } = await startWithSecrets(t, 'CREATE FUNCTION other.b(int) RETURNS int RETURN 1')
+  assert.equal(await ask(service, plpgsql('FUNCTION b(anyelement) RETURNS text', 'RETURN $1;')), '')
+  assert.equal(await ask(root, 'SELECT b(secret) FROM secret'), '42725')
+  assert.equal(await ask(root, 'SELECT secret.b, b(t) FROM secret, t'), 'hidden (1,0)')
+  const create = 'CREATE FUNCTION b(int) RETURNS int RETURN 1'
+  for (const text of [create, 'ALTER FUNCTION run RENAME TO b', 'ALTER FUNCTION other.b SET SCHEMA public'])
+    assert.equal(await ask(root, text), '42725', text)
+  assert.equal(await ask(service, 'CREATE FUNCTION b() RETURNS int RETURN 1'), '')
+  assert.equal(await ask(root, `SET check_function_bodies = off; ${create}`), '')
+})
+
 test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
   const read = (name: string): string =>
     plpgsql(

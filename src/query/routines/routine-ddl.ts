@@ -57,6 +57,9 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
     if (!statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [after.name])
     after = inPlaceOfRoutine(definitions, old, after)
   }
+  // A dump turns the setting off. It creates every routine as root, and only then names the owner.
+  if (old === undefined && session.setting('check_function_bodies') === 'on')
+    refuseServiceOverloads(definitions, after)
   const objects = [{ oid: after.oid, after: checkedRoutine(call, after, new GatewayContext(host, call)) }]
   const message = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
   changeObjects(host, call, { objects }, message, done)
@@ -103,11 +106,23 @@ function altered(call: StatementCall, old: RoutineDefinition, change: RoutineCha
       ? { ...old, name: text }
       : { ...old, namespace: creationNamespace(call, { namespace: text, name: old.name, at }).name }
   if (change.kind === 'set schema' && after.namespace === old.namespace) return old
-  if (overloadLike(definitions, after) === undefined) return after
-  throw new SqlFailure('ROUTINE_NAME_TAKEN', [
-    routineLabel(definitions, after, ', '),
-    schemaName(definitions, after.namespace),
-  ])
+  if (overloadLike(definitions, after) !== undefined)
+    throw new SqlFailure('ROUTINE_NAME_TAKEN', [
+      routineLabel(definitions, after, ', '),
+      schemaName(definitions, after.namespace),
+    ])
+  refuseServiceOverloads(definitions, after)
+  return after
+}
+
+/** F26: they could capture even the qualified calls of an administrator's routine. Throws SqlFailure. */
+function refuseServiceOverloads(
+  definitions: Definitions,
+  { author, namespace, name }: RoutineDefinition,
+): void {
+  const other = definitions.routines(namespace, name).find((one) => one.author === SERVICE_AUTHOR)
+  if (author === ROOT_AUTHOR && other !== undefined)
+    throw new SqlFailure('NAME_OF_SERVICE', [routineLabel(definitions, other)])
 }
 
 /** The routine with the same name and inputs. Throws SqlFailure if there is none, and no room for another overload. */

@@ -117,9 +117,13 @@ function refuseCapture(
   if (!environment.isAdministrator || schema || environment.dependsOn !== undefined) return
   const isCast =
     types.length === 1 && builtinNamed({ name, isExact: true, parameters: [], isArray: false, at }) !== null
-  // No signature describes a cast that is written as a call, or unnest() of several arrays.
+  const [row] = types
+  const isField =
+    types.length === 1 && row?.kind === 'record' && row.fields.some((field) => field.name === name)
+  // No signature describes a cast or field that is written as a call, or unnest() of several arrays.
   if (
     isCast ||
+    isField ||
     name === 'unnest' ||
     [...ofRoot, ...builtInOverloads(syntax)].some((other) => targetTypes(other, types) !== null)
   )

@@ -44,4 +44,10 @@ export const routineCallErrors = {
     text: 'trigger "{0}" or its function belongs to a service, which may not read table "{1}"',
     hint: 'drop the trigger, or replace it as an administrator with a function that root owns',
   },
+  NAME_OF_SERVICE: {
+    number: 2223,
+    state: '42725',
+    text: "{0} belongs to a service, and could receive the calls of an administrator's routine of that name",
+    hint: "choose another name, create the routine as a service, or review the service's and make root its owner",
+  },
 } as const satisfies SqlErrorSpecs
