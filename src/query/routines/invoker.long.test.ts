@@ -277,6 +277,24 @@ test("F26: a service's function captures neither a field nor an administrator's 
   assert.equal(await ask(root, `SET check_function_bodies = off; ${create}`), '')
 })
 
+test("F26: a service's code leaves no setting in an administrator's session", async (t) => {
+  const { root, service } = await startWithSecrets(t)
+  const change = "RESET ALL; SET app.a = 'service'; SET LOCAL read_consistency = stale;"
+  const shown = "SELECT current_setting('app.a'), current_setting('read_consistency')"
+  const code = `${plpgsql('FUNCTION f() RETURNS text', `${change} RETURN current_setting('app.a');`)}
+    ${plpgsql('PROCEDURE p(n int)', `${change} COMMIT; PERFORM 1 / n;`)}`
+  assert.equal(await ask(service, `${code} SELECT f(); ${shown}`), 'service stale')
+  assert.equal(await ask(root, "SET app.a = 'root'; SELECT f()"), 'service')
+  assert.equal(await ask(root, `SELECT f(); ${shown}`), 'root linearizable')
+  for (const n of [0, 1]) {
+    assert.equal(
+      await ask(root, `DO $$ BEGIN SET app.a = ${n}; CALL p(${n}); END $$`),
+      n === 0 ? '22012' : '',
+    )
+    assert.equal(await ask(root, shown), `${n} linearizable`)
+  }
+})
+
 test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
   const read = (name: string): string =>
     plpgsql(

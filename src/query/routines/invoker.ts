@@ -139,6 +139,8 @@ export class RoutineInvoker implements RoutineAccess {
     const { isConfined } = session
     const frame = run.executor.routine as RoutineFrame
     session.isConfined = frame.actor.isConfined === true
+    const keepsCallerSettings = session.isConfined && !isConfined
+    if (keepsCallerSettings) session.pushSettings()
     try {
       // Such a caller could otherwise put its own tables and functions first.
       if (this.#exceedsCaller(frame)) session.set('search_path', PUBLIC_SCHEMA, true)
@@ -149,8 +151,11 @@ export class RoutineInvoker implements RoutineAccess {
       return () => end(result)
     } finally {
       session.isConfined = isConfined
-      for (const { name } of definition.settings) session.restoreSetting(name, saved)
-      if (!isTemporary(definition)) session.restoreSearchPath(saved)
+      if (keepsCallerSettings) session.popSettings()
+      else {
+        for (const { name } of definition.settings) session.restoreSetting(name, saved)
+        if (!isTemporary(definition)) session.restoreSearchPath(saved)
+      }
     }
   }
 

@@ -6,6 +6,7 @@
 import { type Actor, actorOf, roleOf } from '../../api/actor.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { must } from '../../lib/assert.ts'
 import { splitHostPort } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
@@ -139,6 +140,8 @@ export class SessionState implements GatewaySession {
   #afterCommit = NO_VALUES
   #afterRollback = NO_VALUES
   #afterReset = NO_VALUES
+  /** What popSettings() returns to, innermost last. */
+  readonly #pushed: SavedSettings[] = []
   /** The last result of environment(), and what it was made from. */
   #cached: {
     namespace: string
@@ -394,6 +397,21 @@ export class SessionState implements GatewaySession {
     this.#afterCommit = withValue(this.#afterCommit, 'search_path', afterCommit.get('search_path'))
   }
 
+  /** F26: popSettings() undoes all later changes, even those that a procedure has committed. */
+  pushSettings(): void {
+    this.#pushed.push(this.saveSettings())
+  }
+
+  popSettings(): void {
+    const { isolation } = this
+    const saved = must(this.#pushed.pop(), 'pushed settings')
+    this.restoreSettings(saved)
+    this.#afterRollback = saved.afterRollback
+    // A transaction that a procedure has begun keeps its level.
+    if (this.isolation !== isolation)
+      this.#values = new Map(this.#values).set('transaction_isolation', isolation)
+  }
+
   /** As in PostgreSQL, READ ONLY ends with the savepoint under which it was set, even if that is released. */
   restoreModes({ values }: SavedSettings): void {
     this.#values = withValue(this.#values, 'transaction_read_only', values.get('transaction_read_only'))
@@ -403,6 +421,11 @@ export class SessionState implements GatewaySession {
     this.#values = isCommitted ? this.#afterCommit : this.#afterRollback
     this.#afterCommit = this.#values
     this.#afterRollback = this.#values
+    for (let at = 0; at < this.#pushed.length; at++) {
+      const saved = this.#pushed[at] as SavedSettings
+      const values = isCommitted ? saved.afterCommit : saved.afterRollback
+      this.#pushed[at] = { values, afterCommit: values, afterRollback: values }
+    }
     this.transactionMs = null
     this.hasQueried = false
     this.isInCommand = false
