@@ -11,6 +11,9 @@ import type { RoutineError } from './routine-run.ts'
 
 /** A class of SQLSTATEs. */
 const CONSTRAINT_VIOLATIONS = '23'
+/** The SQLSTATEs whose errors can quote a value: data exceptions, names and syntax in dynamic SQL, and INTO STRICT. */
+const QUOTING_STATES = /^(22|3F|42(?!501)|P)/
+const WITHHELD_MESSAGE = 'a SECURITY DEFINER trigger failed, and the message is withheld from this account'
 
 export function isTemporary({ namespace }: RoutineDefinition): boolean {
   return namespace === 'pg_temp'
@@ -38,14 +41,20 @@ export function actorInRoutine(
   return limitedByAuthor(author, { user, owner: caller.owner, role, revision: caller.revision }, account)
 }
 
-/** For a caller with fewer privileges: omits the text of statements, and the row that has violated a constraint. */
+/** For a caller with fewer privileges: omits the text of statements, and values that do not come from RAISE. */
 export function redactedError({ error, report }: RoutineError): StatementError {
   const shown = { ...report, context: report.context?.slice(report.context.lastIndexOf('\n') + 1) }
-  if (error.kind !== 'sql' || !error.failure.form.state.startsWith(CONSTRAINT_VIOLATIONS))
+  const isViolation = report.code.startsWith(CONSTRAINT_VIOLATIONS)
+  if (
+    error.kind !== 'sql' ||
+    error.failure.code === 'RAISED' ||
+    !(isViolation || QUOTING_STATES.test(report.code))
+  )
     return { ...error, report: shown }
+  const message = isViolation ? report.message : WITHHELD_MESSAGE
   return {
     ...error,
-    failure: new SqlFailure('RAISED', [report.message, '']),
-    report: { ...shown, detail: undefined },
+    failure: new SqlFailure('RAISED', [message, '']),
+    report: { ...shown, message, detail: undefined, hint: undefined },
   }
 }
