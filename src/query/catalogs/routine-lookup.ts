@@ -12,6 +12,7 @@ import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { setFunctionsNamed } from '../../sql/functions/set-returning.ts'
 import { parseObjectName } from '../../sql/names/object-name.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
+import { walkSyntax } from '../../sql/parser/walk.ts'
 import { BoundText, unprintable } from '../../sql/printer/deparse/bound-text.ts'
 import { ExpressionPrinter } from '../../sql/printer/deparse/expression-printer.ts'
 import { render } from '../../sql/printer/deparse/layout.ts'
@@ -116,6 +117,7 @@ export class RoutineLookup {
     const { definitions } = reader
     const { searchPath, dependsOn } = routine
     const { expression, literals } = parseExpressionText(text)
+    walkSyntax(expression, null, ({ kind }) => (kind === 'parameter' ? unprintable() : null))
     const source = new BoundText(
       text,
       inputsOf(literals, [], meter, { ...reader.environment, searchPath, dependsOn }, definitions),

@@ -104,6 +104,12 @@ test('R20: the length, inputs and overloads of a routine are limited', async () 
   assert.deepEqual([await run(create(limits.sqlRoutineOverloads)), await run(create(0))], ['54000', ''])
 })
 
+test('F1: the catalogs print an unquoted body that refers to a parameter by number', async () => {
+  const run = sessionOn(new SqlNode())
+  await run('CREATE FUNCTION f(int) RETURNS int RETURN abs($1)')
+  assert.equal(await run("SELECT pg_get_function_sqlbody('f'::regproc)"), 'RETURN abs($1)')
+})
+
 test('R7: no routine is stored while a node may not know the format', async () => {
   const run = sessionOn(new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 }))
   assert.equal(await run('CREATE FUNCTION f() RETURNS int RETURN 1'), '0A000')
