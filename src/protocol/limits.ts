@@ -257,6 +257,8 @@ export const limits = {
   sqlRoutineOverloads: 100,
   /** Routines that one DROP names, and SET clauses in one CREATE or ALTER. */
   sqlRoutineItems: 1_000,
+  /** Expression nodes after which the check of a new body in the language sql binds no further statement. */
+  sqlRoutineNodes: 5_000,
   /** Views in a chain in which each reads the next. */
   sqlViewNesting: 32,
   /** Size of a comment on a table or another object. */

@@ -110,6 +110,16 @@ test('F1: the catalogs print an unquoted body that refers to a parameter by numb
   assert.equal(await run("SELECT pg_get_function_sqlbody('f'::regproc)"), 'RETURN abs($1)')
 })
 
+test('Q11: creating a routine does not bind thousands of statements in one step', async () => {
+  const run = sessionOn(new SqlNode())
+  const create = (body: string) => run(`CREATE PROCEDURE p() LANGUAGE sql ${body}`)
+  const many = 'SELECT 1 + 1;'.repeat(limits.sqlRoutineNodes / 2)
+  assert.equal(await create(`BEGIN ATOMIC ${many} END`), '54000')
+  assert.equal(await create(`AS 'TABLE absent; ${many}'`), '42P01')
+  assert.equal(await create(`AS '${many} TABLE absent'`), '')
+  assert.equal(await run('CALL p()'), '42P01')
+})
+
 test('R7: no routine is stored while a node may not know the format', async () => {
   const run = sessionOn(new SqlNode({ engineLevel: ROUTINES_LEVEL - 1 }))
   assert.equal(await run('CREATE FUNCTION f() RETURNS int RETURN 1'), '0A000')

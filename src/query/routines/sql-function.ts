@@ -1,5 +1,6 @@
 /** The language `sql` (F5): runs the statements of a body, and converts the rows of the last one to the result. */
 
+import { limits } from '../../protocol/limits.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import type { RoutineSources } from '../../sql/ddl/routine-sources.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -136,7 +137,17 @@ export function checkSqlBody(
   // The statements share one limit, because binding cannot pause.
   const meter = new QueryMeter()
   let columns: RowType['fields'] | null = null
+  let nodes = 0
   for (const { parsed, references } of statements) {
+    if (nodes > limits.sqlRoutineNodes) {
+      // Only an unquoted body must be bound before it runs.
+      if (routine.bodyForm === 'string') return
+      throw new SqlFailure('SCHEMA_LIMIT', [
+        'expression nodes in BEGIN ATOMIC',
+        `${limits.sqlRoutineNodes}`,
+        'sqlRoutineNodes',
+      ])
+    }
     const { statement, literals } = parsed
     columns = null
     if (!DATA_STATEMENTS.has(statement.kind)) {
@@ -156,6 +167,7 @@ export function checkSqlBody(
       ...sources?.observe(parsed),
     }
     const { query } = bindStatement(queryOf(statement), { definitions, namespace, inputs, rowsOf: () => 0 })
+    nodes += 1 + inputs.bound.nodes
     if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns
   }
   const result = resultTypeOf(routine, signature, (type) => type as SqlType)
