@@ -71,13 +71,12 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
   assert.deepEqual(await Promise.all(waiting), ['42723', '2BP01', '2BP01'])
 })
 
-test('F1: what the stored text of a routine names cannot be renamed', async () => {
+test('F1: the columns and labels in the stored text of a routine cannot be renamed', async () => {
   const run = sessionOn(new SqlNode())
   await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TABLE t (used int, other int);
     CREATE VIEW v AS SELECT 1 n;
     CREATE FUNCTION f(mood = 'sad') RETURNS int RETURN (SELECT used + n FROM t, v)`)
   for (const change of [
-    'TABLE t RENAME TO u',
     'TABLE t RENAME used TO x',
     'VIEW v RENAME n TO x',
     "TYPE mood RENAME VALUE 'sad' TO 'x'",
@@ -89,6 +88,26 @@ test('F1: what the stored text of a routine names cannot be renamed', async () =
     'TYPE mood RENAME TO x',
   ])
     assert.equal(await run(`ALTER ${change}; SELECT f() IS NULL`), 't', change)
+})
+
+test('F1: a rename is refused if it could change what the stored text of a routine means', async () => {
+  const run = sessionOn(new SqlNode())
+  await run(`CREATE TABLE t (a int); CREATE FUNCTION g(int) RETURNS int RETURN 1;
+    CREATE FUNCTION g(text) RETURNS int RETURN 2; CREATE FUNCTION h(text) RETURNS int RETURN 3`)
+  for (const [object, query] of [
+    ['PROCEDURE p', 'SELECT p.n'],
+    ['TABLE t', 'TABLE t'],
+    ['TABLE t', 'SELECT public.t.a FROM t'],
+    ['TABLE t', "SELECT 'public.t' FROM t"],
+    ['TABLE t', 'SELECT NULL::_t'],
+    ['FUNCTION g(int)', "SELECT g(1) + g('1')"],
+    ['FUNCTION g(int)', "SELECT g(1) + h('1')"],
+    ['FUNCTION g(int)', 'SELECT g FROM g(1)'],
+    ['FUNCTION g(int)', 'SELECT to_json(s) FROM (SELECT g(1)) s'],
+  ]) {
+    assert.equal(await run(`CREATE OR REPLACE PROCEDURE p(n int) BEGIN ATOMIC ${query}; END`), '', query)
+    assert.equal(await run(`ALTER ${object} RENAME TO h`), '0A000', query)
+  }
 })
 
 test('R20: the length, inputs and overloads of a routine are limited', async () => {

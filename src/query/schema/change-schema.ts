@@ -8,7 +8,7 @@ import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
-import { checkRoutineSources } from '../../sql/ddl/routine-renames.ts'
+import { withRoutineSources } from '../../sql/ddl/routine-renames.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -50,16 +50,18 @@ const ARRAY = 0x2a
 export function changeSchema(
   host: QueryHost,
   call: StatementCall,
-  change: Partial<PlannedChange>,
+  planned: Partial<PlannedChange>,
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
   const { transaction, actor, definitions, parsed } = call
+  let change = planned
   try {
     const committed = transaction && host.group.state.tables.definitions
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
     checkTypeUsers(call, change)
-    checkRoutineSources(definitions, change)
+    // The routines keep their meaning, so rewriting them requires no privilege.
+    change = withRoutineSources(definitions, change)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

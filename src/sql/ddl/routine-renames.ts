@@ -1,45 +1,117 @@
-/** The check that a schema change keeps the names and column types on which the stored texts of routines rely (F1). */
+/** The effects of a schema change on the defaults and unquoted bodies of routines, which are stored as text (F1). */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { foldName } from '../names/name-match.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { databaseOf, schemaName } from '../schema/namespace-names.ts'
 import { usersOf } from '../schema/object-users.ts'
 import type { RoutineDefinition, SchemaObject } from '../schema/objects.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { isRetyped } from './dependencies.ts'
+import { type ObjectRename, renamedText } from './renamed-text.ts'
 import { routineLabel } from './routine-names.ts'
+import { withChange } from './schema-draft.ts'
 
 type Definition = TableDefinition | SchemaObject
+type Move = readonly [before: Definition, after: Definition]
 
-/** Throws SqlFailure. */
-export function checkRoutineSources(
+const SELECT = 'SELECT '
+
+/** Adds the routines whose texts must follow a rename. Throws SqlFailure if a text cannot follow the change. */
+export function withRoutineSources<Change extends Partial<SchemaChange>>(
   definitions: Definitions,
-  { tables = [], objects = [] }: Partial<SchemaChange>,
-): void {
-  if (!definitions.hasRoutines) return
-  const dropped = new Set(objects.filter(({ after }) => after === null).map(({ oid }) => oid))
-  const check = (before: Definition | null, after: Definition | null): void => {
+  change: Change,
+): Change {
+  if (!definitions.hasRoutines) return change
+  const objects = new Map(change.objects?.map((object) => [object.oid, object]))
+  const moves = new Map<RoutineDefinition, Move[]>()
+  const check = (before: Definition | null, after: Definition | null, isPending = false): void => {
     if (before === null || after === null) return
-    for (const user of usersOf(definitions, before.oid ?? 0)) {
-      if (user.kind !== 'routine' || dropped.has(user.oid)) continue
-      const name = lostName(user, before, after)
-      if (name === undefined) continue
-      const hint = `drop ${routineLabel(definitions, user)} first, and create it again`
-      throw new SqlFailure('NOT_SUPPORTED', [
-        `changing ${name} while a function's default or unquoted body uses it`,
-        hint,
-      ])
+    if (before.kind === 'routine' && before.name !== after.name && qualifiesParameter(before))
+      throw refusal(definitions, before, before.name)
+    const isMoved = before.name !== after.name || before.namespace !== after.namespace
+    for (const old of usersOf(definitions, before.oid ?? 0)) {
+      const user = objects.has(old.oid) ? objects.get(old.oid)?.after : old
+      if (user?.kind !== 'routine' || !user.namedInText?.some(({ oid }) => oid === before.oid)) continue
+      const name = lostPart(user, before, after)
+      if (name !== undefined) throw refusal(definitions, user, name)
+      if (!isMoved || !mentions(user, before.name, `_${before.name}`)) continue
+      if (isPending || usesOverload(definitions, user, [before, after]))
+        throw refusal(definitions, user, before.name)
+      moves.set(user, [...(moves.get(user) ?? []), [before, after]])
     }
   }
-  for (const { id, after } of tables) check(definitions.tableById(id), after?.pending ?? after)
-  for (const { oid, after } of objects) check(definitions.objectByOid(oid), after)
+  for (const { id, after } of change.tables ?? [])
+    check(definitions.tableById(id), after?.pending ?? after, after?.pending !== undefined)
+  for (const { oid, after } of objects.values()) check(definitions.objectByOid(oid), after)
+  if (moves.size === 0) return change
+  const changed = withChange(definitions, change) ?? definitions
+  // Parsing cannot pause, so all the texts share the limit of one routine.
+  let length = 0
+  for (const [routine, own] of moves) {
+    const renames = own.map(([before, after]): ObjectRename => {
+      if (databaseOf(after.namespace) !== databaseOf(routine.namespace))
+        throw refusal(definitions, routine, before.name)
+      return {
+        isRoutine: before.kind === 'routine',
+        from: { schema: schemaName(definitions, before.namespace), name: before.name },
+        to: { schema: schemaName(changed, after.namespace), name: after.name },
+      }
+    })
+    const after = withTexts(routine, (text) => {
+      const result = renamedText(text, renames)
+      length += result?.length ?? 0
+      if (result !== null && length <= limits.sqlRoutineLength) return result
+      throw refusal(definitions, routine, renames.map(({ from }) => from.name).join(', '))
+    })
+    objects.set(routine.oid, { oid: routine.oid, after })
+  }
+  return { ...change, objects: [...objects.values()] }
 }
 
-function lostName(routine: RoutineDefinition, before: Definition, after: Definition): string | undefined {
+function refusal(definitions: Definitions, routine: RoutineDefinition, name: string): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', [
+    `changing ${name} while a function's default or unquoted body uses it`,
+    `drop ${routineLabel(definitions, routine)} first, and create it again`,
+  ])
+}
+
+function withTexts(routine: RoutineDefinition, rewrite: (statements: string) => string): RoutineDefinition {
+  const parameters = routine.parameters.map((each) =>
+    each.default === undefined
+      ? each
+      : { ...each, default: rewrite(SELECT + each.default).slice(SELECT.length) },
+  )
+  return {
+    ...routine,
+    parameters,
+    body: routine.bodyForm === 'string' ? routine.body : rewrite(routine.body),
+  }
+}
+
+/** A body can write a parameter as routine.parameter. */
+function qualifiesParameter(routine: RoutineDefinition): boolean {
+  const names = routine.parameters
+    .filter(({ name }) => name !== '')
+    .map(({ name }) => `${routine.name}.${name}`)
+  return mentions(routine, ...names)
+}
+
+/** The text does not show which of two overloads a call means. */
+function usesOverload(definitions: Definitions, { dependsOn }: RoutineDefinition, move: Move): boolean {
+  return move.some(
+    ({ kind, oid, namespace, name }) =>
+      kind === 'routine' &&
+      definitions
+        .routines(namespace, name)
+        .some((other) => other.oid !== oid && dependsOn.some((used) => used.oid === other.oid)),
+  )
+}
+
+/** A column, field or label that the routine uses, and that the change renames or retypes. */
+function lostPart(routine: RoutineDefinition, before: Definition, after: Definition): string | undefined {
   const uses = routine.namedInText?.filter(({ oid }) => oid === before.oid) ?? []
-  if (uses.length === 0) return undefined
-  const isMoved = before.name !== after.name || before.namespace !== after.namespace
-  if (isMoved && mentions(routine, before.name)) return before.name
   if (!isTable(before) || !isTable(after)) {
     const kept = new Set(partNames(after))
     return partNames(before).find((name) => !kept.has(name) && mentions(routine, name))
@@ -58,8 +130,8 @@ function partNames(object: Definition): readonly string[] {
 }
 
 /** It errs toward true, because a name can be quoted, or be a part of a string. */
-function mentions({ body, bodyForm, parameters }: RoutineDefinition, name: string): boolean {
+function mentions({ body, bodyForm, parameters }: RoutineDefinition, ...names: string[]): boolean {
   const words = (text = ''): string => ` ${foldName(text)} `.replace(/[^\w\x80-\uffff]+/g, ' ')
   const texts = [bodyForm === 'string' ? '' : body, ...parameters.map((each) => each.default)]
-  return texts.some((text) => words(text).includes(words(name)))
+  return texts.map((text) => words(text)).some((text) => names.some((name) => text.includes(words(name))))
 }

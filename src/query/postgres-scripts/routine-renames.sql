@@ -1,0 +1,41 @@
+-- Defaults and unquoted bodies follow the renames of what they name.
+CREATE SCHEMA own;
+CREATE SCHEMA other;
+SET search_path = own;
+CREATE TYPE mood AS ENUM ('sad', 'fine');
+CREATE SEQUENCE counter;
+CREATE TABLE t (id serial PRIMARY KEY, n int);
+CREATE FUNCTION twice(int) RETURNS int RETURN 2 * $1;
+CREATE FUNCTION defaults(m mood = 'sad'::mood, a bigint = nextval('counter'), b int = twice(2), r regclass = 't'::regclass) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN (m, a, b, r); END';
+CREATE FUNCTION body() RETURNS text BEGIN ATOMIC DELETE FROM t WHERE t.n > 0; INSERT INTO t(n) VALUES (twice(1)) RETURNING t.n; UPDATE t SET n = t.n + x.n FROM t x; SELECT concat(t, mood 'fine', '{sad}'::mood[], currval('t_id_seq')) FROM t FOR UPDATE OF t; END;
+ALTER TYPE mood RENAME TO "Feeling";
+ALTER SEQUENCE counter RENAME TO "it's";
+ALTER FUNCTION twice RENAME TO doubled;
+SELECT defaults(), body();
+--> defaults text | body text
+--> (sad,1,4,t) | (1,4)fine{sad}1
+BEGIN;
+ALTER TABLE t RENAME TO lost;
+SELECT defaults(), body();
+--> defaults text | body text
+--> (sad,2,4,lost) | (2,4)fine{sad}2
+ROLLBACK;
+ALTER TABLE t RENAME TO u;
+CREATE TABLE t (unrelated int);
+SELECT defaults(), body();
+--> defaults text | body text
+--> (sad,3,4,u) | (3,4)fine{sad}3
+BEGIN;
+ALTER TYPE "Feeling" SET SCHEMA other;
+ALTER FUNCTION doubled SET SCHEMA other;
+ALTER FUNCTION body SET SCHEMA other;
+COMMIT;
+SELECT defaults(), other.body();
+--> defaults text | body text
+--> (sad,4,4,u) | (4,4)fine{sad}4
+ALTER SCHEMA own RENAME TO third;
+SELECT third.defaults(), other.body(), pg_get_function_arguments('third.defaults'::regproc);
+--> defaults text | body text | pg_get_function_arguments text
+--> (sad,5,4,third.u) | (5,4)fine{sad}5 | m other."Feeling" DEFAULT 'sad'::other."Feeling", a bigint DEFAULT nextval('third."it''s"'::regclass), b integer DEFAULT other.doubled(2), r regclass DEFAULT 'third.u'::regclass
+DROP TABLE third.u;
+--> error 2BP01
