@@ -246,3 +246,20 @@ SELECT moved_field() FROM generate_series(1, 3);
 --> 4001
 --> 4001
 --> 4001
+-- An untyped record can be converted to JSON.
+CREATE FUNCTION stamps() RETURNS SETOF record LANGUAGE sql AS $$ SELECT g, timestamptz '2020-01-01 00:00Z' AS at FROM generate_series(1, 2) g $$;
+CREATE VIEW as_json AS SELECT n, to_json(untyped(n)), row_to_json(selected(n)), to_jsonb(passed_on(n)) FROM generate_series(0, 2) n;
+TABLE as_json;
+--> n integer | to_json json | row_to_json json | to_jsonb jsonb
+--> 0 | NULL | NULL | NULL
+--> 1 | {"a":1,"b":"x y"} | {"a":1,"b":"x y"} | {"a": 1, "b": "x y"}
+--> 2 | {"c":{"f1":2.50,"f2":"pg_class"}} | {"c":{"f1":2.50,"f2":"pg_class"}} | {"c": {"f1": 2.50, "f2": "pg_class"}}
+SELECT pg_get_viewdef('as_json') ~ 'row_to_json\(selected\(n.n\)\)' AS is_printed;
+--> is_printed boolean
+--> t
+SET TIME ZONE 'Europe/Berlin';
+SELECT row_to_json(stamps());
+--> row_to_json json
+--> {"g":1,"at":"2020-01-01T01:00:00+01:00"}
+--> {"g":2,"at":"2020-01-01T01:00:00+01:00"}
+RESET TIME ZONE;

@@ -258,9 +258,28 @@ CREATE VIEW temporary_call AS SELECT pg_temp.f();
 --> refused
 CREATE VIEW attribute_call AS SELECT item.doubled FROM item;
 --> refused
-SELECT row_to_json(loose());
+SELECT json_agg(loose());
 --> refused
 ALTER TABLE counter ADD CHECK (lower(n) > -9);
 --> refused
 ALTER TABLE counter ALTER n SET DEFAULT lower(1);
 --> refused
+-- The built-in functions that print their arguments take a VARIADIC array.
+CREATE VIEW spread AS SELECT concat(VARIADIC a), concat_ws('-', VARIADIC a), format('x', VARIADIC a) FROM (VALUES (ARRAY[true, NULL, false]), ('{}'), (NULL)) v (a);
+TABLE spread;
+--> concat text | concat_ws text | format text
+--> '' | '' | x
+--> NULL | NULL | x
+--> tf | t-f | x
+SELECT pg_get_viewdef('spread') ~ 'format\(''x''::text, VARIADIC v.a\)' AS is_printed;
+--> is_printed boolean
+--> t
+SELECT format('%2$I %1$L %3$L', VARIADIC ARRAY['a', 'B', NULL]), pg_catalog.concat(VARIADIC ARRAY['pg_class'::regclass]);
+--> format text | concat text
+--> "B" 'a' NULL | pg_class
+SELECT format('%s', VARIADIC NULL::int[]);
+--> error 22023
+SELECT concat('a', VARIADIC ARRAY[1]);
+--> error 42883
+SELECT concat(VARIADIC 1);
+--> error 42804

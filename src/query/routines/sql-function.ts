@@ -96,8 +96,9 @@ function* converted(
   { type, rows }: StatementRows,
 ): Routine<readonly Value[]> {
   const { run, conversions } = evaluator
-  // A caller that does not know the fields of a record asks for its text.
-  const declared = resultType.kind === 'text' ? typeOfOid(definition.typeOid) : null
+  // A caller that does not know the fields of a record asks for its text or JSON.
+  const declared =
+    resultType.kind === 'text' || resultType.kind === 'json' ? typeOfOid(definition.typeOid) : null
   const form = resultForm(type?.fields ?? null, declared ?? resultType, definition.isProcedure)
   const from = (form === 'row' ? type : type?.fields[0]?.type) as SqlType
   if (

@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { POSTGRES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import { RECORD_TEXT } from '../expression/routine-access.ts'
+import { RECORD_JSON, RECORD_TEXT } from '../expression/routine-access.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
@@ -12,13 +12,14 @@ import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functi
 import { catalogSet } from '../functions/postgres/catalog.ts'
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
+import { variadicForms } from '../functions/postgres/strings.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { TEXT, withoutDomain } from '../types/sql-type.ts'
+import { type SqlType, withoutDomain } from '../types/sql-type.ts'
 import { fieldAt } from './bind-containers.ts'
 import {
   bindRoutineCall,
@@ -53,11 +54,15 @@ import { bindArgument } from './whole-row.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
-/** With `takesText`, a function that returns an untyped record gives its text. */
+export function isJsonConversion({ schema, name, args }: CallSyntax): boolean {
+  return !schema && args.length === 1 && /^(?:to_jsonb?|row_to_json)$/.test(name)
+}
+
+/** A function that returns an untyped record converts it to the type `recordAs`. */
 export function bindCall(
   binder: Binder,
   syntax: CallSyntax,
-  takesText = false,
+  recordAs: SqlType | null = null,
   known?: readonly Expression[],
 ): Expression {
   const found = bindRoutineCall(binder, syntax, known)
@@ -65,8 +70,8 @@ export function bindCall(
   const { setCall, resultItems = [] } = binder.scope
   const isShown =
     isAnyRecord(found.routine.resultType) &&
-    (takesText || resultItems.some(({ expression }) => expression === syntax))
-  const call = isShown ? withResultType(found, takesText ? TEXT : RECORD_TEXT) : found
+    (recordAs !== null || resultItems.some(({ expression }) => expression === syntax))
+  const call = isShown ? withResultType(found, recordAs ?? RECORD_TEXT) : found
   if (!call.routine.definition.returnsSet) return routineValue(call)
   if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [syntax.name, 'here'], syntax.at)
   return setCall(routineRows(call))
@@ -93,7 +98,7 @@ export function bindAsAttribute(
       ['a function that is written as a column here', `write ${name}(…)`],
       at,
     )
-  return bindCall(binder, syntax, false, [value])
+  return bindCall(binder, syntax, null, [value])
 }
 
 /** Conversely, f(row) means row.f if there is no such function. */
@@ -136,20 +141,15 @@ export function bindBuiltInCall(
     args.map((arg, i) =>
       i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
     )
-  const bound = withOneJsonType(binder, name, given)
-  if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) {
-    const operands = coerceForComparison(bound, '=', at, inputs)
-    const { type } = must(operands[0], 'operand')
-    const call: Expression = {
-      kind: 'call',
-      type,
-      function: must(callees[0], 'NULLIF').number,
-      args: operands,
-      at,
-    }
-    const result = withoutDomain(nullIfType(must(bound[0], 'argument').type, type))
-    return coerce(call, result, 'explicit', at, inputs)
+  if (name === 'row_to_json' && isJsonConversion(syntax) && given[0]?.type === RECORD_JSON)
+    return bindBuiltInCall(binder, { ...syntax, name: 'to_json' }, given)
+  if (syntax.isVariadic === true) {
+    if (given.at(-1)?.type.kind !== 'array')
+      throw new SqlFailure('CALL_TYPES', ['VARIADIC argument must be an array'], at)
+    return callOf(variadicForms(name), given, at, inputs) ?? refuseCall(name, given, at, inputs)
   }
+  const bound = withOneJsonType(binder, name, given)
+  if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) return bindNullIf(bound, at, inputs)
   // As a cast, date('today') is fixed when a definition is created.
   const isDateLiteral = name === 'date' && args[0]?.kind === 'literal'
   const call =
@@ -171,6 +171,20 @@ export function bindBuiltInCall(
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
+}
+
+function bindNullIf(bound: readonly Expression[], at: number, inputs: StatementInputs): Expression {
+  const operands = coerceForComparison(bound, '=', at, inputs)
+  const { type } = must(operands[0], 'operand')
+  const call: Expression = {
+    kind: 'call',
+    type,
+    function: must(functionsNamed('nullif', 'postgres')[0], 'NULLIF').number,
+    args: operands,
+    at,
+  }
+  const result = withoutDomain(nullIfType(must(bound[0], 'argument').type, type))
+  return coerce(call, result, 'explicit', at, inputs)
 }
 
 function readsCatalogs(name: string): boolean {

@@ -10,6 +10,7 @@ import { aggregatesNamed, windowFunctionsNamed } from '../functions/function-tab
 import { arrayOf } from '../functions/postgres/arrays.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { type OverloadParameter, targetTypes } from '../functions/postgres/resolve.ts'
+import { variadicForms } from '../functions/postgres/strings.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows } from '../functions/set-function.ts'
 import { plainCall } from '../parser/calls.ts'
 import { isExtensionFunction } from '../parser/operands.ts'
@@ -67,7 +68,8 @@ export function bindRoutineCall(
   const { schema, name, isProcedure = false, at } = syntax
   const { inputs } = binder.scope
   const routines = routinesNamed(syntax, inputs)
-  const isPlain = syntax.argumentNames === undefined && syntax.isVariadic !== true && !isProcedure
+  const hasForm = syntax.isVariadic !== true || variadicForms(name).length > 0
+  const isPlain = syntax.argumentNames === undefined && hasForm && !isProcedure
   const mayBeBuiltIn = isPlain && (!schema || isExtensionFunction(name))
   if (mayBeBuiltIn && (routines.length === 0 || isAggregateForm(syntax))) return BUILT_IN
   const args = known ?? syntax.args.map((arg) => binder.bind(arg))

@@ -9,13 +9,14 @@ import { limits } from '../../protocol/limits.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../ddl/names.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
+import { RECORD_JSON } from '../expression/routine-access.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { readInterval } from '../types/interval.ts'
 import { readPostgresInterval } from '../types/postgres/interval-input.ts'
 import { BOOLEAN, hasPart, identityOf, type SqlType, TEXT } from '../types/sql-type.ts'
 import { bindAny } from './bind-any.ts'
-import { bindAsAttribute, bindCall } from './bind-call.ts'
+import { bindAsAttribute, bindCall, isJsonConversion } from './bind-call.ts'
 import {
   bindComparison,
   bindIn,
@@ -86,8 +87,8 @@ class ExpressionBinder implements Binder {
   #copies = 0
   /** The number of items expanded from lists that were passed as a single value. */
   #listed = 0
-  /** The operand of the latest cast to text. */
-  #castToText: ExpressionSyntax | null = null
+  /** The latest conversion to text or JSON. A function that returns an untyped record makes it itself. */
+  #conversion: { readonly operand: ExpressionSyntax | undefined; readonly type: SqlType } | null = null
 
   constructor(scope: NameScope, takesAggregates = scope.aggregate !== null) {
     this.scope = scope
@@ -119,7 +120,7 @@ class ExpressionBinder implements Binder {
       case 'binary':
         return this.#binary(syntax)
       case 'call':
-        return bindCall(this, syntax, syntax === this.#castToText)
+        return this.#call(syntax)
       case 'cast':
         return isOwnRowCast(this.scope, syntax) ? this.bind(syntax.operand) : this.#cast(syntax)
       case 'in':
@@ -389,9 +390,15 @@ class ExpressionBinder implements Binder {
     return { kind: 'call', type, function: FUNCTION.switch, args: [value as Expression, ...args, last] }
   }
 
+  #call(syntax: Of<'call'>): Expression {
+    const recordAs = this.#conversion?.operand === syntax ? this.#conversion.type : null
+    if (isJsonConversion(syntax)) this.#conversion = { operand: syntax.args[0], type: RECORD_JSON }
+    return bindCall(this, syntax, recordAs)
+  }
+
   #cast({ operand, type, isTry, at }: Of<'cast'>): Expression {
     const { inputs } = this.scope
-    if (type.name === 'text' && !type.isArray) this.#castToText = operand
+    if (type.name === 'text' && !type.isArray) this.#conversion = { operand, type: TEXT }
     const array = operand.kind === 'array' && this.#isPostgres ? namedType(type, inputs) : null
     if (operand.kind === 'array' && array?.kind === 'array' && array.variant === undefined) {
       const items = bindArray(this, operand, array.element)

@@ -9,6 +9,7 @@ import {
   type OverloadParameter,
   targetTypes,
 } from '../functions/postgres/resolve.ts'
+import { variadicForms } from '../functions/postgres/strings.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
@@ -164,7 +165,8 @@ export function builtInOverloads({
   argumentNames,
   isVariadic,
 }: CallSyntax): readonly Overload[] {
-  if (schema || routine !== undefined || argumentNames !== undefined || isVariadic === true) return []
+  if (schema || routine !== undefined || argumentNames !== undefined) return []
+  if (isVariadic === true) return variadicForms(name).flatMap(({ signatures }) => signatures)
   return [
     ...functionsNamed(name, 'postgres'),
     ...aggregatesNamed(name, 'postgres'),

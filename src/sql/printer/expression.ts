@@ -8,6 +8,7 @@ import { writtenArguments } from '../expression-binder/session-zone.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { takesVariadicArray } from '../functions/postgres/strings.ts'
 import { printName } from '../names/print-name.ts'
 import { printValue, typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -158,7 +159,9 @@ export function printCall(call: CallExpression, print: Print): string {
   const args = writtenArguments(call).map(print)
   const form = forms.get(call.function)
   if (form !== undefined) return form(args, call)
-  const { name } = functionOf(call.function)
+  const callee = functionOf(call.function)
+  const { name } = callee
+  if (takesVariadicArray(callee)) args.push(`VARIADIC ${args.pop()}`)
   if (/^[a-z]/.test(name)) return `${name.toUpperCase()}(${args.join(', ')})`
   const [left, right] = args
   return right === undefined ? `(${name} ${must(left, 'operand')})` : `(${left} ${name} ${right})`

@@ -1,13 +1,19 @@
 /** Conversions: the casts that assignments and RETURN make in PL/pgSQL, and the text form that RAISE prints. */
 
+import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { compile } from '../../../sql/expression/compile.ts'
-import type { Evaluate } from '../../../sql/expression/expression.ts'
-import { RECORD_TEXT } from '../../../sql/expression/routine-access.ts'
+import type { Evaluate, Expression } from '../../../sql/expression/expression.ts'
+import { RECORD_JSON, RECORD_TEXT } from '../../../sql/expression/routine-access.ts'
+import { callOf } from '../../../sql/expression-binder/call.ts'
 import { coerce, withObjectNames } from '../../../sql/expression-binder/coerce.ts'
 import { checkDomains } from '../../../sql/expression-binder/domain-check.ts'
+import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
+import { withSessionTimes } from '../../../sql/expression-binder/json-operands.ts'
+import { QueryMeter } from '../../../sql/expression-binder/query-meter.ts'
 import { checkLength } from '../../../sql/functions/characters.ts'
 import { outputCost } from '../../../sql/functions/costs.ts'
+import { functionsNamed } from '../../../sql/functions/function-table.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import { oidOfType, postgresTypeText, withNamesForOids } from '../../../sql/types/postgres/builtin-types.ts'
 import { canCast } from '../../../sql/types/postgres/cast-rules.ts'
@@ -15,7 +21,7 @@ import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import { canGrow, growthOf } from '../../../sql/types/postgres/text-growth.ts'
 import { hasDomain, type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { lengthOf, type Value } from '../../../sql/types/value.ts'
-import type { Surroundings } from './bindings.ts'
+import type { Bindings, Surroundings } from './bindings.ts'
 
 /** Every method throws SqlFailure. */
 export class Conversions {
@@ -76,8 +82,10 @@ export class Conversions {
     const casts = bindings.casts.get(from) ?? new WeakMap<SqlType, Evaluate>()
     let cast = casts.get(to)
     if (cast !== undefined) return cast
-    if (from.kind !== 'unknown' && !canCast(from, to, 'assignment')) return null
-    cast = compile(coerce({ kind: 'column', type: from, column: 0 }, to, 'assignment', -1, bindings))
+    const isToJson = to === RECORD_JSON && from.kind === 'record'
+    if (!isToJson && from.kind !== 'unknown' && !canCast(from, to, 'assignment')) return null
+    const operand: Expression = { kind: 'column', type: from, column: 0 }
+    cast = compile(isToJson ? jsonOf(operand, bindings) : coerce(operand, to, 'assignment', -1, bindings))
     bindings.count()
     bindings.casts.set(from, casts.set(to, cast))
     return cast
@@ -88,6 +96,12 @@ export class Conversions {
     context.beginRow()
     return cast({ at: () => value }, { values: [], context })
   }
+}
+
+function jsonOf(record: Expression, { environment, definitions }: Bindings): Expression {
+  const inputs = inputsOf([], [], new QueryMeter(), environment, definitions)
+  const args = [withSessionTimes('to_json', record, inputs)]
+  return must(callOf(functionsNamed('to_json', 'postgres'), args, -1, inputs), 'call of to_json')
 }
 
 /** Unlike an assignment, a returned row must have exactly the expected types. Throws SqlFailure. */

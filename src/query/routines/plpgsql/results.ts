@@ -49,7 +49,7 @@ export class RoutineResult {
     const result = yield* evaluator.query(query, Number.POSITIVE_INFINITY)
     const from = rowTypeOf(result, 'RETURN QUERY')
     const type = this.#type
-    // A caller that does not know the fields of a record asks for its text.
+    // A caller that does not know the fields of a record asks for its text or JSON.
     const isWhole = type.kind === 'record' || evaluator.program.header.returns === 'record'
     const to: SqlType = isWhole ? type : { kind: 'record', fields: [{ name: '', type }] }
     if (to.kind === 'record')

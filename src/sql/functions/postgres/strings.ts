@@ -5,6 +5,7 @@ import { SqlFailure } from '../../errors/failure.ts'
 import { keywords } from '../../names/keywords.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
+import { elementOf } from '../../types/sql-type.ts'
 import type { Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { characterCount, checkLength } from '../characters.ts'
@@ -20,13 +21,27 @@ import type { FunctionSet } from './function-set.ts'
 import { hashFunctions } from './hash-text.ts'
 import { defineZoned } from './zoned.ts'
 
+type OfTexts = (texts: readonly (string | null)[]) => Value
+
 /** Compiles a function of any values, which it receives in their text form. The time zone is the last argument. */
-function printing(evaluate: (texts: readonly (string | null)[]) => Value): CompileCall {
+function printing(evaluate: OfTexts): CompileCall {
   return nonStrict((values, { args }) => {
     const zone = values.at(-1) as string
     const print = (value: Value, at: number): string | null =>
       value === null ? null : postgresText(value, must(args[at], 'argument').type, zone)
     return evaluate(values.slice(0, -1).map(print))
+  })
+}
+
+/** Like printing(), for f(…, VARIADIC array). `forNull` replaces an array that is NULL. */
+function printingElements(evaluate: OfTexts, forNull: readonly Value[] | null = null): CompileCall {
+  return nonStrict((values, { args }) => {
+    const zone = values.at(-1) as string
+    const items = (values.at(-2) as readonly Value[] | null) ?? forNull
+    if (items === null) return null
+    const type = elementOf(must(args.at(-2), 'array').type)
+    const texts = items.map((item) => (item === null ? null : postgresText(item, type, zone)))
+    return evaluate([...(values.slice(0, -2) as (string | null)[]), ...texts])
   })
 }
 
@@ -141,10 +156,9 @@ const stringAggregate: AggregateFunction = {
       type.kind === 'bytes' ? new JoinedBytes() : new JoinedText(plainText),
 }
 
-const concatAll = printing((texts) => concat(texts, ''))
-const concatWith = printing(([separator = null, ...texts]) =>
-  separator === null ? null : concat(texts, separator),
-)
+const concatAll: OfTexts = (texts) => concat(texts, '')
+const concatWith: OfTexts = ([separator = null, ...texts]) =>
+  separator === null ? null : concat(texts, separator)
 /** CHAR(n) is kept without its padding, which the text form restores. */
 const paddedLength = printing(([text = null]) => (text === null ? null : Buffer.byteLength(text)))
 const join = strict((a: string, b: string) => a + b)
@@ -168,6 +182,22 @@ const randomUuid = must(
 )
 
 const PRINTING = { printsArguments: true, steps: { call: 5000, character: 10 } } as const
+const FORMATTING = { ...PRINTING, steps: { call: 5000, character: 200 } } as const
+
+const variadicFunctions = [
+  ...defineZoned([3340, 3341], 'concat', 'anyarray -> text', printingElements(concatAll), PRINTING),
+  ...defineZoned([3342, 3343], 'concat_ws', 'text anyarray -> text', printingElements(concatWith), PRINTING),
+  ...defineZoned([3344, 3345], 'format', 'text anyarray -> text', printingElements(format, []), FORMATTING),
+].map((callee): SqlFunction => ({ ...callee, names: [], isFrozen: false }))
+
+/** What a call with a VARIADIC array can mean. The binder replaces it with its form for a named zone. */
+export function variadicForms(name: string): readonly SqlFunction[] {
+  return variadicFunctions.filter((callee) => callee.name === name).slice(0, 1)
+}
+
+export function takesVariadicArray(callee: SqlFunction): boolean {
+  return variadicFunctions.some(({ number }) => number === callee.number)
+}
 
 /** The operators of text_pattern_ops compare bytes, as the ordinary ones do here. */
 const patternOperators = ['<', '<=', '>', '>='].map((symbol, at): SqlFunction => {
@@ -184,12 +214,10 @@ const patternOperators = ['<', '<=', '>', '>='].map((symbol, at): SqlFunction =>
 
 const functions: readonly SqlFunction[] = [
   ...patternOperators,
-  ...defineZoned([1700, 1710], 'concat', 'any* -> text', concatAll, PRINTING),
-  ...defineZoned([1701, 1711], 'concat_ws', 'text any* -> text', concatWith, PRINTING),
-  ...defineZoned([1702, 1712], 'format', 'text [any*] -> text', printing(format), {
-    ...PRINTING,
-    steps: { call: 5000, character: 200 },
-  }),
+  ...defineZoned([1700, 1710], 'concat', 'any* -> text', printing(concatAll), PRINTING),
+  ...defineZoned([1701, 1711], 'concat_ws', 'text any* -> text', printing(concatWith), PRINTING),
+  ...defineZoned([1702, 1712], 'format', 'text [any*] -> text', printing(format), FORMATTING),
+  ...variadicFunctions,
   ...defineZoned([1703, 1713], 'octet_length', 'bpchar -> int', paddedLength, PRINTING),
   define(1704, 'quote_ident', 'text -> text', strict(quoteIdentifier), {
     steps: { call: 500, character: 30 },

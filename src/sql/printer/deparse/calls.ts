@@ -117,6 +117,8 @@ function sequenceOf({ source, build }: TermPrinter, syntax: CallSyntax): Printed
 function argumentList(printer: TermPrinter, syntax: CallSyntax, terms: readonly PrintedTerm[]): TextLayout {
   const { name, args, order, at } = syntax
   if (args[0]?.kind === 'star' && args[0].table === '') return '*'
+  if (syntax.isVariadic === true)
+    return separated(terms.map(({ text }, i) => [i === terms.length - 1 ? 'VARIADIC ' : '', text]))
   if (name === 'make_interval') return intervalFields(printer, at, terms)
   const keys = separated(
     order.map((key, i) => [
