@@ -110,3 +110,12 @@ test("F25: the output of pg_dump restores a service's overloads", async () => {
   const owners = "SELECT proowner::regrole::text FROM pg_proc WHERE proname = 'twin'"
   assert.deepEqual(await target.run(owners, POSTGRES), [['kvorum_service'], ['kvorum_service']])
 })
+
+test('an overload does not capture the calls of a built-in function in the output of pg_dump', async () => {
+  const dump = `SELECT pg_catalog.set_config('search_path', '', false);
+    CREATE FUNCTION public.concat(text, text) RETURNS text RETURN 'overload';
+    CREATE FUNCTION public.joined() RETURNS text RETURN concat('a'::text, 'b'::text);
+    CREATE VIEW public.joins AS SELECT public.joined(), concat('c'::text, 'd'::text);`
+  assert.deepEqual(errorsOf(await target.files.import(target.files.write('joins.sql', dump))), [])
+  assert.deepEqual(await target.run('TABLE joins', POSTGRES), [['ab', 'cd']])
+})

@@ -18,10 +18,11 @@ export const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path',
 const CLEANUP = new RegExp(
   `^DROP |^ALTER TABLE (?:IF EXISTS )?(?:ONLY )?${DUMPED_NAME} (?:DROP CONSTRAINT |ALTER COLUMN ${DUMPED_NAME} DROP DEFAULT$)`,
 )
+/** These resolve their calls when they are created. A routine with a quoted body does so when it runs. */
+const STORES_CALLS = /^CREATE (?:OR REPLACE )?(?:VIEW |TRIGGER |(?:FUNCTION|PROCEDURE) (?!.*\n {4}AS [$']))/s
 const TRUNCATED = 'the file is truncated: create the dump again'
 /** Statements about the session, owners, transactions and the planner. An import has none of these. */
 const WITHOUT_EFFECT = [
-  EMPTY_SEARCH_PATH,
   /^SET (?:\w+_timeout|client_encoding|check_function_bodies|xmloption|client_min_messages|row_security) = /,
   /^SET (?:default_table\w+ = |standard_conforming_strings = on$)|^(?:RE)?SET SESSION AUTHORIZATION\b/,
   /^(?:BEGIN|START TRANSACTION|COMMIT|END)$/i,
@@ -56,6 +57,7 @@ class PostgresDumpReader implements DumpReader {
   #insert: { readonly key: string; readonly target: RowTarget } | null = null
   /** The number of headers that still lack their trailer. */
   #openDumps = 0
+  #hasEmptyPath = false
 
   constructor(survey: PostgresSurvey, isSurvey: boolean) {
     this.#survey = survey
@@ -94,9 +96,13 @@ class PostgresDumpReader implements DumpReader {
         'give the command a line of its own',
         position,
       )
-    if (name === 'connect' || name === 'c')
+    if (name === 'connect' || name === 'c') {
+      this.#hasEmptyPath = false
       this.#context = { ...this.#context, namespace: 'default', database: connectedDatabase(argument) }
-    else if (!/^(?:(?:un)?restrict|encoding|echo)$/.test(name ?? '') && !/^\\set ON_ERROR_STOP\b/.test(text))
+    } else if (
+      !/^(?:(?:un)?restrict|encoding|echo)$/.test(name ?? '') &&
+      !/^\\set ON_ERROR_STOP\b/.test(text)
+    )
       throw new BadInput(`psql's command \\${name} is not supported`, 'run the file with psql', position)
   }
 
@@ -109,7 +115,9 @@ class PostgresDumpReader implements DumpReader {
     else if (this.#isSurvey) this.#survey.note(statement, context)
     else if (tokens[0]?.word === 'insert')
       for (const row of this.#insertedRows(statement) ?? [record]) records.push(row)
+    else if (EMPTY_SEARCH_PATH.test(text)) this.#hasEmptyPath = true
     else if (/^SET search_path\b/i.test(text)) {
+      this.#hasEmptyPath = false
       const schema = nameOf(tokens[3])
       this.#context = { ...context, namespace: schema === 'public' || schema === '' ? 'default' : schema }
     } else if (/^(?:ROLLBACK|ABORT)\b/i.test(text))
@@ -124,6 +132,7 @@ class PostgresDumpReader implements DumpReader {
           ...adapted,
           text: adapted.text.replace(ALL_TRIGGERS, '$1 USER'),
           isCleanup: CLEANUP.test(text),
+          needsEmptyPath: this.#hasEmptyPath && STORES_CALLS.test(text),
         })
   }
 

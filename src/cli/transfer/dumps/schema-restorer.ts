@@ -99,7 +99,7 @@ export class SchemaRestorer {
         line: 0,
       })
     for (let { text } = statement; ; ) {
-      const refusal = reworded(await this.#execute(text, context))
+      const refusal = reworded(await this.#execute(text, statement))
       if (refusal === null && /^CREATE DATABASE .*(?:LOCALE|COLLATE) = '(?!C'|C\.|POSIX')/.test(text))
         this.#tally.warn(`Line ${line}: the locale is not supported, so text is sorted by its bytes`)
       if (refusal === null) return 'done'
@@ -125,11 +125,12 @@ export class SchemaRestorer {
   }
 
   /** A dump has its functions before their tables. The check of a body still reveals unsupported features. */
-  async #execute(text: string, context: FileContext): Promise<SqlRefusal | null> {
-    const { refusal } = await this.#session.run(text, context)
+  async #execute(text: string, { context, needsEmptyPath }: DumpStatement): Promise<SqlRefusal | null> {
+    const sql = needsEmptyPath ? `SET search_path = ''; ${text}\n; RESET search_path` : text
+    const { refusal } = await this.#session.run(sql, context)
     if (refusal === null || !ROUTINE.test(text) || !/^(?:42(?!601|723)|3F|22)/.test(refusal.state))
       return refusal
-    const unchecked = `SET check_function_bodies = off; ${text}\n; RESET check_function_bodies`
+    const unchecked = `SET check_function_bodies = off; ${sql}\n; RESET check_function_bodies`
     return (await this.#session.run(unchecked, context)).refusal
   }
 
