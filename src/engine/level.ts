@@ -33,7 +33,7 @@
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
  *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables;
- *      triggers, DISABLE TRIGGER ALL and the rules epoch
+ *      triggers, DISABLE TRIGGER ALL and the rules epoch; generations of sequence counters
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -115,6 +115,8 @@ export const COMPILE_DEPTH_LEVEL = 15
 export const STREAM_NODES_LEVEL = 15
 /** Drawing from a sequence conflicts with the lock of a transaction that alters it. */
 export const SEQUENCE_LOCKS_LEVEL = 17
+/** A sequence counter records how often it was replaced (F4). */
+export const SEQUENCE_GENERATIONS_LEVEL = 17
 /** Expensive commands extend the leases of lock holders (P18). */
 export const BUSY_PERIOD_LEVEL = 17
 /** A command ends as soon as it is certain to exceed the cost limit, and a large MSET counts less memory. */

@@ -22,8 +22,10 @@ export class SequenceCounters {
     return stored?.restarts === restarts ? stored : { value: first, isCalled: false }
   }
 
-  put({ oid, restarts }: SequenceDefinition, { value, isCalled }: SequenceCounter): void {
-    this.#changed.set(oid, { value, isCalled, restarts })
+  put(sequence: SequenceDefinition, { value, isCalled }: SequenceCounter, startsGeneration = false): void {
+    const before = this.counterOf(sequence).generation
+    const generation = startsGeneration ? ((before ?? 0) + 1) >>> 0 : before
+    this.#changed.set(sequence.oid, { value, isCalled, generation, restarts: sequence.restarts })
   }
 
   commit(): void {

@@ -1,6 +1,6 @@
 /** Drawing from sequences at apply (P6): for write plans, and for queries through the `draw` command. */
 
-import type { SequenceAccess } from '../../sql/expression/sequence-access.ts'
+import type { SequenceAccess, SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import {
@@ -16,7 +16,7 @@ import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, decodeDraws, encodeDrawReply } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
-import { SEQUENCE_LOCKS_LEVEL } from '../level.ts'
+import { SEQUENCE_GENERATIONS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 
@@ -63,16 +63,26 @@ export function drawValues(context: CommandContext, [request, drafted]: readonly
     drawnFrom.push(sequence)
   }
   const counters = drawnFrom.map((sequence) => sequences.counterOf(sequence))
-  const isApplied = draws.every(
-    ({ expected }, at) => expected === null || isSameCounter(expected, counters[at]),
-  )
+  const isApplied = draws.every(({ expected }, at) => expected === null || isCurrent(expected, counters[at]))
   for (const [at, { replacement, count }] of isApplied ? draws.entries() : []) {
     if (!changesCounter({ replacement, count })) continue
     const sequence = drawnFrom[at] as SequenceDefinition
-    sequences.put(sequence, afterDraw(sequence, sequences.counterOf(sequence), { replacement, count }))
+    const counter = afterDraw(sequence, sequences.counterOf(sequence), { replacement, count })
+    sequences.put(
+      sequence,
+      counter,
+      replacement !== null && context.engineLevel >= SEQUENCE_GENERATIONS_LEVEL,
+    )
     context.touch()
   }
   return encodeDrawReply({ isApplied, counters })
+}
+
+function isCurrent(expected: SequenceCounter, stored: SequenceCounter | undefined): boolean {
+  const { generation } = expected
+  return (
+    isSameCounter(expected, stored) && (generation === undefined || generation === (stored?.generation ?? 0))
+  )
 }
 
 /** P14: a transaction that has altered the sequence counts at its gateway node, and its commit replaces the counter. */

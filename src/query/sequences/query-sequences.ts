@@ -3,10 +3,12 @@
  * before it is committed. nextval() draws blocks of growing size.
  *
  * Invariant: the rest of each block is given up before the session requests a lock or draws elsewhere. Values that are
- * drawn under a lock therefore follow its order, and a session that is alone sees no gaps.
+ * drawn under a lock therefore follow its order, and a session that is alone sees no gaps. Only the counter's
+ * generation shows that no setval() came in between, so a cluster without generations takes no values back.
  */
 
 import type { StatementError } from '../../api/sql.ts'
+import { SEQUENCE_GENERATIONS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -33,6 +35,8 @@ import { type DrawOutcome, drawValues, lockSequences } from './draw-values.ts'
 import { SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
+/** Without generations, a query draws this many values one by one, so that only a long one leaves a gap. */
+const SINGLE_DRAWS = 100
 /** Replicas count through a block value by value. */
 const RANGE_MAX = 100_000
 
@@ -41,6 +45,8 @@ interface Block {
   readonly sequence: SequenceDefinition
   /** The replicated counter after the command. */
   readonly end: SequenceCounter
+  /** Undefined if the cluster had no generations when the command was sent. */
+  readonly generation: number | undefined
   readonly size: number
   /** False after setval(), which tells the query nothing about the counter. */
   readonly isObserved: boolean
@@ -59,6 +65,7 @@ export class QuerySequences implements WaitingSequences {
   readonly #blocks = new Map<number, Block>()
   /** How many values an attempt has tried to reserve with setval(). The next one draws them at once. */
   readonly #ranges = new Map<number, number>()
+  #draws = 0
 
   constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, mayRetry: boolean) {
     this.#host = host.hosts.meta
@@ -70,8 +77,9 @@ export class QuerySequences implements WaitingSequences {
   *next(oid: number): Pauses<Integer> {
     let block = this.#blocks.get(oid)
     if (block === undefined || block.left === 0) {
+      const avoidsGap = block?.generation === undefined && this.#draws++ < SINGLE_DRAWS
       // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
-      const most = this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
+      const most = avoidsGap || this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
       const count = this.#ranges.get(oid) ?? Math.min(most, 2 * (block?.size ?? 0) || 1)
       block = yield* this.#draw(this.#sequenceOf(oid, mayUseSequence), { count })
     }
@@ -94,7 +102,8 @@ export class QuerySequences implements WaitingSequences {
     const left = block === undefined ? null : leftAt(block, counter)
     if (block === undefined || !block.isObserved || !this.#mayRetry)
       yield* this.#draw(sequence, { replacement: counter })
-    else if (left !== null) Object.assign(block, { counter, left })
+    else if (left === 0) Object.assign(block, { counter, left })
+    else if (left !== null) yield* this.#draw(sequence, returnOf({ ...block, counter }), true)
     else {
       const count = block.size + Number((counter.value - block.end.value) / sequence.increment)
       if (count > 0 && count <= RANGE_MAX) this.#ranges.set(oid, count)
@@ -114,8 +123,8 @@ export class QuerySequences implements WaitingSequences {
     const { session } = this.#call
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
     const draws = [...this.#blocks.values()]
-      .filter(({ left }) => left > 0)
-      .map(({ sequence, end, counter }) => drawOf(sequence, { expected: end, replacement: counter }))
+      .filter(({ left, generation }) => left > 0 && generation !== undefined)
+      .map((block) => drawOf(block.sequence, returnOf(block)))
     this.#blocks.clear()
     if (draws.length === 0) done()
     else drawValues(this.#host, this.#call, draws, () => done())
@@ -129,7 +138,7 @@ export class QuerySequences implements WaitingSequences {
     throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
   }
 
-  *#draw(sequence: SequenceDefinition, change: Change): Pauses<Block> {
+  *#draw(sequence: SequenceDefinition, change: Change, mayLeaveGap = false): Pauses<Block> {
     const [host, call, requests] = [this.#host, this.#call, this.#requests]
     const { session } = call
     const draw = drawOf(sequence, change)
@@ -144,14 +153,16 @@ export class QuerySequences implements WaitingSequences {
       lockSequences(host, call, [draw], done),
     )
     if (error !== null) throw requests.stop({ kind: 'error', error })
+    const hasGenerations = host.group.state.engineLevel >= SEQUENCE_GENERATIONS_LEVEL
     const drawn = yield* requests.send<DrawOutcome>((done) => drawValues(host, call, [draw], done))
     if (drawn.kind !== 'drawn') throw requests.stop(drawn)
-    if (!drawn.isApplied) throw requests.stop(failed(new SqlFailure('SEQUENCE_CONTENDED')))
-    const { start } = must(drawn.reserved.get(oid), 'counter of a draw')
+    if (!drawn.isApplied && !mayLeaveGap) throw requests.stop(failed(new SqlFailure('SEQUENCE_CONTENDED')))
+    const { generation = 0, ...start } = must(drawn.reserved.get(oid), 'counter of a draw').start
     const end = afterDraw(sequence, start, draw)
     const block = {
       sequence,
       end,
+      generation: hasGenerations ? generation : undefined,
       size: count,
       isObserved: replacement === null,
       counter: replacement ?? start,
@@ -172,6 +183,10 @@ function leftAt(
   const distance = end.value - counter.value
   const left = Number(distance / increment) + Number(!counter.isCalled)
   return !isCyclic && distance % increment === 0n && left > 0 && left <= size ? left : null
+}
+
+function returnOf({ end, generation, counter }: Block): Change {
+  return { expected: { ...end, generation }, replacement: counter }
 }
 
 function drawOf(sequence: SequenceDefinition, change: Change): SequenceDraw {

@@ -7,6 +7,8 @@ export interface SequenceCounter {
   readonly value: bigint
   /** Whether `value` has been handed out. Otherwise it is the next one. */
   readonly isCalled: boolean
+  /** F4: how often the replicated counter was replaced, from cluster version 17 on. Replicas omit 0. */
+  readonly generation?: number | undefined
 }
 
 /** What write plans can do with sequences, by OID. next() throws SqlFailure. */

@@ -7,11 +7,15 @@ import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { BIGINT } from '../schema/field-codec.ts'
 import { readOptional, writeOptional } from './codec.ts'
 
+/** The flags of an encoded counter. */
+const IS_CALLED = 1
+const HAS_GENERATION = 2
+
 export interface SequenceDraw {
   readonly oid: number
   /** The encoded definition. If it has changed, the statement must be planned again. */
   readonly definition: Buffer
-  /** The command changes nothing unless each counter that is expected is the current one. */
+  /** The command changes nothing unless each expected counter is current, with its generation if it has one. */
   readonly expected: SequenceCounter | null
   /** Replaces the counter. Otherwise it advances by `count` values, or to its end. */
   readonly replacement: SequenceCounter | null
@@ -59,13 +63,17 @@ export function decodeDrawReply(reply: Buffer): DrawReply {
   return { isApplied: reader.u8() === 1, counters: reader.list(() => readCounter(reader)) }
 }
 
-export function writeCounter(writer: ByteWriter, { value, isCalled }: SequenceCounter): void {
+export function writeCounter(writer: ByteWriter, { value, isCalled, generation }: SequenceCounter): void {
   BIGINT.write(writer, value)
-  writer.u8(isCalled ? 1 : 0)
+  writer.u8((isCalled ? IS_CALLED : 0) | (generation === undefined ? 0 : HAS_GENERATION))
+  if (generation !== undefined) writer.u32(generation)
 }
 
 export function readCounter(reader: ByteReader): SequenceCounter {
-  return { value: BIGINT.read(reader), isCalled: reader.u8() === 1 }
+  const value = BIGINT.read(reader)
+  const flags = reader.u8()
+  const counter = { value, isCalled: (flags & IS_CALLED) !== 0 }
+  return flags & HAS_GENERATION ? { ...counter, generation: reader.u32() } : counter
 }
 
 /** False if the counter is only read. */

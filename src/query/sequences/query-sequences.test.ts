@@ -1,0 +1,49 @@
+/** F4: what a query does with the rest of its block while another session uses the sequence. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as tick } from 'node:timers/promises'
+import { SEQUENCE_GENERATIONS_LEVEL } from '../../engine/level.ts'
+import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
+import { answerText } from '../../testing/postgres/wire-client.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+/** Runs `rival` while `query` waits for its client, after all its calls. Returns the next value of s after both. */
+async function nextAfter(engineLevel: number, query: string, rival: string): Promise<string> {
+  const other = new LocalSession(new SqlNode({ engineLevel }).withBackfill())
+  await other.query('CREATE SEQUENCE s; CREATE SEQUENCE t')
+  const connection = await new LocalSession(other.node).connection()
+  const output = new RecordedOutput(connection)
+  output.limit = 10
+  const run = connection.query(`${query} UNION ALL SELECT generate_series(1, 5000)`, output)
+  while (!output.isFull) await tick()
+  assert.ok('rows' in (await other.query(rival)))
+  output.limit = Number.POSITIVE_INFINITY
+  run.resume()
+  assert.equal(await output.ended, null)
+  return answerText(await other.query("SELECT nextval('s')"))
+}
+
+/** Its last block has the values 4 to 7. */
+const drawFour = (name: string): string => `SELECT nextval('${name}') FROM generate_series(1, 4)`
+
+for (const level of [SEQUENCE_GENERATIONS_LEVEL - 1, SEQUENCE_GENERATIONS_LEVEL]) {
+  test(`F4: at version ${level}, returning unused values never undoes a setval`, async () => {
+    for (const rival of ["SELECT setval('s', 7)", "SELECT setval('s', 6), nextval('s')"])
+      assert.equal(await nextAfter(level, drawFour('s'), rival), '8', rival)
+  })
+
+  test(`F4: at version ${level}, a draw from another sequence does not cancel a setval`, async () => {
+    const query = `SELECT setval('s', nextval('s'), false) UNION ALL ${drawFour('t')}`
+    assert.equal(await nextAfter(level, query, "SELECT nextval('t')"), '1')
+  })
+
+  test(`F4: at version ${level}, a session that is alone sees no gap`, async () => {
+    const query = `SELECT setval('s', 10) UNION ALL ${drawFour('s')}`
+    assert.equal(await nextAfter(level, query, 'SELECT 1'), '15')
+  })
+}
+
+test('F4: without generations, a long query leaves the rest of its block as a gap', async () => {
+  const query = "SELECT max(nextval('s')) FROM generate_series(1, 101)"
+  assert.equal(await nextAfter(SEQUENCE_GENERATIONS_LEVEL - 1, query, 'SELECT 1'), '103')
+})
