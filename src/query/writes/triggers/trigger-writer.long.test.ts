@@ -135,6 +135,17 @@ test('P23: SET CONSTRAINTS in a trigger leaves a large statement its checks', as
   }
 })
 
+test('P12: a trigger cannot move a new row past the check of a NOT VALID key', async () => {
+  const session = await sessionWith(
+    'INSERT INTO t VALUES (8, -1)',
+    'ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES t NOT VALID',
+    trigger('a', 'BEFORE INSERT ON t FOR EACH ROW', 'UPDATE t SET id = 100 WHERE id = 1'),
+  )
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1, -1), (2, NULL)'), '23503')
+  assert.equal(await run(session, 'BEGIN', 'UPDATE t SET id = 9 WHERE id = 8', 'COMMIT'), '')
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1, 9), (2, NULL)'), '')
+})
+
 test('F8: a large cascade fires for each child, and a trigger cannot leave an orphan', async () => {
   const session = await sessionWith(
     `INSERT INTO t SELECT generate_series(1, ${MANY})`,
