@@ -6,6 +6,7 @@ import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { SqlDispatcher } from '../writes/dispatcher.ts'
 
 const CREATE_USER = "CREATE USER ann WITH PASSWORD 'long enough secret'"
 
@@ -62,4 +63,14 @@ test('a read that takes a lock stays in its transaction', async () => {
     assert.match(await run(`${read}; ${CREATE_USER}`), /0A000/)
   assert.equal(await run('SELECT _seq FROM t FOR UPDATE; SELECT count(*) > 0 FROM pg_locks'), 't')
   assert.equal(await run('SELECT _seq FROM t; INSERT INTO t VALUES (2); SELECT count(*) FROM t a, t b'), '4')
+})
+
+test('R7: a long message is not bound all at once, and still sees the _seq that its rows keep', async (t) => {
+  const run = await open(TRANSACTIONS_LEVEL)
+  const reads = 'SELECT 1;'.repeat(150)
+  const { mock } = t.mock.method(SqlDispatcher.prototype, 'usesOf')
+  await run(reads)
+  assert.equal(mock.callCount(), 100)
+  const newest = 'SELECT max(_seq) FROM t'
+  assert.equal(await run(`${reads} INSERT INTO t VALUES (2); ${newest}`), await run(newest))
 })
