@@ -5,8 +5,19 @@
 
 import type { Group } from '../../api/group.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { CatalogView } from '../host.ts'
 import type { QuerySnapshots } from './group-snapshots.ts'
+
+const knownPositions = new WeakMap<Definitions, ReadonlyMap<number, number>>()
+
+/** By table id. Statements share this map, because building one costs much more than filling an array. */
+function positionsOf(definitions: Definitions): ReadonlyMap<number, number> {
+  const positions =
+    knownPositions.get(definitions) ?? new Map(definitions.tables.map(({ id }, at) => [id, at]))
+  knownPositions.set(definitions, positions)
+  return positions
+}
 
 export class SharedSnapshot {
   /** Null until the first read. */
@@ -23,10 +34,15 @@ export class SharedSnapshot {
   fix(tables: CatalogView, current: WriteSet | undefined): void {
     if (this.tables !== null) return
     const { definitions, sequences, parquet } = tables
-    const counts = new Map<number, number>()
-    for (const { id } of definitions.tables)
-      counts.set(id, tables.rowsOf(id) - (current?.addedRows(id) ?? 0) + (this.writeSet?.addedRows(id) ?? 0))
-    this.tables = { definitions, sequences, parquet, rowsOf: (id) => counts.get(id) ?? 0 }
+    const positions = positionsOf(definitions)
+    const counts = definitions.tables.map(({ id }) => tables.rowsOf(id))
+    const rowsOf = (id: number): number => {
+      const count = counts[positions.get(id) ?? counts.length]
+      return count === undefined
+        ? 0
+        : count - (current?.addedRows(id) ?? 0) + (this.writeSet?.addedRows(id) ?? 0)
+    }
+    this.tables = { definitions, sequences, parquet, rowsOf }
   }
 
   readonly release = (): void => {
