@@ -157,4 +157,6 @@ export interface SqlExecutor {
   /** `done` is called once, asynchronously. The request ends early if the session is closed. */
   run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void
   connect(options: SqlConnectionOptions, done: ConnectDone): void
+  /** Whether a query may write through a routine. Its words decide, so this errs toward true. */
+  mayCallVolatileRoutine(text: string): boolean
 }

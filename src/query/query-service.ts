@@ -32,6 +32,7 @@ import type { SqlReads } from './scans/reads.ts'
 import { NotificationHub } from './session/notification-hub.ts'
 import { OpenTransactions } from './session/open-transactions.ts'
 import { Describer } from './statements/describe.ts'
+import { mayCallVolatileRoutine } from './statements/grouping.ts'
 import { type StatementServices, statementServices } from './statements/services.ts'
 import { specOf } from './statements/table.ts'
 
@@ -85,6 +86,10 @@ export class QueryService implements SqlExecutor {
         error === null ? this.#begin(request, options, done) : done(refused(request, error)),
       )
     })
+  }
+
+  mayCallVolatileRoutine(text: string): boolean {
+    return mayCallVolatileRoutine(text, this.#host.hosts.tables.definitions)
   }
 
   connect(client: SqlConnectionOptions, done: ConnectDone): void {

@@ -203,7 +203,7 @@ export class Gate {
   /** Runs SQL, with the deadline in `options`. */
   runSql(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void {
     const claim = this.inFlight.addStatement(options.principal, Buffer.byteLength(request.text))
-    const spec = this.isReadOnlySql(request.text) ? internalCommands.kvRead : internalCommands.kv
+    const spec = this.#specOfSql(request.text, !this.isReadOnlySql(request.text))
     this.whenAllowed(spec, options, (allowed) => {
       this.#executor.sql.run(request, allowed, (answer) => {
         this.inFlight.removeStatement(claim)
@@ -234,8 +234,15 @@ export class Gate {
   }
 
   /** Calls `go` at once, or after CLIENT PAUSE, for a SQL connection, which counts and times its statements itself. */
-  whenSqlAllowed(isWrite: boolean, session: Session, go: () => void): void {
-    this.pause.pass(isWrite ? internalCommands.kv : internalCommands.kvRead, session, go)
+  whenSqlAllowed(text: string, isWrite: boolean, session: Session, go: () => void): void {
+    this.pause.pass(this.#specOfSql(text, isWrite), session, go)
+  }
+
+  /** The command that a statement counts as for CLIENT PAUSE. */
+  #specOfSql(text: string, isWrite: boolean): CommandSpec {
+    const mayWrite =
+      isWrite || (this.pause.mode === 'write' && this.#executor.sql.mayCallVolatileRoutine(text))
+    return mayWrite ? internalCommands.kv : internalCommands.kvRead
   }
 
   /** Opens a watch (Executor.watch()). Yields 'forbidden' if the account may not read the whole range. */

@@ -9,6 +9,8 @@ import {
   type RawClient,
 } from '../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../testing/frontends/manual-clock.ts'
+import { exchange, query, run, SYNC } from '../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 
 let clock: ManualClock
 let executor: FakeExecutor
@@ -80,6 +82,29 @@ describe('CLIENT PAUSE', () => {
     ]) {
       assert.notEqual((await http('POST', '/v1/api/sql', { sql })).text, '', sql)
     }
+  })
+
+  test('WRITE holds a query whose function may write', async (t) => {
+    const node = await postgresFixtureFor(t)
+    const { pause } = node.frontends.frontend.gate
+    const [reader, simple, extended] = [await node.root(), await node.root(), await node.root()]
+    await reader.query(`CREATE TABLE t (n int);
+      CREATE FUNCTION put() RETURNS int LANGUAGE sql AS 'INSERT INTO t VALUES (1) RETURNING n';
+      CREATE FUNCTION total() RETURNS bigint STABLE RETURN (SELECT count(*) FROM t);
+      CREATE VIEW v AS SELECT put(); CREATE VIEW w AS TABLE v`)
+    t.after(() => pause.end())
+    pause.start('write', 100_000)
+    const held = [
+      exchange(simple, query('TABLE w')),
+      exchange(extended, run('SELECT put()'), SYNC),
+      node.http('/v1/api/sql', { method: 'POST', body: { sql: 'SELECT put()', dialect: 'postgres' } }),
+    ]
+    let answered = 0
+    for (const answer of held) void answer.then(() => answered++)
+    await eventually(() => pause.waitingCount + answered === held.length)
+    assert.match(await exchange(reader, query('SELECT total()')), /D\(0\)/)
+    pause.end()
+    await Promise.all(held)
   })
 
   test('a long run of spaces in a SQL request is classified in linear time', async () => {

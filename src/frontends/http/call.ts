@@ -236,7 +236,7 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
     return new Promise((resolve, reject) => {
       this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
         if (isAdmitted)
-          this.frontend.gate.whenSqlAllowed(isWrite, this.options(LINEARIZABLE).session, resolve)
+          this.frontend.gate.whenSqlAllowed('', isWrite, this.options(LINEARIZABLE).session, resolve)
         else reject(new ProblemError('OVERLOADED', BUSY))
       })
     })

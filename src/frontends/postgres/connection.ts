@@ -234,7 +234,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#inFlightBytes = this.#isWrite ? bytes : 0
     this.#inFlight = gate.inFlight.addStatement(this.principal, this.#inFlightBytes)
     if (!gate.pause.isActive) return start()
-    gate.whenSqlAllowed(this.#isWrite, this.#session, () => {
+    gate.whenSqlAllowed(text, this.#isWrite, this.#session, () => {
       if (this.#stage === 'open') start()
     })
   }

@@ -109,7 +109,7 @@ export class ConnectionRun implements StatementRun {
     if (this.#isChange || this.#joinsImplicit) return true
     if (this.#state.block.status === 'idle')
       return (
-        this.#statements.some((parsed) => mayWrite(parsed, this.#state.host.hosts.tables.definitions)) ||
+        mayWrite(this.#statements, this.#state.host.hosts.tables.definitions) ||
         this.#lookahead().mayUse(this.#statements, 'notifications', 'volatileRoutines')
       )
     return this.#at < this.#statements.length - 1

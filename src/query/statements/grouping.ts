@@ -6,9 +6,11 @@
  */
 
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
+import { foldViews } from '../../sql/binder/view-inputs.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import type { SchemaObject } from '../../sql/schema/objects.ts'
 import type { ExecutableStatement, StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import type { QueryHost } from '../host.ts'
@@ -38,7 +40,7 @@ export interface DeferrableStatement {
 
 const WORD = /\w+/g
 const WRITING_WORD =
-  /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|pg_temp|(pg_)?notify|setval)\b/i
+  /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|(pg_)?notify|setval)\b/i
 
 /** Only such a statement may pause for its client: any other must be over before the next one begins. */
 export function isPlainQuery(parsed: ParsedStatement): boolean {
@@ -51,21 +53,37 @@ export function needsTransaction({ statement }: ParsedStatement): boolean {
 }
 
 /** Errs toward true. The statements of a DO block are not parsed before it runs, so its words decide. */
-export function mayWrite(parsed: ParsedStatement, definitions: Definitions): boolean {
-  const { statement } = parsed
-  if (statement.kind === 'do')
-    return WRITING_WORD.test(statement.body) || namesVolatileRoutine(statement.body, definitions)
-  return isChange(parsed) || needsTransaction(parsed) || statement.kind === 'execute'
+export function mayWrite(statements: readonly ParsedStatement[], definitions: Definitions): boolean {
+  const bodies: string[] = []
+  for (const parsed of statements) {
+    const { statement } = parsed
+    if (statement.kind === 'do') bodies.push(statement.body)
+    else if (isChange(parsed) || needsTransaction(parsed) || statement.kind === 'execute') return true
+  }
+  const text = bodies.join(' ')
+  return WRITING_WORD.test(text) || mayCallVolatileRoutine(text, definitions)
 }
 
-function namesVolatileRoutine(body: string, definitions: Definitions): boolean {
-  const words = new Set(body.toLowerCase().match(WORD))
-  return [...definitions.objects].some(
-    (object) =>
-      object.kind === 'routine' &&
-      object.volatility === 'volatile' &&
-      (object.name.toLowerCase().match(WORD) ?? []).every((word) => words.has(word)),
+/** Whether the text has the name of a volatile routine, of a view that calls any routine, or of `pg_temp`. */
+export function mayCallVolatileRoutine(text: string, definitions: Definitions): boolean {
+  if (text === '') return false
+  const words = new Set(text.toLowerCase().match(WORD))
+  const isNamed = (name: string): boolean =>
+    (name.toLowerCase().match(WORD) ?? []).every((word) => words.has(word))
+  return (
+    isNamed('pg_temp') ||
+    definitions.objects.some((object) => mayBeVolatile(definitions, object) && isNamed(object.name))
   )
+}
+
+const callsRoutine = foldViews(
+  () => false,
+  (inputs, { author }) => author !== undefined || inputs.includes(true),
+)
+
+function mayBeVolatile(definitions: Definitions, object: SchemaObject): boolean {
+  if (object.kind === 'routine') return object.volatility === 'volatile'
+  return object.kind === 'view' && callsRoutine(definitions, object)
 }
 
 function isRead(parsed: ParsedStatement): boolean {

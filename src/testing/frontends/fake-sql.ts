@@ -20,6 +20,10 @@ export class FakeSql implements SqlExecutor {
   /** Null: requests are not answered. */
   respond: Respond | null = () => ({})
 
+  mayCallVolatileRoutine(): boolean {
+    return false
+  }
+
   connect(): void {
     throw new Error('FakeSql has no connections')
   }
