@@ -10,7 +10,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
-import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { KeyAction } from '../../sql/schema/definition-parts.ts'
@@ -23,7 +23,6 @@ import { checkRow } from './constraints.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
 import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
 import { isSame, NewRow } from './new-row.ts'
-import { PROVISIONAL_SEQ } from './private-context.ts'
 import type { ReturnedRow, RowChange } from './returned-rows.ts'
 import type { KeyedChange, TableRows } from './table-rows.ts'
 import type { WriteContext } from './write-context.ts'
@@ -126,17 +125,17 @@ export class ForeignKeys {
       const wasUnchecked = before !== null && keys.delete(before.key)
       if (after === null) return false
       if (before === null || wasUnchecked) return true
-      // A row that moves could escape a validation scan, and is a new row to the commit. If it is uncommitted, it could
-      // also escape the check of an enclosing statement.
-      if (before.key !== key && (link.key.state !== 'not valid' || this.#isUncommitted(before))) return true
+      // A row that moves could escape a validation scan, and is a new row to the commit. It could also escape
+      // the check of an enclosing statement.
+      if (
+        before.key !== key &&
+        (link.key.state !== 'not valid' || this.#context.mayAwaitCheck?.(link.table, before))
+      )
+        return true
       return !this.#isSame(link.view(befores[at] as Tuple), link.view(after), link.key.columns)
     })
     meter.hold(OBJECT_BYTES * entered.length)
     for (const { key } of entered) keys.add(key)
-  }
-
-  #isUncommitted({ bytes }: ReturnedRow): boolean {
-    return this.#context.replicated === null && seqOf(bytes) >= PROVISIONAL_SEQ
   }
 
   #isSame(before: Tuple, after: Tuple, columns: readonly number[]): boolean {

@@ -56,6 +56,8 @@ export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferre
   readonly writeSet: WriteSet
   readonly definitions: Definitions
   readonly hasChangedSchema: boolean
+  /** Whether an enclosing statement writes or locks the table. */
+  readonly isOuterTarget?: ((table: TableDefinition) => boolean) | undefined
   /** Returns the next provisional number. */
   readonly takeNumber: () => number
 }
@@ -76,11 +78,20 @@ export class PrivateContext implements WriteContext {
   readonly #store: LayeredStore
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
+  readonly #isOuterTarget: PrivateState['isOuterTarget']
   readonly #engineLevel: number
 
   constructor(
     base: CommandContext,
-    { writeSet, definitions, snapshot = null, isDeferred, hasChangedSchema, takeNumber }: PrivateState,
+    {
+      writeSet,
+      definitions,
+      snapshot = null,
+      isDeferred,
+      hasChangedSchema,
+      isOuterTarget,
+      takeNumber,
+    }: PrivateState,
     locks: LockCheck,
   ) {
     this.#store = new LayeredStore(base.rows, writeSet)
@@ -88,6 +99,7 @@ export class PrivateContext implements WriteContext {
     this.rows.begin(true)
     this.#writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
+    this.#isOuterTarget = isOuterTarget
     this.#engineLevel = base.engineLevel
     this.meter = base.meter
     this.work = base.work
@@ -125,6 +137,12 @@ export class PrivateContext implements WriteContext {
     const seq = seqOf(bytes)
     if (this.#hasChangedSchema && seq >= PROVISIONAL_SEQ)
       this.rows.putIndex(keyspace.change(seq) + key, bytes)
+  }
+
+  /** A row that was staged looks like a committed one. */
+  mayAwaitCheck(table: TableDefinition, { bytes }: ReturnedRow): boolean {
+    const mayBeNew = seqOf(bytes) >= PROVISIONAL_SEQ || this.#writeSet.isPrivate(table.id)
+    return mayBeNew && this.#isOuterTarget?.(table) === true
   }
 
   /** Staged keys are final. A private table has no others, and those that the cluster assigns later are all higher. */

@@ -140,6 +140,13 @@ export class RunControl {
     return this.outer !== null && (holds(this.outer) || this.outer.isInside(holds))
   }
 
+  /** Whether an enclosing statement writes or locks the table. */
+  isOuterTarget(oid: number | undefined): boolean {
+    return this.isInside(({ relations }) =>
+      relations.some(({ relation, use }) => use !== 'read' && relation.oid === oid),
+    )
+  }
+
   /** Forgets what belongs to one statement of a transaction that shares this control. */
   endQuery(): void {
     this.relations = NO_RELATIONS

@@ -221,7 +221,7 @@ export class Transaction implements ReadingTransaction {
   }
 
   /** What an attempt of a local run starts from. */
-  privateState(): PrivateState {
+  privateState(isOuterTarget?: PrivateState['isOuterTarget']): PrivateState {
     const { writeSet, draft } = this.#state
     const { sharding, tables } = this.host.group.state
     return {
@@ -231,6 +231,7 @@ export class Transaction implements ReadingTransaction {
       hasChangedSchema: !draft.isEmpty,
       snapshot: this.#snapshot?.checkFor(writeSet, this.tables.definitions) ?? null,
       isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
+      isOuterTarget,
       takeNumber: () => ++this.#lastNumber,
     }
   }

@@ -119,7 +119,7 @@ export class LocalRun<T> {
 
   #attempt(base: CommandContext): LocalAttempt<T> {
     const { host, call, work } = this.options
-    const state = call.transaction.privateState()
+    const state = call.transaction.privateState(({ oid }) => call.control.isOuterTarget(oid))
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.

@@ -13,7 +13,6 @@ import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { NO_WRITES } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { RelationUse } from '../../sql/binder/uses.ts'
 import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -53,8 +52,7 @@ export function mayBePrivate(run: TransactionWork, table: TableDefinition): bool
 
 /** F5: a running statement cannot follow a table that it writes or locks to a new id. */
 function isOuterTarget({ call }: TransactionWork, table: TableDefinition): boolean {
-  const isTarget = ({ relation, use }: RelationUse): boolean => use !== 'read' && relation.oid === table.oid
-  return call.executor.routine !== null && call.control.isInside(({ relations }) => relations.some(isTarget))
+  return call.executor.routine !== null && call.control.isOuterTarget(table.oid)
 }
 
 function isEligible({ call }: TransactionWork, table: TableDefinition): boolean {

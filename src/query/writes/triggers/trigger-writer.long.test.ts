@@ -142,8 +142,16 @@ test('P12: a trigger cannot move a new row past the check of a NOT VALID key', a
     trigger('a', 'BEFORE INSERT ON t FOR EACH ROW', 'UPDATE t SET id = 100 WHERE id = 1'),
   )
   assert.equal(await run(session, 'INSERT INTO t VALUES (1, -1), (2, NULL)'), '23503')
-  assert.equal(await run(session, 'BEGIN', 'UPDATE t SET id = 9 WHERE id = 8', 'COMMIT'), '')
-  assert.equal(await run(session, 'INSERT INTO t VALUES (1, 9), (2, NULL)'), '')
+  const move = 'UPDATE t SET id = id + 1'
+  assert.equal(await run(session, 'BEGIN', move, move, 'COMMIT'), '')
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1, 10), (2, NULL)'), '')
+
+  const insert = (from: number, rows: number): string =>
+    `INSERT INTO t SELECT ${from} + generate_series(1, ${rows})`
+  const stageAndMove = `${insert(1_000, limits.sqlChangedRows - 2)}; UPDATE t SET id = 101 WHERE id = 3`
+  const staging = trigger('a', 'BEFORE INSERT ON t FOR EACH ROW WHEN (NEW.id = 4)', stageAndMove)
+  assert.equal(await run(session, 'DELETE FROM t', staging, 'BEGIN', insert(10_000, MANY)), '')
+  assert.equal(await run(session, 'INSERT INTO t VALUES (3, -1), (4, NULL)'), '23503')
 })
 
 test('F8: a large cascade fires for each child, and a trigger cannot leave an orphan', async () => {
