@@ -50,7 +50,8 @@ const LISTS: Readonly<Record<string, NameList>> = {
       FROM pg_proc LEFT JOIN pg_aggregate ON aggfnoid = oid,
         generate_series(pronargs - pronargdefaults, pronargs::int) AS n,
         LATERAL (SELECT CASE WHEN aggkind <> 'n' THEN aggnumdirectargs ELSE n END AS direct,
-          ARRAY(SELECT sample(CASE WHEN at = pronargs AND provariadic <> 0 THEN provariadic ELSE type END)
+          ARRAY(SELECT CASE WHEN at = 1 AND proname ~ 'populate_record' THEN 'NULL::pg_am'
+              ELSE sample(CASE WHEN at = pronargs AND provariadic <> 0 THEN provariadic ELSE type END) END
             FROM unnest(proargtypes) WITH ORDINALITY AS a (type, at)) AS args) AS call
       WHERE oid < 16384 AND (proname !~ 'build_object' OR n % 2 = 0)`,
     atLeast: 3_000,
