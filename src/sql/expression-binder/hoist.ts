@@ -164,7 +164,7 @@ export function isVolatile(expression: Expression): boolean {
 }
 
 /** F4: whether it has a subquery or another call that may wait, which only some operators can evaluate. */
-export function hasSubquery(expression: Expression): boolean {
+export function maySuspend(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).waits)
 }
 

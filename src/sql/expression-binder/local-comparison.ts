@@ -12,7 +12,7 @@ import { sessionZone } from '../types/postgres/time-zone.ts'
 import { type SqlType, TEXT } from '../types/sql-type.ts'
 import { isRowIndependent } from './call.ts'
 import { coerce, condition } from './coerce.ts'
-import { hasSubquery, isVolatile, usesStatementContext } from './hoist.ts'
+import { isVolatile, maySuspend, usesStatementContext } from './hoist.ts'
 import type { Binder } from './scope.ts'
 import { withZone } from './session-zone.ts'
 
@@ -71,7 +71,7 @@ function isRewritten({ scope: { inputs } }: Binder, column: Expression, time: Ex
     column.type.kind === 'date'
       ? time.type.kind === 'datetime' || time.type.kind === 'timestamp'
       : column.type.kind === 'timestamp' && time.type.kind === 'datetime' && timeZone !== 'UTC'
-  if (!isCast || !isRowIndependent(time) || isVolatile(time) || hasSubquery(time)) return false
+  if (!isCast || !isRowIndependent(time) || isVolatile(time) || maySuspend(time)) return false
   const hasParameter = (part: Expression): boolean =>
     part.kind === 'call'
       ? part.args.some(hasParameter)

@@ -4,7 +4,7 @@ import type { BoundQuery, NamedExpression } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
 import { callsVolatileRoutine } from '../expression/compile.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
-import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
+import { isVolatile, maySuspend } from '../expression-binder/hoist.ts'
 import { isMovable, partition } from './conjuncts.ts'
 import { planFrom, withLateJoins } from './from-clause.ts'
 import { planGroups } from './grouping.ts'
@@ -119,7 +119,7 @@ function splitLateSubqueries(
   const [subqueries, others] = partition(
     rows.items,
     ({ column, expression }) =>
-      hasSubquery(expression) && !callsVolatileRoutine(expression) && !needed.has(column),
+      maySuspend(expression) && !callsVolatileRoutine(expression) && !needed.has(column),
   )
   if (subqueries.length === 0 || !planning.allows('late subqueries')) return unchanged
   return { rows: projected(rows.input, others), subqueries }

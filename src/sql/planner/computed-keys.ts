@@ -16,7 +16,7 @@ import {
   isSameExpression,
   usesOuterValue,
 } from '../expression-binder/conditions.ts'
-import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
+import { isVolatile, maySuspend } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { isNarrowed } from './access-path.ts'
@@ -70,7 +70,7 @@ export function withComputedKeys(
     const isKept =
       used.has(value) ||
       bounds.has(conjunct) ||
-      (hasSubquery(expression) && tables.some((one) => isIndexed(one, column)))
+      (maySuspend(expression) && tables.some((one) => isIndexed(one, column)))
     if (!isKept) keys.delete(conjunct)
   }
   return {
@@ -85,7 +85,7 @@ export function withComputedKeys(
  * because it may guard the others.
  */
 function keysetBound(conjunct: Expression, from: Source, { planning }: PlanScope): Expression | null {
-  if (!isOr(conjunct) || !hasSubquery(conjunct)) return null
+  if (!isOr(conjunct) || !maySuspend(conjunct)) return null
   const branches = branchesOf(conjunct)
   if (branches.length > MAX_KEYSET_BRANCHES) return null
   const firsts = branches.flatMap((branch) => comparisonOf(conjunctsOf(branch)[0] as Expression) ?? [])
@@ -93,7 +93,7 @@ function keysetBound(conjunct: Expression, from: Source, { planning }: PlanScope
   if (firsts.length < branches.length || column?.kind !== 'column') return null
   const args = firsts.flatMap(({ right }) => right)
   const isBound = (arg: Expression): boolean =>
-    hasSubquery(arg) && columnsOf(arg).size === 0 && !usesOuterValue(arg) && isSameType(arg.type, column.type)
+    maySuspend(arg) && columnsOf(arg).size === 0 && !usesOuterValue(arg) && isSameType(arg.type, column.type)
   if (!firsts.every(({ left }) => isSameExpression(left, column)) || !args.every(isBound)) return null
   const isUpper = firsts.every(({ operator }) => ['=', '<', '<='].includes(operator))
   const isLower = firsts.every(({ operator }) => ['=', '>', '>='].includes(operator))

@@ -4,7 +4,7 @@ import { leavesOf, queriesOf, type Source } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
-import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
+import { isVolatile, maySuspend } from '../expression-binder/hoist.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
@@ -27,7 +27,7 @@ export function isWithin(expression: Expression, relations: ReadonlySet<number>)
 
 /** Whether the expression may be evaluated elsewhere, or more than once for a row. */
 export function isMovable(expression: Expression): boolean {
-  return !isVolatile(expression) && !hasSubquery(expression)
+  return !isVolatile(expression) && !maySuspend(expression)
 }
 
 /** Unlike isVolatile(), this looks into subqueries. */

@@ -4,7 +4,7 @@ import { type JoinSource, leavesOf, type Source } from '../binder/bound-query.ts
 import { type ColumnExpression, columnNumber, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { type CallExpression, columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
-import { hasSubquery, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import { isVolatile, maySuspend, rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { withImpliedByOr } from './alternatives.ts'
 import { withComputedKeys } from './computed-keys.ts'
@@ -148,7 +148,7 @@ function planOnly(
   scope: PlanScope,
 ): PlanNode {
   const staysAbove = (one: Expression): boolean =>
-    hasSubquery(one) || (isVolatile(one) && (source.kind !== 'table' || scope.runs > 1))
+    maySuspend(one) || (isVolatile(one) && (source.kind !== 'table' || scope.runs > 1))
   const [above, pushed] = partition(conjuncts, staysAbove)
   const node = planSource(source, pushed, request, scope)
   return filtered(node, above)
@@ -201,7 +201,7 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
   // A subquery that runs for each row is left to the join, which evaluates it only for the rows that have a match.
   const runsForEachRow = (one: Expression): boolean =>
     comparisonOf(one) !== null &&
-    (one as CallExpression).args.some((arg) => hasSubquery(arg) && columnsOf(arg).size > 0)
+    (one as CallExpression).args.some((arg) => maySuspend(arg) && columnsOf(arg).size > 0)
   const [pushed, shared] = partition(
     on,
     (one) => !isVolatile(one) && isWithin(one, relations) && !runsForEachRow(one),

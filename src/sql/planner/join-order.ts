@@ -6,7 +6,7 @@
 
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
-import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
+import { isVolatile, maySuspend } from '../expression-binder/hoist.ts'
 import { joinConditions, partition, relationsIn } from './conjuncts.ts'
 import { planJoin } from './join-methods.ts'
 import type { Parameterize } from './parameterized.ts'
@@ -83,7 +83,7 @@ class JoinOrder {
     this.#dependents = new Set(dependents)
     this.#driver = driver
     for (const part of parts) for (const relation of part.relations) this.#partOf.set(relation, part)
-    const [last, others] = partition(conjuncts, (one) => hasSubquery(one) || isVolatile(one))
+    const [last, others] = partition(conjuncts, (one) => maySuspend(one) || isVolatile(one))
     this.#last = last
     this.#pending = others.map((expression) => ({ expression, relations: relationsIn(expression) }))
   }

@@ -13,7 +13,7 @@ import {
 import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import { comparisonOf } from '../expression-binder/conditions.ts'
-import { hasSubquery } from '../expression-binder/hoist.ts'
+import { maySuspend } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
@@ -51,7 +51,7 @@ export function withMergedViews(block: BoundQuery, planning: Planning): BoundQue
   const conditions = conditionsOf(block)
   const tested = new Set(conditions.flatMap((one) => [...columnsOf(one)]))
   // A subquery may become a join, and so may the block itself if it is one.
-  const joins = leaves.length > 1 || block.outer.length > 0 || conditions.some(hasSubquery)
+  const joins = leaves.length > 1 || block.outer.length > 0 || conditions.some(maySuspend)
   // A join can repeat a row of a view many times, but a page computes its select list for few rows.
   const repeatsItems = leaves.length > 1 && !isPlainPage(block)
   let sources = leaves.length
@@ -117,7 +117,7 @@ function conditionsOf({ from, where }: FilteredSource): readonly Expression[] {
  * that the view's own joins discard.
  */
 function mayJoinEarly(view: BoundQuery, tested: readonly Expression[]): boolean {
-  if ([...conditionsOf(view), ...tested].some(hasSubquery)) return false
+  if ([...conditionsOf(view), ...tested].some(maySuspend)) return false
   return view.from.kind !== 'join' || tested.every(({ kind }) => kind !== 'call')
 }
 
@@ -162,8 +162,7 @@ function areReplaceable(
     const count = (copies.get(item) ?? 0) + 1
     copies.set(item, count)
     return (
-      count * nodesOf(item) <= MAX_COPIED_NODES &&
-      (!hasSubquery(item) || (count === 1 && by === 'expression'))
+      count * nodesOf(item) <= MAX_COPIED_NODES && (!maySuspend(item) || (count === 1 && by === 'expression'))
     )
   }
   return uses.every(isReplaceable) && [...laterals].every(hasReplaceableOuter)

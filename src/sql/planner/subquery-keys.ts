@@ -7,7 +7,7 @@ import type { NamedExpression } from '../binder/bound-query.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { comparisonOf } from '../expression-binder/conditions.ts'
-import { hasSubquery } from '../expression-binder/hoist.ts'
+import { maySuspend } from '../expression-binder/hoist.ts'
 import { hasVolatileParts, isMovable, isWithin, relationsIn } from './conjuncts.ts'
 import type { JoinItem } from './join-items.ts'
 import type { Planning } from './planning.ts'
@@ -20,14 +20,14 @@ export function withSubqueryKeys(
   planning: Planning,
 ): { readonly on: readonly Expression[]; readonly computed: readonly NamedExpression[] } {
   const computed: NamedExpression[] = []
-  if (type !== 'left' || !on.some(hasSubquery)) return { on, computed }
+  if (type !== 'left' || !on.some(maySuspend)) return { on, computed }
   const isOfLeft = (one: Expression): boolean => !relationsIn(one).some((relation) => right.has(relation))
   // A condition on the left row alone may guard a subquery that would fail.
   if (on.some(isOfLeft) || hasVolatileParts(source, on, planning)) return { on, computed }
   const withKey = (condition: Expression): Expression => {
     if (comparisonOf(condition)?.operator !== '=') return condition
     const call = condition as CallExpression
-    const expression = call.args.find((arg) => hasSubquery(arg) && isOfLeft(arg))
+    const expression = call.args.find((arg) => maySuspend(arg) && isOfLeft(arg))
     const hasKey = call.args.some((arg) => isMovable(arg) && isWithin(arg, right))
     if (expression === undefined || !hasKey || !planning.allows('subquery keys')) return condition
     const column = columnNumber(planning.statement.newRelation(), 0)

@@ -2,7 +2,7 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
-import { hasSubquery } from '../../expression-binder/hoist.ts'
+import { maySuspend } from '../../expression-binder/hoist.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { bytesOfBound, withPlanningLimit } from '../../expression-binder/plan-size.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan } from '../../planner/plan.ts'
@@ -117,7 +117,7 @@ const NO_TIME: Slice = { shouldContinue: () => false }
 function hasEffects(node: PlanNode, known: ReadonlySet<PlanNode>): boolean {
   if (node.kind === 'expand' && node.calls.some(({ callee }) => callee.run !== undefined)) return true
   return (
-    expressionsOf(node).some(hasSubquery) ||
+    expressionsOf(node).some(maySuspend) ||
     (node.kind !== 'sort' && inputsOf(node).some((input) => known.has(input)))
   )
 }
