@@ -175,7 +175,7 @@ const pause = localCommand('client|pause', {
   summary: 'Suspends commands from Redis clients on this node for the given time.',
   note:
     'Affects only this node. `CLIENT` commands still run, so `CLIENT UNPAUSE` always works. ' +
-    '`WRITE` does not hold a `SELECT` whose function writes.',
+    '`WRITE` also holds a SQL query that names a volatile stored function, or a view that calls a stored function.',
   run: (_client, args, frontend) => {
     const ms = parseInteger(args[0] as Buffer)
     const mode = (args[1]?.toString('latin1') ?? 'all').toLowerCase()
