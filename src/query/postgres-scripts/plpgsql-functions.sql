@@ -263,3 +263,16 @@ SELECT row_to_json(stamps());
 --> {"g":1,"at":"2020-01-01T01:00:00+01:00"}
 --> {"g":2,"at":"2020-01-01T01:00:00+01:00"}
 RESET TIME ZONE;
+
+-- Short integer arithmetic keeps its NULLs, ranges and casts.
+CREATE FUNCTION mixed_sum(a int, b bigint, c int) RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN c + a * a - b + 1; END $$;
+SELECT mixed_sum(3, 4, 5), mixed_sum(1, NULL, 1), mixed_sum(1, 1, NULL), mixed_sum(1, -9007199254740993, 1);
+--> mixed_sum bigint | mixed_sum bigint | mixed_sum bigint | mixed_sum bigint
+--> 11 | NULL | NULL | 9007199254740996
+SELECT mixed_sum(100000, 1, NULL);
+--> error 22003
+SELECT mixed_sum(1, -9223372036854775807, 1);
+--> error 22003
+CREATE FUNCTION narrowed(a bigint) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN a::int - 5; END $$;
+SELECT narrowed(2147483649);
+--> error 22003

@@ -34,11 +34,6 @@ export function compile(expression: Expression): Evaluate {
   return compileCharged(expression, null)
 }
 
-/** For an expression whose cost is small and fixed, if the caller counts each evaluation as a step of its own. */
-export function compileUncharged(expression: Expression): Evaluate {
-  return compileAround(expression, null)
-}
-
 function compileCharged(expression: Expression, around: CallWrapper | null): Evaluate {
   const evaluate = compileAround(expression, around)
   if (expression.kind !== 'call') return evaluate

@@ -1,7 +1,7 @@
 /** Closures (F5): expressions of PL/pgSQL that are evaluated without a statement, because they use no table. */
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { compileUncharged } from '../../../sql/expression/compile.ts'
+import { compile } from '../../../sql/expression/compile.ts'
 import { type Evaluate, type Expression, nodesOf } from '../../../sql/expression/expression.ts'
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
@@ -10,10 +10,10 @@ import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
 import { emptyScope } from '../../../sql/expression-binder/scope.ts'
 import { cheapOperationOf } from '../../../sql/functions/arithmetic.ts'
-import { CASTS } from '../../../sql/functions/function-numbers.ts'
+import { FUNCTION } from '../../../sql/functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
-import { isIdenticalType } from '../../../sql/types/compatibility.ts'
+import { isBinaryCoercible, isIdenticalType } from '../../../sql/types/compatibility.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../../call.ts'
@@ -81,12 +81,10 @@ export function compileExpression(
     const mayUpdate = variables.some(
       (one) => one.kind === 'column' && one.column === target && isUpdatable(one.type),
     )
-    const isCheap = nodesOf(expression) <= CHEAP_NODES_MAX && isIntegerArithmetic(expression)
+    const cheap = nodesOf(expression) <= CHEAP_NODES_MAX ? compileIntegerArithmetic(expression) : null
     return {
-      evaluate: isCheap
-        ? compileUncharged(expression)
-        : compileOnVariables(expression, mayUpdate ? target : undefined),
-      isCheap,
+      evaluate: cheap?.evaluate ?? compileOnVariables(expression, mayUpdate ? target : undefined),
+      isCheap: cheap !== null,
       type: expression.type,
       literals: inputs.values,
       isVolatile: isVolatile(expression),
@@ -99,9 +97,26 @@ export function compileExpression(
   }
 }
 
-function isIntegerArithmetic(expression: Expression): boolean {
-  if (expression.type.kind !== 'int' && expression.type.kind !== 'bigint') return false
-  if (expression.kind !== 'call') return true
-  const isCheap = CASTS.has(expression.function) || cheapOperationOf(expression) !== null
-  return isCheap && expression.args.every(isIntegerArithmetic)
+interface IntegerOperand {
+  readonly evaluate: Evaluate
+  /** The column of a plain variable, which is faster to read than to evaluate; otherwise -1. */
+  readonly column: number
+}
+
+/** Returns null unless the expression only adds, subtracts and multiplies integers. */
+function compileIntegerArithmetic(expression: Expression): IntegerOperand | null {
+  if (expression.type.kind !== 'int' && expression.type.kind !== 'bigint') return null
+  if (expression.kind !== 'call')
+    return { evaluate: compile(expression), column: expression.kind === 'column' ? expression.column : -1 }
+  const [left = null, right = null] = expression.args.map(compileIntegerArithmetic)
+  if (expression.function === FUNCTION.cast)
+    return expression.args.every(({ type }) => isBinaryCoercible(type, expression.type)) ? left : null
+  const operation = cheapOperationOf(expression)
+  if (operation === null || left === null || right === null) return null
+  const evaluate: Evaluate = (row, frame) => {
+    const a = left.column === -1 ? left.evaluate(row, frame) : row.at(left.column)
+    const b = right.column === -1 ? right.evaluate(row, frame) : row.at(right.column)
+    return a === null || b === null ? null : operation(a, b)
+  }
+  return { evaluate, column: -1 }
 }

@@ -78,10 +78,15 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
   }
 
   #siteOf(sql: EmbeddedSql): ExpressionSite {
+    const known = this.around.sites[sql.index]
+    return known !== undefined && known.typeChanges === this.variables.typeChanges
+      ? known
+      : this.#newSite(sql)
+  }
+
+  #newSite(sql: EmbeddedSql): ExpressionSite {
     const { variables, around } = this
     const { typeChanges } = variables
-    const known = around.sites[sql.index]
-    if (known !== undefined && known.typeChanges === typeChanges) return known
     const { expression } = sql
     const closure =
       expression &&

@@ -165,12 +165,17 @@ export class Interpreter implements RunningCall {
   }
 
   /** Returns false if the statement may have to wait. `value` is that of its operand. */
-  #perform({ kind, operand, action }: PlStatement, value: Value): boolean {
+  #perform(statement: PlStatement, value: Value): boolean {
+    if (statement.kind !== 'assign') return this.#performOther(statement, value)
+    const { variables, type } = this.#evaluator
+    variables.set((statement.action as ActionOf<'assign'>).target, type, value)
+    return true
+  }
+
+  /** It is separate so that assignments, the most frequent statements, can be inlined. */
+  #performOther({ kind, operand, action }: PlStatement, value: Value): boolean {
     const evaluator = this.#evaluator
     switch (kind) {
-      case 'assign':
-        evaluator.variables.set((action as ActionOf<'assign'>).target, evaluator.type, value)
-        return true
       case 'if': {
         const { body, otherwise } = action as ActionOf<'if'>
         const branch = evaluator.holds(value) ? body : otherwise
