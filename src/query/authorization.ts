@@ -268,12 +268,16 @@ export function authorizeUses(
   }
 }
 
-/** F26: a service's view must not pass to a routine what it shows only to an administrator. */
+/** F26: a service's view must not act as an administrator, or pass to a routine what it shows only to one. */
 function authorizeServiceViews(uses: StatementUses, definitions: Definitions): void {
-  if (uses.routines === undefined) return
+  if (uses.routines === undefined && !uses.sideEffectsOfService) return
   for (const { relation, at } of uses.relations) {
     if (relation.kind !== 'view' || relation.author !== SERVICE_AUTHOR) continue
-    if (uses.privilegedCallsOfService || showsAdministratorsMore(definitions, relation))
+    if (
+      uses.sideEffectsOfService ||
+      uses.privilegedCallsOfService ||
+      showsAdministratorsMore(definitions, relation)
+    )
       throw new SqlFailure('VIEW_OF_SERVICE', [relation.name], at)
   }
 }

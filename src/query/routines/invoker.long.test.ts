@@ -314,6 +314,28 @@ test('F26: the errors of a SECURITY DEFINER trigger quote values only through RA
   assert.match(JSON.stringify(await user.query('INSERT INTO own VALUES (3)')), /shown/)
 })
 
+test("F26: a service's view causes no side effects in an administrator's name", async (t) => {
+  const { root, service } = await startWithSecrets(t, 'CREATE SEQUENCE s')
+  for (const call of [
+    "set_config('search_path', 'other, public', true)",
+    'pg_terminate_backend(1)',
+    'pg_stat_statements_reset(NULL)',
+    "setval('s', (SELECT count(*) + 1 FROM own))",
+    'pg_try_advisory_xact_lock((SELECT count(*) FROM own))',
+  ]) {
+    const view = `VIEW v AS SELECT ${call}::text AS x`
+    assert.equal(await ask(service, `CREATE ${view}; SELECT count(*) FROM v`), '1', call)
+    assert.equal(await ask(root, 'CREATE VIEW around AS TABLE v'), '')
+    for (const text of ['TABLE v', 'TABLE around', 'UPDATE t SET n = length(x) FROM v'])
+      assert.equal(await ask(root, text), '42501', `${call}: ${text}`)
+    assert.equal(await ask(root, `CREATE OR REPLACE ${view}; SELECT count(*) FROM around`), '1')
+    assert.equal(await ask(root, 'ALTER VIEW v OWNER TO kvorum_service; TABLE v'), '42501')
+    await root.query('DROP VIEW around, v')
+  }
+  await service.query('CREATE VIEW v AS SELECT bump()')
+  assert.equal(await ask(root, "SELECT set_config('app.a', 'root', true), * FROM v"), 'root 1')
+})
+
 test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
   const read = (name: string): string =>
     plpgsql(

@@ -9,7 +9,7 @@ import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { viewsUsing, withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
-import { POSTGRES_LEVEL } from '../../sql/environment.ts'
+import { POSTGRES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { matchName } from '../../sql/names/name-match.ts'
@@ -39,11 +39,12 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
   const known = statement.isReplace ? definitions.member(namespace, name, dialect) : null
   if (known !== null && known.kind !== 'view')
     throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
-  const query = defineView(statement, call, known, new GatewayContext(host, call))
+  const { hasSideEffects, ...query } = defineView(statement, call, known, new GatewayContext(host, call))
   if (known === null) checkNewName(call, namespace, { text: name, at })
-  // Routines have an author, and so do the views that use them.
+  // Routines have an author, and so do the views that use them or have side effects.
   const hasAuthor =
     known?.author !== undefined ||
+    (hasSideEffects && dialect === 'postgres' && environment.clusterVersion >= ROUTINES_LEVEL) ||
     query.dependsOn.some(({ oid }) => 'author' in (definitions.objectByOid(oid) ?? {}))
   const after: ViewDefinition = {
     kind: 'view',

@@ -45,7 +45,7 @@ export type ViewQuery = Pick<
   | 'sources'
   | 'references'
   | 'dependsOn'
->
+> & { readonly hasSideEffects: boolean }
 
 interface ViewContext {
   readonly definitions: Definitions
@@ -88,6 +88,7 @@ export function defineView(
     ...(hasComposites && { hasComposites }),
     ...((references.length > 0 || replaced?.references !== undefined) && { references }),
     dependsOn,
+    hasSideEffects: bound.hasSideEffects,
   }
 }
 
@@ -102,7 +103,7 @@ function expandsStars(
   throw new SqlFailure('NOT_SUPPORTED', ['this use of a star in a view', hint], textAt + star.at)
 }
 
-interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
+interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn' | 'hasSideEffects'> {
   readonly references: readonly ViewReference[]
   readonly hasRecords: boolean
   readonly typed: ReadonlyMap<number, TypedLiteral>
@@ -195,6 +196,7 @@ function bindText(
       references: [...references.values()],
       dependsOn: [...dependencies.values()],
       hasRecords: hasRecords || types.some(({ kind }) => kind !== 'enum'),
+      hasSideEffects: inputs.uses.sideEffects === true,
       typed,
     }
   } catch (error) {

@@ -131,6 +131,10 @@ export function bindBuiltInCall(
   const ofSequence = bindSequenceCall(binder, syntax)
   const { inputs, setCall } = binder.scope
   if (inputs.author && (ofSequence || readsCatalogs(name))) inputs.uses.privilegedCallsOfService = true
+  if (WITH_SIDE_EFFECTS.has(name)) {
+    inputs.uses.sideEffects = true
+    if (inputs.author) inputs.uses.sideEffectsOfService = true
+  }
   if (ofSequence !== null) return ofSequence
   if (isSetReturning(name, dialect)) {
     if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
@@ -190,6 +194,17 @@ function bindNullIf(bound: readonly Expression[], at: number, inputs: StatementI
 function readsCatalogs(name: string): boolean {
   return catalogSet.functions.some((callee) => callee.name === name)
 }
+
+const WITH_SIDE_EFFECTS: ReadonlySet<string> = new Set([
+  'set_config',
+  'nextval',
+  'setval',
+  'pg_notify',
+  'pg_cancel_backend',
+  'pg_terminate_backend',
+  RESET_STATEMENTS,
+  ...ADVISORY_FUNCTIONS,
+])
 
 function noteCall(name: string, uses: ExpressionUses): void {
   if (ADVISORY_FUNCTIONS.has(name)) {

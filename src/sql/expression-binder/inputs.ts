@@ -86,6 +86,10 @@ export interface ExpressionUses {
   changesSettings?: true
   /** F26: the view of a service calls a catalog or sequence function, which depends on the reader's role. */
   privilegedCallsOfService?: true
+  /** It calls a built-in function that changes something. */
+  sideEffects?: true
+  /** F26: such a call is in the view of a service. */
+  sideEffectsOfService?: true
   routines?: Set<RoutineDefinition>
   volatileRoutines?: true
 }

@@ -77,7 +77,7 @@ export interface ViewDefinition extends ObjectBase {
   readonly hasComposites?: boolean
   /** What the text names apart from its sources. From cluster version 17 on. */
   readonly references?: readonly ViewReference[]
-  /** F26: its routines can do only what this role may. It is present if the view uses a routine. */
+  /** F26: its routines can do only what this role may. It is present if the view uses a routine or has side effects. */
   readonly author?: number
 }
 

@@ -35,7 +35,7 @@ export const routineCallErrors = {
   VIEW_OF_SERVICE: {
     number: 2221,
     state: '42501',
-    text: 'view "{0}" belongs to a service, and would pass to a function what only an administrator may see',
+    text: 'view "{0}" belongs to a service, and would call a function with the privileges or data of an administrator',
     hint: 'read the view as a service, or review it and replace it as an administrator',
   },
   TRIGGER_OF_SERVICE: {
