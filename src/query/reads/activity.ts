@@ -177,7 +177,11 @@ export class ClusterActivity implements BackendAccess {
   }
 
   signal(processId: number, action: 'cancel' | 'terminate'): boolean {
-    const outcome = this.#host.backends.signal(processId, action, this.#reader.options.principal)
+    const { actor, options } = this.#reader
+    // F26: the signal is sent in the name of the session's account.
+    const outcome = actor.isConfined
+      ? 'denied'
+      : this.#host.backends.signal(processId, action, options.principal)
     if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
     return outcome === 'sent' && this.#backends.has(processId)
   }

@@ -336,6 +336,16 @@ test("F26: a service's view causes no side effects in an administrator's name", 
   assert.equal(await ask(root, "SELECT set_config('app.a', 'root', true), * FROM v"), 'root 1')
 })
 
+test("F26: a service's function signals no connection in an administrator's name", async (t) => {
+  const { root, service } = await startWithSecrets(t)
+  await service.query(runner('theirs'))
+  for (const call of ['pg_cancel_backend(1)', 'pg_terminate_backend(1)']) {
+    assert.equal(await ask(root, `SELECT run('SELECT ${call}')`), 'root')
+    assert.equal(await ask(service, `SELECT theirs('SELECT ${call}')`), 'a_service')
+    assert.equal(await ask(root, `SELECT theirs('SELECT ${call}')`), '42501')
+  }
+})
+
 test('F5: only a volatile routine sees what is committed while its caller runs', async (t) => {
   const read = (name: string): string =>
     plpgsql(
