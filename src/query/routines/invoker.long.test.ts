@@ -297,21 +297,21 @@ test("F26: a service's code leaves no setting in an administrator's session", as
 test('F26: the errors of a SECURITY DEFINER trigger quote values only through RAISE', async (t) => {
   const body = `DECLARE s text := (SELECT b FROM secret); BEGIN CASE NEW.a
     WHEN 0 THEN PERFORM s::int; WHEN 1 THEN EXECUTE s; WHEN 2 THEN SELECT s INTO STRICT s WHERE false;
-    ELSE RAISE 'shown' USING ERRCODE = '22023'; END CASE; END;`
+    WHEN 3 THEN PERFORM (s || '.a.b')::regclass; ELSE RAISE 'shown' USING ERRCODE = '22023'; END CASE; END;`
   const { node, root, user } = await startWithSecrets(
     t,
     plpgsql('FUNCTION f() RETURNS trigger SECURITY DEFINER', body),
   )
   await root.query('CREATE TRIGGER g AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION f()')
   const { principal } = new TestAccount('bob', 'user')
-  for (const [at, state] of ['22P02', '42601', 'P0002'].entries()) {
+  for (const [at, state] of ['22P02', '42601', 'P0002', '0A000'].entries()) {
     const text = `SET plpgsql.print_strict_params = on; INSERT INTO own VALUES (${at})`
     assert.match(JSON.stringify(await root.query(text)), /hidden/)
     const { error } = await node.answer(text, [], { principal }, { dialect: 'postgres' })
     assert.equal(error?.report?.code, state)
     assert.doesNotMatch(JSON.stringify([error, await user.query(text)]), /hidden/)
   }
-  assert.match(JSON.stringify(await user.query('INSERT INTO own VALUES (3)')), /shown/)
+  assert.match(JSON.stringify(await user.query('INSERT INTO own VALUES (4)')), /shown/)
 })
 
 test("F26: a service's view causes no side effects in an administrator's name", async (t) => {

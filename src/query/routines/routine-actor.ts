@@ -12,7 +12,7 @@ import type { RoutineError } from './routine-run.ts'
 /** A class of SQLSTATEs. */
 const CONSTRAINT_VIOLATIONS = '23'
 /** The SQLSTATEs whose errors can quote a value: data exceptions, names and syntax in dynamic SQL, and INTO STRICT. */
-const QUOTING_STATES = /^(22|3F|42(?!501)|P)/
+const QUOTING_STATES = /^(0A|22|3F|42(?!501)|P)/
 const WITHHELD_MESSAGE = 'a SECURITY DEFINER trigger failed, and the message is withheld from this account'
 
 export function isTemporary({ namespace }: RoutineDefinition): boolean {
