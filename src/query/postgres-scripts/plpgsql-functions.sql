@@ -276,3 +276,12 @@ SELECT mixed_sum(1, -9223372036854775807, 1);
 CREATE FUNCTION narrowed(a bigint) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN a::int - 5; END $$;
 SELECT narrowed(2147483649);
 --> error 22003
+-- The only field of an untyped record keeps its name.
+CREATE FUNCTION one_field(n int) RETURNS record LANGUAGE sql AS 'SELECT n + 1 AS next';
+CREATE FUNCTION read_field() RETURNS int LANGUAGE plpgsql AS 'DECLARE r record := one_field(2); BEGIN RETURN r.next; END';
+SELECT to_json(one_field(1));
+--> to_json json
+--> {"next":2}
+SELECT read_field();
+--> read_field integer
+--> 3

@@ -12,7 +12,7 @@ import {
 import { parsedBodyOf } from '../../sql/plpgsql/programs.ts'
 import type { EmbeddedSql, PlProgram, PlReference, PlVariable } from '../../sql/plpgsql/syntax.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
-import { isInput } from '../../sql/schema/routines.ts'
+import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord } from '../../sql/types/postgres/cast-rules.ts'
 import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
@@ -59,6 +59,9 @@ function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlRo
     return exists ? { variable, field } : null
   }
   const all = parse(routine.body, 'postgres')
+  const resultKind = typeOfOid(routine.typeOid)?.kind
+  // An untyped record takes the names of its fields from the columns, which a bare expression lacks.
+  const needsNames = resultKind === 'record' && !routine.parameters.some(isOutput)
   const statements = all.map((written, index) => {
     const references: PlReference[] = []
     const resolve: ResolveVariable = (given, isRow) => {
@@ -72,13 +75,12 @@ function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlRo
     }
     const parsed = replaceVariables(written, resolve, 'column')
     // As in PostgreSQL, the rows after the first are neither computed nor locked.
-    const needsOneRow =
-      written === all.at(-1) && !routine.returnsSet && typeOfOid(routine.typeOid)?.kind !== 'void'
+    const needsOneRow = written === all.at(-1) && !routine.returnsSet && resultKind !== 'void'
     return {
       index,
       parsed: needsOneRow ? withLimit(parsed, 1) : parsed,
       references,
-      expression: onlyExpressionOf(parsed),
+      expression: needsNames ? null : onlyExpressionOf(parsed),
     }
   })
   const found = variableAt('found', parameters.length)
