@@ -39,3 +39,9 @@ SELECT third.defaults(), other.body(), pg_get_function_arguments('third.defaults
 --> (sad,5,4,third.u) | (5,4)fine{sad}5 | m other."Feeling" DEFAULT 'sad'::other."Feeling", a bigint DEFAULT nextval('third."it''s"'::regclass), b integer DEFAULT other.doubled(2), r regclass DEFAULT 'third.u'::regclass
 DROP TABLE third.u;
 --> error 2BP01
+-- A call whose first argument is a parameter does not qualify that parameter.
+CREATE FUNCTION other.abs(n text) RETURNS int RETURN abs(n::int);
+ALTER FUNCTION other.abs RENAME TO magnitude;
+SELECT other.magnitude('-3');
+--> magnitude integer
+--> 3

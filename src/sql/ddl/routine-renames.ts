@@ -3,6 +3,9 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { foldName } from '../names/name-match.ts'
+import { parse } from '../parser/parse.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { walkSyntax } from '../parser/walk.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { databaseOf, schemaName } from '../schema/namespace-names.ts'
 import { usersOf } from '../schema/object-users.ts'
@@ -91,11 +94,20 @@ function withTexts(routine: RoutineDefinition, rewrite: (statements: string) => 
 }
 
 /** A body can write a parameter as routine.parameter. */
-function qualifiesParameter(routine: RoutineDefinition): boolean {
-  const names = routine.parameters
-    .filter(({ name }) => name !== '')
-    .map(({ name }) => `${routine.name}.${name}`)
-  return mentions(routine, ...names)
+function qualifiesParameter({ name, parameters, body, bodyForm }: RoutineDefinition): boolean {
+  if (bodyForm === 'string') return false
+  let isFound = false
+  for (const { statement } of parse(body, 'postgres'))
+    walkSyntax(statement, null, (given) => {
+      const node = given as ExpressionSyntax
+      if (node.kind !== 'column' && node.kind !== 'star') return null
+      const [first, second] = [node.namespace, node.table, node.kind === 'column' && node.name].filter(
+        Boolean,
+      )
+      isFound ||= first === name && parameters.some((each) => each.name === second)
+      return null
+    })
+  return isFound
 }
 
 /** The text does not show which of two overloads a call means. */
