@@ -274,8 +274,8 @@ function authorizeServiceViews(uses: StatementUses, definitions: Definitions): v
   for (const { relation, at } of uses.relations) {
     if (relation.kind !== 'view' || relation.author !== SERVICE_AUTHOR) continue
     if (
-      uses.sideEffectsOfService ||
       uses.privilegedCallsOfService ||
+      (uses.sequencesOfService && (uses.routines !== undefined || !mayDrawFrom(WRITER, definitions, null))) ||
       showsAdministratorsMore(definitions, relation)
     )
       throw new SqlFailure('VIEW_OF_SERVICE', [relation.name], at)

@@ -336,6 +336,14 @@ test("F26: a service's view causes no side effects in an administrator's name", 
   assert.equal(await ask(root, "SELECT set_config('app.a', 'root', true), * FROM v"), 'root 1')
 })
 
+test("F26: an administrator can read a service's view that does only what a service may", async (t) => {
+  const { root, service } = await startWithSecrets(t, 'CREATE SEQUENCE s')
+  await service.query("CREATE VIEW v AS SELECT nextval('s'), pg_try_advisory_xact_lock(1)")
+  assert.equal(await ask(root, 'TABLE v'), '1 t')
+  assert.equal(await ask(root, 'ALTER SEQUENCE s OWNED BY secret.a'), '')
+  assert.equal(await ask(root, 'TABLE v'), '42501')
+})
+
 test("F26: a service's function signals no connection in an administrator's name", async (t) => {
   const { root, service } = await startWithSecrets(t)
   await service.query(runner('theirs'))

@@ -130,7 +130,9 @@ export function bindBuiltInCall(
   if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
   const ofSequence = bindSequenceCall(binder, syntax)
   const { inputs, setCall } = binder.scope
-  if (inputs.author && (ofSequence || readsCatalogs(name))) inputs.uses.privilegedCallsOfService = true
+  if (inputs.author && ofSequence) inputs.uses.sequencesOfService = true
+  if (inputs.author && (PRIVILEGED_EFFECTS.has(name) || readsCatalogs(name)))
+    inputs.uses.privilegedCallsOfService = true
   if (WITH_SIDE_EFFECTS.has(name)) {
     inputs.uses.sideEffects = true
     if (inputs.author) inputs.uses.sideEffectsOfService = true
@@ -195,15 +197,18 @@ function readsCatalogs(name: string): boolean {
   return catalogSet.functions.some((callee) => callee.name === name)
 }
 
-const WITH_SIDE_EFFECTS: ReadonlySet<string> = new Set([
+const PRIVILEGED_EFFECTS: ReadonlySet<string> = new Set([
   'set_config',
-  'nextval',
-  'setval',
-  'pg_notify',
   'pg_cancel_backend',
   'pg_terminate_backend',
   RESET_STATEMENTS,
+])
+const WITH_SIDE_EFFECTS: ReadonlySet<string> = new Set([
+  'nextval',
+  'setval',
+  'pg_notify',
   ...ADVISORY_FUNCTIONS,
+  ...PRIVILEGED_EFFECTS,
 ])
 
 function noteCall(name: string, uses: ExpressionUses): void {

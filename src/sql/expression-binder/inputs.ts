@@ -84,8 +84,10 @@ export interface ExpressionUses {
   /** It also reads or resets pg_stat_statements. */
   statementStatistics?: true
   changesSettings?: true
-  /** F26: the view of a service calls a catalog or sequence function, which depends on the reader's role. */
+  /** F26: the view of a service calls a function that shows or changes more for an administrator. */
   privilegedCallsOfService?: true
+  /** F26: the view of a service calls a sequence function. */
+  sequencesOfService?: true
   /** It calls a built-in function that changes something. */
   sideEffects?: true
   /** F26: such a call is in the view of a service. */
