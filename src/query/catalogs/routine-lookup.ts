@@ -11,7 +11,7 @@ import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../../sql
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { setFunctionsNamed } from '../../sql/functions/set-returning.ts'
 import { parseObjectName } from '../../sql/names/object-name.ts'
-import { parseExpressionText } from '../../sql/parser/name-text.ts'
+import { parseExpressionText, splitSignature } from '../../sql/parser/name-text.ts'
 import { walkSyntax } from '../../sql/parser/walk.ts'
 import { BoundText, unprintable } from '../../sql/printer/deparse/bound-text.ts'
 import { ExpressionPrinter } from '../../sql/printer/deparse/expression-printer.ts'
@@ -161,14 +161,4 @@ export class RoutineLookup {
 function isBuiltInName(name: string): boolean {
   const lists = [functionsNamed, aggregatesNamed, setFunctionsNamed, windowFunctionsNamed]
   return isMissingFunction(name) || lists.some((named) => named(name, 'postgres').length > 0)
-}
-
-const SIGNATURE_LENGTH_MAX = 16_000
-
-/** Splits `name(type, …)`. Quoted names and type modifiers can contain commas and parentheses. */
-function splitSignature(text: string): { readonly written: string; readonly types: readonly string[] } {
-  const [, written, list] =
-    (text.length <= SIGNATURE_LENGTH_MAX && /^((?:"[^"]*"|[^"(])*)\((.*)\)$/s.exec(text.trim())) || []
-  if (written === undefined || list === undefined) throw new SqlFailure('MALFORMED_SIGNATURE')
-  return { written, types: list.trim().match(/(?:"[^"]*"|\([^()]*\)|[^,])+/g) ?? [] }
 }

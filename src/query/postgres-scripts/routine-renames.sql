@@ -45,3 +45,21 @@ ALTER FUNCTION other.abs RENAME TO magnitude;
 SELECT other.magnitude('-3');
 --> magnitude integer
 --> 3
+-- Constants that name objects follow too, and so does the constraint of ON CONFLICT.
+SET search_path = third;
+CREATE TYPE size AS ENUM ('s');
+CREATE FUNCTION size(size, int) RETURNS int RETURN 1;
+CREATE TABLE k (id int PRIMARY KEY, n int CONSTRAINT once UNIQUE);
+CREATE FUNCTION constants(r regtype = '_size'::regtype) RETURNS text RETURN concat_ws(' ', r, 'size'::regtype, 'size'::regproc, 'size(size, int)'::regprocedure, 'once'::regclass, 'k_pkey'::regclass, 'size');
+CREATE FUNCTION upsert() RETURNS int BEGIN ATOMIC INSERT INTO k VALUES (1, 1) ON CONFLICT ON CONSTRAINT k_pkey DO NOTHING; INSERT INTO k VALUES (2, 1) ON CONFLICT ON CONSTRAINT once DO UPDATE SET n = 5 RETURNING n; END;
+ALTER TYPE size RENAME TO "it's, (big)";
+ALTER FUNCTION size RENAME TO measure;
+ALTER INDEX once RENAME TO "Single";
+ALTER TABLE k RENAME TO keyed;
+ALTER TABLE keyed RENAME CONSTRAINT k_pkey TO main;
+ALTER SCHEMA third RENAME TO own;
+SELECT own.constants(), own.upsert();
+--> constants text | upsert integer
+--> own."it's, (big)"[] own."it's, (big)" own.measure own.measure(own."it's, (big)",integer) own."Single" own.main size | 5
+DROP FUNCTION own.measure;
+--> error 2BP01

@@ -1,7 +1,10 @@
 /** Rewriting of a routine's default or unquoted body after a rename (F1). All names in such a text are qualified. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { foldName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
+import { TEXT } from '../parser/lexer.ts'
+import { unquote } from '../parser/literals.ts'
 import { parse } from '../parser/parse.ts'
 import type { ExpressionSyntax, Name, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { replaceTokens } from '../parser/replace-tokens.ts'
@@ -14,20 +17,28 @@ interface NameInSchema {
 }
 
 export interface ObjectRename {
-  readonly isRoutine: boolean
+  /** Objects of different kinds can have the same name. Relations count as types. */
+  readonly kind: 'type' | 'routine' | 'index'
   readonly from: NameInSchema
   readonly to: NameInSchema
 }
 
 type NamingSyntax = ExpressionSyntax | SourceSyntax | WriteSyntax | (Name & { kind?: undefined })
 
+/** The new names, by kind and old name. */
+type Targets = ReadonlyMap<string, NameInSchema>
+
+const NAME = String.raw`(?:"(?:[^"]|""){1,255}"|[^\s".,()[]+)`
+const NAME_IN_CONSTANT = new RegExp(String.raw`(?<=^|[(,])${NAME}\.${NAME}(?=$|[(),[])`, 'g')
+
 const qualified = ({ schema, name }: NameInSchema): string => `${printName(schema)}.${printName(name)}`
 
 /** Returns null if the new names could change what the statements mean. */
 export function renamedText(text: string, renames: readonly ObjectRename[]): string | null {
   try {
-    const names = newNames(text, renames)
-    const result = names && replaceNames(text, names, renames)
+    const targets = new Map(renames.map(({ kind, from, to }) => [`${kind} ${qualified(from)}`, to]))
+    const names = newNames(text, targets)
+    const result = names && replaceNames(text, names, targets)
     // Some forms, such as TABLE t, take no alias.
     if (result !== null) parse(result, 'postgres')
     return result
@@ -37,11 +48,13 @@ export function renamedText(text: string, renames: readonly ObjectRename[]): str
   }
 }
 
-/** The replacements for tables, types and routines, by token number. */
-function newNames(text: string, renames: readonly ObjectRename[]): ReadonlyMap<number, string> | null {
-  const targets = new Map(renames.map(({ isRoutine, from, to }) => [`${isRoutine} ${qualified(from)}`, to]))
-  const find = (schema: string, name: string, isRoutine = false): NameInSchema | undefined =>
-    targets.get(`${isRoutine} ${qualified({ schema, name })}`)
+/** The replacements for tables, types, routines and constraints, by token number. */
+function newNames(text: string, targets: Targets): ReadonlyMap<number, string> | null {
+  const find = (
+    schema: string,
+    name: string,
+    kind: ObjectRename['kind'] = 'type',
+  ): NameInSchema | undefined => targets.get(`${kind} ${qualified({ schema, name })}`)
   const names = new Map<number, string>()
   // A call or cast gives its name to a column, and a table without an alias to a source.
   const [changed, used] = [new Set<string>(), new Set<string>()]
@@ -55,7 +68,7 @@ function newNames(text: string, renames: readonly ObjectRename[]): ReadonlyMap<n
   const statements = parse(text, 'postgres').map(({ statement }) => statement)
   walkSyntax(statements, null, (given) => {
     const node = given as NamingSyntax
-    if (node.kind === 'call') replace(node.at, node.name, find(node.schema ?? '', node.name, true))
+    if (node.kind === 'call') replace(node.at, node.name, find(node.schema ?? '', node.name, 'routine'))
     else if (node.kind === 'column' || node.kind === 'star') {
       used.add(node.table)
       isSafe &&= find(node.namespace ?? '', node.table) === undefined
@@ -65,6 +78,11 @@ function newNames(text: string, renames: readonly ObjectRename[]): ReadonlyMap<n
       const needsAlias = node.alias === '' && to?.name !== name
       if (needsAlias) (to === undefined ? otherTables : aliases).add(name)
       if (to !== undefined) names.set(at, qualified(to) + (needsAlias ? ` AS ${printName(name)}` : ''))
+    }
+    if (node.kind === 'insert' && node.conflict?.constraint) {
+      const to = find(node.table.namespace, node.conflict.constraint, 'index')
+      // The name follows the words ON CONFLICT ON CONSTRAINT.
+      if (to !== undefined) names.set(node.conflict.at + 4, printName(to.name))
     }
     if (node.kind === 'column' || node.kind === 'field') used.add(node.name ?? '')
     else if (node.kind === undefined && 'text' in node) used.add(node.text)
@@ -95,26 +113,28 @@ function usesWholeRow(statements: object): boolean {
   return [...sources].some((name) => values.has(name))
 }
 
-/** Also replaces regclass constants. Returns null if a string with an old name is not clearly one. */
-function replaceNames(
-  text: string,
-  names: ReadonlyMap<number, string>,
-  renames: readonly ObjectRename[],
-): string | null {
-  const literal = (name: NameInSchema): string => printText(qualified(name))
-  const literals = new Map(
-    renames.filter(({ isRoutine }) => !isRoutine).map(({ from, to }) => [literal(from), literal(to)]),
-  )
+/** Also replaces constants such as 't'::regclass. Returns null if a string with an old name is not clearly one. */
+function replaceNames(text: string, names: ReadonlyMap<number, string>, targets: Targets): string | null {
   let isSafe = true
   const result = replaceTokens(
     text,
     (at, tokens) => {
-      const other = literals.get(tokens.slice(at))
-      if (other === undefined) return names.get(at)
+      if (tokens.kinds[at] !== TEXT) return names.get(at)
       const pair = (first: number): string =>
-        first >= 0 && first + 1 < tokens.count ? tokens.slice(first) + tokens.slice(first + 1) : ''
-      isSafe &&= /^(?:next|curr|set)val\($/i.test(pair(at - 2)) || /^::regclass$/i.test(pair(at + 1))
-      return other
+        first >= 0 && first + 1 < tokens.count ? foldName(tokens.slice(first) + tokens.slice(first + 1)) : ''
+      const cast = /^(?:next|curr|set)val\($/.test(pair(at - 2)) ? '::regclass' : pair(at + 1)
+      const old = unquote(tokens.slice(at), at, 'postgres')
+      const constant = old.replace(NAME_IN_CONSTANT, (name, offset: number) => {
+        const [type, routine, index] = ['type', 'routine', 'index'].map((kind) =>
+          targets.get(`${kind} ${name}`),
+        )
+        let to = type
+        if (cast === '::regclass') to ??= index
+        else if (cast === '::regproc' || cast === '::regprocedure') to = offset === 0 ? routine : type
+        else if (cast !== '::regtype') isSafe &&= (type ?? routine ?? index) === undefined
+        return to === undefined ? name : qualified(to)
+      })
+      return constant === old ? undefined : printText(constant)
     },
     true,
   )

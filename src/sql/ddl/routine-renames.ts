@@ -6,7 +6,13 @@ import { foldName } from '../names/name-match.ts'
 import { parse } from '../parser/parse.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
-import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import {
+  type Definitions,
+  isTable,
+  liveColumns,
+  primaryKeyName,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import { databaseOf, schemaName } from '../schema/namespace-names.ts'
 import { usersOf } from '../schema/object-users.ts'
 import type { RoutineDefinition, SchemaObject } from '../schema/objects.ts'
@@ -17,7 +23,10 @@ import { routineLabel } from './routine-names.ts'
 import { withChange } from './schema-draft.ts'
 
 type Definition = TableDefinition | SchemaObject
-type Move = readonly [before: Definition, after: Definition]
+type Movable = Pick<Definition, 'oid' | 'namespace' | 'name'> & {
+  readonly kind: Definition['kind'] | 'index'
+}
+type Move = readonly [before: Movable, after: Movable]
 
 const SELECT = 'SELECT '
 
@@ -33,16 +42,18 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
     if (before === null || after === null) return
     if (before.kind === 'routine' && before.name !== after.name && qualifiesParameter(before))
       throw refusal(definitions, before, before.name)
-    const isMoved = before.name !== after.name || before.namespace !== after.namespace
+    const moved = movesOf(before, after)
     for (const old of usersOf(definitions, before.oid ?? 0)) {
       const user = objects.has(old.oid) ? objects.get(old.oid)?.after : old
       if (user?.kind !== 'routine' || !user.namedInText?.some(({ oid }) => oid === before.oid)) continue
       const name = lostPart(user, before, after)
       if (name !== undefined) throw refusal(definitions, user, name)
-      if (!isMoved || !mentions(user, before.name, `_${before.name}`)) continue
-      if (isPending || usesOverload(definitions, user, [before, after]))
-        throw refusal(definitions, user, before.name)
-      moves.set(user, [...(moves.get(user) ?? []), [before, after]])
+      for (const move of moved) {
+        const [{ name }] = move
+        if (!mentions(user, name, `_${name}`)) continue
+        if (isPending || usesOverload(definitions, user, move)) throw refusal(definitions, user, name)
+        moves.set(user, [...(moves.get(user) ?? []), move])
+      }
     }
   }
   for (const { id, after } of change.tables ?? [])
@@ -57,7 +68,7 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
       if (databaseOf(after.namespace) !== databaseOf(routine.namespace))
         throw refusal(definitions, routine, before.name)
       return {
-        isRoutine: before.kind === 'routine',
+        kind: before.kind === 'routine' || before.kind === 'index' ? before.kind : 'type',
         from: { schema: schemaName(definitions, before.namespace), name: before.name },
         to: { schema: schemaName(changed, after.namespace), name: after.name },
       }
@@ -71,6 +82,23 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
     objects.set(routine.oid, { oid: routine.oid, after })
   }
   return { ...change, objects: [...objects.values()] }
+}
+
+/** The changes of name or schema, including those of a table's indexes. */
+function movesOf(before: Definition, after: Definition): readonly Move[] {
+  const moves: Move[] = [[before, after]]
+  const add = (from: string, to: string): number =>
+    moves.push([
+      { kind: 'index', namespace: before.namespace, name: from },
+      { kind: 'index', namespace: after.namespace, name: to },
+    ])
+  if (isTable(before) && isTable(after)) {
+    if (before.primaryKey.length > 0 && before.primaryKey.join() === after.primaryKey.join())
+      add(primaryKeyName(before), primaryKeyName(after))
+    for (const { id, name, state } of after.indexes)
+      if (state !== 'dropped') add(before.indexes.find((index) => index.id === id)?.name ?? name, name)
+  }
+  return moves.filter(([from, to]) => from.name !== to.name || from.namespace !== to.namespace)
 }
 
 function refusal(definitions: Definitions, routine: RoutineDefinition, name: string): SqlFailure {

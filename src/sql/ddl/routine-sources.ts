@@ -24,6 +24,7 @@ import { readPostgresText } from '../types/postgres/text-form.ts'
 import type { SessionClock } from '../types/postgres/text-settings.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { elementOf, isComposite, type SqlType } from '../types/sql-type.ts'
+import { objectConstant } from './object-constants.ts'
 import { type TypedLiteral, withFixedLiterals } from './source-text.ts'
 
 type Definition = TableDefinition | SchemaObject
@@ -86,7 +87,14 @@ export class RoutineSources {
             clock: this.#clock,
           })
         this.#depend(typeDependency(type))
-        if (type.kind === 'oid' && type.variant === 'regclass') this.#noteLiteral(at, literal)
+        if (type.kind !== 'oid') return
+        if (type.variant === 'regclass') this.#noteLiteral(at, literal)
+        const constant = this.#names.has(at)
+          ? null
+          : objectConstant(this.#resolution, type.variant, literal.text)
+        if (constant === null) return
+        this.#names.set(at, printText(constant.text))
+        for (const oid of constant.oids) this.#depend(oid)
       },
       onBound: (syntax, { type }) => {
         types.set(syntax, type)

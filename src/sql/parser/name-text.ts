@@ -9,6 +9,7 @@ import { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
 
 const TEXT_MAX = 1_000
+const SIGNATURE_LENGTH_MAX = 16_000
 const tokens = new SqlTokens()
 
 /** Throws SqlFailure. */
@@ -31,4 +32,15 @@ export function parseExpressionText(text: string): {
   const expression = reader.expression()
   if (reader.at < tokens.count) reader.fail()
   return { expression, literals: reader.startStatement().literals }
+}
+
+/** Splits `name(type, …)`. Quoted names and type modifiers can contain commas and parentheses. */
+export function splitSignature(text: string): {
+  readonly written: string
+  readonly types: readonly string[]
+} {
+  const [, written, list] =
+    (text.length <= SIGNATURE_LENGTH_MAX && /^((?:"[^"]*"|[^"(])*)\((.*)\)$/s.exec(text.trim())) || []
+  if (written === undefined || list === undefined) throw new SqlFailure('MALFORMED_SIGNATURE')
+  return { written, types: list.trim().match(/(?:"[^"]*"|\([^()]*\)|[^,])+/g) ?? [] }
 }
