@@ -63,3 +63,23 @@ SELECT own.constants(), own.upsert();
 --> own."it's, (big)"[] own."it's, (big)" own.measure own.measure(own."it's, (big)",integer) own."Single" own.main size | 5
 DROP FUNCTION own.measure;
 --> error 2BP01
+-- Columns, fields and enum labels follow, but others with the same name do not.
+SET search_path = own;
+CREATE TYPE state AS ENUM ('new', 'done');
+CREATE TYPE pair AS (n int, m int);
+CREATE TABLE jobs (id int PRIMARY KEY, n int, s state, note text);
+CREATE VIEW seven AS SELECT 7 AS n;
+CREATE FUNCTION work(given pair, wanted state = 'new') RETURNS text BEGIN ATOMIC
+  INSERT INTO jobs(id, n, s, note) VALUES (1, given.n, 'new', 'new') ON CONFLICT (id) DO UPDATE SET n = excluded.n + jobs.n; UPDATE jobs SET n = n + 1, s = 'new' WHERE s IN ('new', 'done') RETURNING n; SELECT concat_ws(' ', j.n, k.n, seven.n, (given).n, ($1).n, 'new'::state, note) FROM jobs j JOIN keyed k ON k.id = j.id, seven WHERE s = wanted AND 'new' = j.s AND note = 'new'; END;
+CREATE FUNCTION summary(j jobs) RETURNS text RETURN (SELECT concat(j.n, to_json(jobs)) FROM jobs ORDER BY n);
+ALTER TABLE jobs RENAME n TO "Tries";
+ALTER TABLE jobs RENAME id TO job;
+ALTER VIEW seven RENAME n TO days;
+ALTER TYPE pair RENAME ATTRIBUTE n TO "order";
+ALTER TYPE state RENAME VALUE 'new' TO 'it''s open';
+SELECT work((2, 3)), work((4, 5));
+--> work text | work text
+--> 3 5 7 2 2 it's open new | 8 5 7 4 4 it's open new
+SELECT summary(jobs) FROM jobs;
+--> summary text
+--> 8{"job":1,"Tries":8,"s":"it's open","note":"new"}

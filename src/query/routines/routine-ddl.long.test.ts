@@ -71,23 +71,35 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
   assert.deepEqual(await Promise.all(waiting), ['42723', '2BP01', '2BP01'])
 })
 
-test('F1: the columns and labels in the stored text of a routine cannot be renamed', async () => {
+test('F1: a column, field or label is not renamed if its meaning in a routine is uncertain', async () => {
   const run = sessionOn(new SqlNode())
-  await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TABLE t (used int, other int);
-    CREATE VIEW v AS SELECT 1 n;
-    CREATE FUNCTION f(mood = 'sad') RETURNS int RETURN (SELECT used + n FROM t, v)`)
-  for (const change of [
-    'TABLE t RENAME used TO x',
-    'VIEW v RENAME n TO x',
-    "TYPE mood RENAME VALUE 'sad' TO 'x'",
-  ])
-    assert.equal(await run(`ALTER ${change}`), '0A000', change)
-  for (const change of [
-    'TABLE t RENAME other TO x',
-    "TYPE mood RENAME VALUE 'fine' TO 'x'",
-    'TYPE mood RENAME TO x',
-  ])
-    assert.equal(await run(`ALTER ${change}; SELECT f() IS NULL`), 't', change)
+  await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TYPE c AS (a int);
+    CREATE TABLE t (a int, other int); CREATE TABLE u (a int); CREATE TABLE w (x int)`)
+  const [column, label] = ['TABLE t RENAME a TO x', "TYPE mood RENAME VALUE 'sad' TO 'x'"]
+  for (const [change, query] of [
+    ['TABLE t RENAME other TO n', 'SELECT n FROM t'],
+    ['TABLE t RENAME other TO x', 'SELECT (SELECT x FROM t) FROM w'],
+    [column, 'SELECT 1 FROM t NATURAL JOIN u'],
+    [column, 'SELECT a FROM t, w'],
+    [column, 'SELECT (SELECT a FROM u) FROM t'],
+    [column, 'SELECT t.a FROM t NATURAL JOIN u'],
+    [column, 'SELECT 1 FROM t JOIN u USING (a)'],
+    [column, 'SELECT to_json(s) FROM (SELECT * FROM t) s'],
+    [column, 'WITH s AS (SELECT a FROM t) SELECT to_json(s) FROM s'],
+    [column, 'SELECT other AS a FROM t ORDER BY a'],
+    [column, 'SELECT other AS x FROM t ORDER BY a'],
+    [column, 'SELECT r.a FROM t ORDER BY a'],
+    [column, 'SELECT r.* FROM t ORDER BY a'],
+    ['TYPE c DROP ATTRIBUTE a, ADD ATTRIBUTE x int', 'SELECT r.a'],
+    [label, "SELECT '{sad}'::mood[]"],
+    [label, "SELECT coalesce(NULL::mood, 'sad')"],
+  ]) {
+    assert.equal(await run(`CREATE OR REPLACE PROCEDURE p(n int, r c) BEGIN ATOMIC ${query}; END`), '', query)
+    assert.equal(await run(`ALTER ${change}`), '0A000', query)
+  }
+  await run('CREATE FUNCTION f() RETURNS record BEGIN ATOMIC SELECT a, 1 FROM t; END')
+  assert.equal(await run(`ALTER ${column}`), '0A000')
+  assert.equal(await run("ALTER TABLE t RENAME other TO x; ALTER TYPE mood RENAME VALUE 'fine' TO 'x'"), '')
 })
 
 test('F1: a rename is refused if it could change what the stored text of a routine means', async () => {

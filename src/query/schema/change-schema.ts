@@ -61,7 +61,7 @@ export function changeSchema(
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
     checkTypeUsers(call, change)
     // The routines keep their meaning, so rewriting them requires no privilege.
-    change = withRoutineSources(definitions, change)
+    change = withRoutineSources(definitions, change, parsed.statement)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

@@ -5,6 +5,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { foldName } from '../names/name-match.ts'
 import { parse } from '../parser/parse.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import type { StatementSyntax } from '../parser/syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
 import {
   type Definitions,
@@ -16,8 +17,13 @@ import {
 import { databaseOf, schemaName } from '../schema/namespace-names.ts'
 import { usersOf } from '../schema/object-users.ts'
 import type { RoutineDefinition, SchemaObject } from '../schema/objects.ts'
+import { isOutput } from '../schema/routines.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
+import { typeByOid } from '../schema/user-types.ts'
+import { typeOfOid } from '../types/postgres/builtin-types.ts'
 import { isRetyped } from './dependencies.ts'
+import { definerOf, NameCandidates } from './name-candidates.ts'
+import { mayCaptureName, type PartRename, withRenamedColumn, withRenamedLabel } from './renamed-parts.ts'
 import { type ObjectRename, renamedText } from './renamed-text.ts'
 import { routineLabel } from './routine-names.ts'
 import { withChange } from './schema-draft.ts'
@@ -27,6 +33,8 @@ type Movable = Pick<Definition, 'oid' | 'namespace' | 'name'> & {
   readonly kind: Definition['kind'] | 'index'
 }
 type Move = readonly [before: Movable, after: Movable]
+/** `typeOid` is the type of the parameter if the text is a default, and otherwise 0. */
+type Edit<Result> = (statements: string, typeOid: number) => Result
 
 const SELECT = 'SELECT '
 
@@ -34,20 +42,39 @@ const SELECT = 'SELECT '
 export function withRoutineSources<Change extends Partial<SchemaChange>>(
   definitions: Definitions,
   change: Change,
+  statement: StatementSyntax,
 ): Change {
   if (!definitions.hasRoutines) return change
   const objects = new Map(change.objects?.map((object) => [object.oid, object]))
   const moves = new Map<RoutineDefinition, Move[]>()
+  // Parsing cannot pause, so all the texts share the limit of one routine.
+  let length = 0
+  const rewrite = (routine: RoutineDefinition, name: string, edit: Edit<string | null>): void => {
+    const after = withTexts(routine, (text, typeOid) => {
+      const result = edit(text, typeOid)
+      length += result?.length ?? 0
+      if (result !== null && length <= limits.sqlRoutineLength) return result
+      throw refusal(definitions, routine, name)
+    })
+    objects.set(routine.oid, { oid: routine.oid, after })
+  }
   const check = (before: Definition | null, after: Definition | null, isPending = false): void => {
     if (before === null || after === null) return
     if (before.kind === 'routine' && before.name !== after.name && qualifiesParameter(before))
       throw refusal(definitions, before, before.name)
+    const part = renamedPart(before, after, statement)
     const moved = movesOf(before, after)
     for (const old of usersOf(definitions, before.oid ?? 0)) {
       const user = objects.has(old.oid) ? objects.get(old.oid)?.after : old
       if (user?.kind !== 'routine' || !user.namedInText?.some(({ oid }) => oid === before.oid)) continue
       const name = lostPart(user, before, after)
-      if (name !== undefined) throw refusal(definitions, user, name)
+      if (name !== undefined) {
+        if (name !== part?.from || isPending || moved.length > 0) throw refusal(definitions, user, name)
+        rewrite(user, name, partEdit(definitions, user, before, part))
+      } else if (part !== null && mentions(user, part.to, 'natural')) {
+        const names = new NameCandidates(definitions, user)
+        rewrite(user, part.from, (text) => (mayCaptureName(text, part, names) ? null : text))
+      }
       for (const move of moved) {
         const [{ name }] = move
         if (!mentions(user, name, `_${name}`)) continue
@@ -59,10 +86,8 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
   for (const { id, after } of change.tables ?? [])
     check(definitions.tableById(id), after?.pending ?? after, after?.pending !== undefined)
   for (const { oid, after } of objects.values()) check(definitions.objectByOid(oid), after)
-  if (moves.size === 0) return change
+  if (moves.size === 0 && length === 0) return change
   const changed = withChange(definitions, change) ?? definitions
-  // Parsing cannot pause, so all the texts share the limit of one routine.
-  let length = 0
   for (const [routine, own] of moves) {
     const renames = own.map(([before, after]): ObjectRename => {
       if (databaseOf(after.namespace) !== databaseOf(routine.namespace))
@@ -73,13 +98,7 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
         to: { schema: schemaName(changed, after.namespace), name: after.name },
       }
     })
-    const after = withTexts(routine, (text) => {
-      const result = renamedText(text, renames)
-      length += result?.length ?? 0
-      if (result !== null && length <= limits.sqlRoutineLength) return result
-      throw refusal(definitions, routine, renames.map(({ from }) => from.name).join(', '))
-    })
-    objects.set(routine.oid, { oid: routine.oid, after })
+    rewrite(routine, renames.map(({ from }) => from.name).join(', '), (text) => renamedText(text, renames))
   }
   return { ...change, objects: [...objects.values()] }
 }
@@ -108,16 +127,16 @@ function refusal(definitions: Definitions, routine: RoutineDefinition, name: str
   ])
 }
 
-function withTexts(routine: RoutineDefinition, rewrite: (statements: string) => string): RoutineDefinition {
+function withTexts(routine: RoutineDefinition, rewrite: Edit<string>): RoutineDefinition {
   const parameters = routine.parameters.map((each) =>
     each.default === undefined
       ? each
-      : { ...each, default: rewrite(SELECT + each.default).slice(SELECT.length) },
+      : { ...each, default: rewrite(SELECT + each.default, each.typeOid).slice(SELECT.length) },
   )
   return {
     ...routine,
     parameters,
-    body: routine.bodyForm === 'string' ? routine.body : rewrite(routine.body),
+    body: routine.bodyForm === 'string' ? routine.body : rewrite(routine.body, 0),
   }
 }
 
@@ -162,6 +181,45 @@ function lostPart(routine: RoutineDefinition, before: Definition, after: Definit
     const changed = used.has(column.id) ? next.get(column.id) : undefined
     return changed !== undefined && (changed.name !== column.name || isRetyped(column, changed))
   })?.name
+}
+
+/** Returns null unless the change renames exactly one column, field or label, and retypes none. */
+function renamedPart(before: Definition, after: Definition, statement: StatementSyntax): PartRename | null {
+  // Fields have no ids, so only the statement distinguishes a rename from a DROP with an ADD.
+  if (before.kind === 'composite' && !renamesAttribute(statement)) return null
+  const [old, next] = [partNames(before), partNames(after)]
+  const [from, ...others] = old.filter((name, at) => name !== next[at])
+  const to = next.find((name, at) => name !== old[at])
+  if (from === undefined || to === undefined || others.length > 0 || old.length !== next.length) return null
+  if (isTable(before) && isTable(after)) {
+    const kept = liveColumns(after)
+    if (liveColumns(before).some((column, at) => kept[at]?.id !== column.id || isRetyped(column, kept[at])))
+      return null
+  }
+  return { owner: before.oid ?? 0, from, to }
+}
+
+function renamesAttribute(statement: StatementSyntax): boolean {
+  let isFound = false
+  walkSyntax(statement, null, ({ kind }) => {
+    isFound ||= kind === 'rename'
+    return null
+  })
+  return isFound
+}
+
+function partEdit(
+  definitions: Definitions,
+  routine: RoutineDefinition,
+  owner: Definition,
+  part: PartRename,
+): Edit<string | null> {
+  const names = new NameCandidates(definitions, routine)
+  if (owner.kind === 'enum')
+    return (text, typeOid) => withRenamedLabel(text, part, names, definerOf(typeByOid(definitions, typeOid)))
+  // An untyped record takes the names of its fields from the columns.
+  const showsNames = typeOfOid(routine.typeOid)?.kind === 'record' && !routine.parameters.some(isOutput)
+  return (text) => (showsNames ? null : withRenamedColumn(text, part, names))
 }
 
 function partNames(object: Definition): readonly string[] {

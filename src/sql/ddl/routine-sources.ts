@@ -158,7 +158,7 @@ export class RoutineSources {
 function columnNames(nodes: ReadonlySet<SyntaxNode>): ReadonlySet<string> {
   const names = new Set<string>()
   for (const node of nodes as Set<ExpressionSyntax | WriteSyntax | (Name & { kind?: undefined })>) {
-    if (node.kind === 'column') names.add(`${node.table}.${node.name}`)
+    if (node.kind === 'column') names.add(`${node.table === 'excluded' ? '' : node.table}.${node.name}`)
     else if (node.kind === 'insert' && node.columns.length === 0)
       names.add(`${node.alias || node.table.name}.*`)
     else if (node.kind === undefined && 'text' in node) names.add(`.${node.text}`)
