@@ -78,6 +78,8 @@ test('F1: a column, field or label is not renamed if its meaning in a routine is
   const [column, label] = ['TABLE t RENAME a TO x', "TYPE mood RENAME VALUE 'sad' TO 'x'"]
   for (const [change, query] of [
     ['TABLE t RENAME other TO n', 'SELECT n FROM t'],
+    ['TABLE t ADD n int', 'DELETE FROM t WHERE a = n'],
+    ['TABLE t ADD x serial', 'SELECT (SELECT x FROM t) FROM w'],
     ['TABLE t RENAME other TO x', 'SELECT (SELECT x FROM t) FROM w'],
     [column, 'SELECT 1 FROM t NATURAL JOIN u'],
     [column, 'SELECT a FROM t, w'],
@@ -99,6 +101,8 @@ test('F1: a column, field or label is not renamed if its meaning in a routine is
   }
   await run('CREATE FUNCTION f() RETURNS record BEGIN ATOMIC SELECT a, 1 FROM t; END')
   assert.equal(await run(`ALTER ${column}`), '0A000')
+  await run('CREATE FUNCTION g(n int) RETURNS int RETURN (SELECT g.n + count(*) FROM t)')
+  assert.equal(await run('ALTER TABLE t ADD n int; SELECT g(7)'), '7')
   assert.equal(await run("ALTER TABLE t RENAME other TO x; ALTER TYPE mood RENAME VALUE 'fine' TO 'x'"), '')
 })
 

@@ -69,13 +69,18 @@ export function withRenamedColumn(
   return replaceTokens(text, (at) => (meanings.get(at) ? printName(to) : undefined), true)
 }
 
-/** A column that the text does not name can come to hide a parameter or another column, or change a natural join. */
-export function mayCaptureName(text: string, { owner, to }: PartRename, names: NameCandidates): boolean {
+/** A new or renamed column of `owner` can hide a parameter or another column, or change a natural join. */
+export function mayCaptureName(
+  text: string,
+  owner: number,
+  added: readonly string[],
+  names: NameCandidates,
+): boolean {
   const isSource = (node: Node): boolean =>
     'table' in node && 'alias' in node && names.oidOf(node.table) === owner
   const isAffected = (node: Node): boolean =>
     node.kind === 'column'
-      ? node.table === '' && node.name === to
+      ? node.table === '' && added.includes(node.name)
       : 'isNatural' in node && node.isNatural === true
   return parse(text, 'postgres').some(({ statement }) => {
     const nodes = [...nodesOf(statement)]

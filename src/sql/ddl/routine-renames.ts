@@ -49,14 +49,15 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
   const moves = new Map<RoutineDefinition, Move[]>()
   // Parsing cannot pause, so all the texts share the limit of one routine.
   let length = 0
-  const rewrite = (routine: RoutineDefinition, name: string, edit: Edit<string | null>): void => {
-    const after = withTexts(routine, (text, typeOid) => {
+  const edited = (routine: RoutineDefinition, name: string, edit: Edit<string | null>): RoutineDefinition =>
+    withTexts(routine, (text, typeOid) => {
       const result = edit(text, typeOid)
       length += result?.length ?? 0
       if (result !== null && length <= limits.sqlRoutineLength) return result
       throw refusal(definitions, routine, name)
     })
-    objects.set(routine.oid, { oid: routine.oid, after })
+  const rewrite = (routine: RoutineDefinition, name: string, edit: Edit<string | null>): void => {
+    objects.set(routine.oid, { oid: routine.oid, after: edited(routine, name, edit) })
   }
   const check = (before: Definition | null, after: Definition | null, isPending = false): void => {
     if (before === null || after === null) return
@@ -64,6 +65,8 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
       throw refusal(definitions, before, before.name)
     const part = renamedPart(before, after, statement)
     const moved = movesOf(before, after)
+    const known = new Set(partNames(before))
+    const added = partNames(after).filter((name) => !known.has(name))
     for (const old of usersOf(definitions, before.oid ?? 0)) {
       const user = objects.has(old.oid) ? objects.get(old.oid)?.after : old
       if (user?.kind !== 'routine' || !user.namedInText?.some(({ oid }) => oid === before.oid)) continue
@@ -71,9 +74,11 @@ export function withRoutineSources<Change extends Partial<SchemaChange>>(
       if (name !== undefined) {
         if (name !== part?.from || isPending || moved.length > 0) throw refusal(definitions, user, name)
         rewrite(user, name, partEdit(definitions, user, before, part))
-      } else if (part !== null && mentions(user, part.to, 'natural')) {
+      } else if (added.length > 0 && mentions(user, ...added, 'natural')) {
         const names = new NameCandidates(definitions, user)
-        rewrite(user, part.from, (text) => (mayCaptureName(text, part, names) ? null : text))
+        edited(user, before.name, (text) =>
+          mayCaptureName(text, before.oid ?? 0, added, names) ? null : text,
+        )
       }
       for (const move of moved) {
         const [{ name }] = move
