@@ -195,3 +195,21 @@ ALTER TABLE posts ADD editor2 int DEFAULT 9 REFERENCES authors;
 ALTER TABLE posts ENABLE TRIGGER ALL;
 INSERT INTO posts VALUES (4, 4); INSERT INTO authors VALUES (4);
 --> error 23503
+-- A condition can use tableoid.
+CREATE TABLE located (id int PRIMARY KEY);
+CREATE FUNCTION fail_located() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$;
+CREATE TRIGGER elsewhere AFTER INSERT ON located FOR EACH ROW WHEN (NEW.tableoid <> 'located'::regclass) EXECUTE FUNCTION fail_located();
+CREATE TRIGGER unmoved AFTER UPDATE ON located FOR EACH ROW WHEN (NEW.tableoid = OLD.tableoid) EXECUTE FUNCTION fail_located();
+INSERT INTO located VALUES (1);
+--> INSERT 0 1
+UPDATE located SET id = 2;
+--> error P0001
+SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE tgname = 'unmoved';
+--> pg_get_triggerdef text
+--> CREATE TRIGGER unmoved AFTER UPDATE ON public.located FOR EACH ROW WHEN ((new.tableoid = old.tableoid)) EXECUTE FUNCTION fail_located()
+CREATE TRIGGER wrong BEFORE UPDATE ON located FOR EACH ROW WHEN (NEW.tableoid <> 0) EXECUTE FUNCTION fail_located();
+--> error 0A000
+CREATE TRIGGER wrong AFTER INSERT ON located FOR EACH ROW WHEN (OLD.tableoid <> 0) EXECUTE FUNCTION fail_located();
+--> error 42P17
+CREATE TRIGGER wrong AFTER INSERT ON located WHEN (NEW.tableoid <> 0) EXECUTE FUNCTION fail_located();
+--> error 42P17

@@ -34,6 +34,10 @@ import { readPostgresText } from '../types/postgres/text-form.ts'
 import { elementOf, hasKind } from '../types/sql-type.ts'
 import { EXCLUDED_COLUMNS } from '../write-format/write-plan.ts'
 import { relationInLiteral } from './relation-literals.ts'
+import { TABLE_OID_COLUMN } from './table-columns.ts'
+
+/** It stands for tableoid, which is bound as a constant. No column has this id. */
+const SYSTEM_COLUMN = 0
 
 export interface BoundTriggerCondition {
   readonly expression: Expression
@@ -74,6 +78,7 @@ export function conditionEnvironment(
 
 export function triggerScope(table: TableDefinition, inputs: StatementInputs): NameScope {
   const own = rowScope(table, inputs, 'a trigger WHEN condition')
+  const tableOid: Expression = { kind: 'constant', type: TABLE_OID_COLUMN.type, value: table.oid ?? 0 }
   const inRow = (row: string, expression: Expression): Expression =>
     row === 'new' && expression.kind === 'column'
       ? { ...expression, column: expression.column + EXCLUDED_COLUMNS }
@@ -83,7 +88,7 @@ export function triggerScope(table: TableDefinition, inputs: StatementInputs): N
     // Unlike the expressions that replicas evaluate, it may call routines.
     inputs,
     column: (row, name, at) => {
-      const found = own.column('', name)
+      const found = own.column('', name) ?? (name === TABLE_OID_COLUMN.name ? tableOid : null)
       if (found !== null && row === '') throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
       return found !== null && isRowName(row) ? inRow(row, found) : null
     },
@@ -115,9 +120,12 @@ export function defineTriggerCondition(
   const resolution = { definitions, environment: given.environment, namespace: table.namespace }
   const found = columnReferences(syntax, table)
   const types = new Set<number>()
+  const systemColumns: number[] = []
   const inputs: StatementInputs = {
     ...given,
-    onBound: (part, { type }) => {
+    onBound: (part, { kind, type }) => {
+      if (part.kind === 'column' && part.name === TABLE_OID_COLUMN.name && kind === 'constant')
+        systemColumns.push(SYSTEM_COLUMN + (part.table === 'new' ? EXCLUDED_COLUMNS : 0))
       types.add(typeDependency(type))
       // sourceOf() knows only the types that a column can have.
       const named = type.domain === undefined ? elementOf(type) : null
@@ -134,7 +142,7 @@ export function defineTriggerCondition(
     },
   }
   const bound = bindCondition(syntax, triggerScope(table, inputs), 'WHEN')
-  const problem = rowProblem(trigger, [...columnsOf(bound)], table)
+  const problem = rowProblem(trigger, [...columnsOf(bound), ...systemColumns], table)
   if (problem !== null) throw new SqlFailure('INVALID_DEFINITION', [problem], syntax.at)
   const isTemporary = ({ oid }: SourceReference): boolean =>
     oid !== undefined && (definitions.objectByOid(oid) ?? definitions.tableByOid(oid)) === null
@@ -188,7 +196,7 @@ function isWholeRow(syntax: ExpressionSyntax): boolean {
   return syntax.kind === 'star' || (syntax.kind === 'column' && syntax.table === '' && isRowName(syntax.name))
 }
 
-/** Why a trigger cannot use these columns; null if it can. */
+/** Why a trigger cannot use these columns; null if it can. Throws SqlFailure where PostgreSQL gives 0A000. */
 function rowProblem(
   { level, timing, events }: CreateTriggerSyntax,
   used: readonly number[],
@@ -200,6 +208,8 @@ function rowProblem(
   if (level === 'statement' && used.length > 0) return cannot('statement', 'column values')
   if (events.includes('insert') && ofNew.length < used.length) return cannot('INSERT', 'OLD values')
   if (events.includes('delete') && ofNew.length > 0) return cannot('DELETE', 'NEW values')
+  if (timing === 'before' && ofNew.includes(SYSTEM_COLUMN + EXCLUDED_COLUMNS))
+    throw new SqlFailure('NOT_SUPPORTED', ['NEW.tableoid in the WHEN condition of a BEFORE trigger', ''])
   const usesGenerated = table.columns.some(
     ({ id, generated }) => generated && ofNew.includes(id + EXCLUDED_COLUMNS),
   )
