@@ -285,3 +285,15 @@ SELECT to_json(one_field(1));
 SELECT read_field();
 --> read_field integer
 --> 3
+-- Untyped records get the line breaks of other rows in JSON.
+CREATE FUNCTION with_commas() RETURNS record LANGUAGE sql AS $$ SELECT 'a",[' AS "x,", ARRAY[1, 2] AS y, ROW(3, 4) AS z $$;
+SELECT row_to_json(with_commas(), pretty) FROM (VALUES (true), (false), (NULL)) v (pretty);
+--> row_to_json json
+--> '{\"x,\":\"a\\\",[\",\n \"y\":[1,2],\n \"z\":{\"f1\":3,\"f2\":4}}'
+--> NULL
+--> {"x,":"a\",[","y":[1,2],"z":{"f1":3,"f2":4}}
+SELECT row_to_json(with_commas(), 1);
+--> error 42883
+SELECT json_agg(untyped(n) ORDER BY n DESC), jsonb_agg(selected(n)), json_agg(to_json(untyped(n))) FROM generate_series(0, 2) n;
+--> json_agg json | jsonb_agg jsonb | json_agg json
+--> '[{\"c\":{\"f1\":2.50,\"f2\":\"pg_class\"}}, \n {\"a\":1,\"b\":\"x y\"}, null]' | [null, {"a": 1, "b": "x y"}, {"c": {"f1": 2.50, "f2": "pg_class"}}] | [null, {"a":1,"b":"x y"}, {"c":{"f1":2.50,"f2":"pg_class"}}]

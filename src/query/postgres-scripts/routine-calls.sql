@@ -258,7 +258,7 @@ CREATE VIEW temporary_call AS SELECT pg_temp.f();
 --> refused
 CREATE VIEW attribute_call AS SELECT item.doubled FROM item;
 --> refused
-SELECT json_agg(loose());
+SELECT array_agg(loose());
 --> refused
 ALTER TABLE counter ADD CHECK (lower(n) > -9);
 --> refused

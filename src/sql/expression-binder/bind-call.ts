@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { POSTGRES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import { RECORD_JSON, RECORD_TEXT } from '../expression/routine-access.ts'
+import { RECORD_TEXT } from '../expression/routine-access.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
@@ -19,7 +19,7 @@ import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/quer
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { type SqlType, withoutDomain } from '../types/sql-type.ts'
+import { RECORD_JSON, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import { fieldAt } from './bind-containers.ts'
 import {
   bindRoutineCall,
@@ -54,8 +54,9 @@ import { bindArgument } from './whole-row.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
-export function isJsonConversion({ schema, name, args }: CallSyntax): boolean {
-  return !schema && args.length === 1 && /^(?:to_jsonb?|row_to_json)$/.test(name)
+export function isJsonConversion({ schema, name, args, isDistinct }: CallSyntax): boolean {
+  if (schema || isDistinct) return false
+  return name === 'row_to_json' || (args.length === 1 && /^(?:to_jsonb?|jsonb?_agg)$/.test(name))
 }
 
 /** A function that returns an untyped record converts it to the type `recordAs`. */
@@ -148,7 +149,7 @@ export function bindBuiltInCall(
       i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
     )
   if (name === 'row_to_json' && isJsonConversion(syntax) && given[0]?.type === RECORD_JSON)
-    return bindBuiltInCall(binder, { ...syntax, name: 'to_json' }, given)
+    return convertedRowToJson(given, at, inputs)
   if (syntax.isVariadic === true) {
     if (given.at(-1)?.type.kind !== 'array')
       throw new SqlFailure('CALL_TYPES', ['VARIADIC argument must be an array'], at)
@@ -177,6 +178,14 @@ export function bindBuiltInCall(
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
+}
+
+/** The first argument is an untyped record that its function has converted already. */
+function convertedRowToJson(given: readonly Expression[], at: number, inputs: StatementInputs): Expression {
+  const args = given.with(0, { kind: 'constant', type: { kind: 'record', fields: [] }, value: null })
+  const call = callOf(functionsNamed('row_to_json', 'postgres'), args, at, inputs)
+  if (call?.kind !== 'call') return refuseCall('row_to_json', args, at, inputs)
+  return { ...call, args: call.args.with(0, must(given[0], 'record')) }
 }
 
 function bindNullIf(bound: readonly Expression[], at: number, inputs: StatementInputs): Expression {

@@ -9,12 +9,11 @@ import { limits } from '../../protocol/limits.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../ddl/names.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
-import { RECORD_JSON } from '../expression/routine-access.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { readInterval } from '../types/interval.ts'
 import { readPostgresInterval } from '../types/postgres/interval-input.ts'
-import { BOOLEAN, hasPart, identityOf, type SqlType, TEXT } from '../types/sql-type.ts'
+import { BOOLEAN, hasPart, identityOf, RECORD_JSON, type SqlType, TEXT } from '../types/sql-type.ts'
 import { bindAny } from './bind-any.ts'
 import { bindAsAttribute, bindCall, isJsonConversion } from './bind-call.ts'
 import {
@@ -207,7 +206,9 @@ class ExpressionBinder implements Binder {
   }
 
   inner(scope = this.scope): Binder {
-    return new ExpressionBinder({ ...scope, setCall: undefined }, false)
+    const inner = new ExpressionBinder({ ...scope, setCall: undefined }, false)
+    inner.#conversion = this.#conversion
+    return inner
   }
 
   copy(expression: Expression, at: number): Expression {

@@ -9,8 +9,6 @@ import type { StatementContext } from './expression.ts'
 
 /** The type of a result column that holds the text of untyped records. Only its identity tells it from `text`. */
 export const RECORD_TEXT: SqlType = { kind: 'text' }
-/** Likewise, the type in which an untyped record is returned to to_json(). */
-export const RECORD_JSON: SqlType = { kind: 'json' }
 
 /** A routine with the types of one call site. Its plan keeps this object, so a language can cache by its identity. */
 export interface ResolvedRoutine {

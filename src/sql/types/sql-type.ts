@@ -176,5 +176,7 @@ export function isJsonPath(type: SqlType): boolean {
 }
 
 export const TEXT: SqlType = { kind: 'text' }
+/** An untyped record that its function has converted to JSON. It is recognized by identity. */
+export const RECORD_JSON: SqlType = { kind: 'json' }
 export const BOOLEAN: SqlType = { kind: 'boolean' }
 export const UNKNOWN: SqlType = { kind: 'unknown' }

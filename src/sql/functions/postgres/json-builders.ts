@@ -1,9 +1,10 @@
 /** Functions and aggregates of the `postgres` dialect that build json and jsonb from SQL values. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import { endOfString } from '../../types/json.ts'
 import { Jsonb } from '../../types/jsonb.ts'
 import { arrayText } from '../../types/postgres/array-text.ts'
-import type { ArrayType } from '../../types/sql-type.ts'
+import { type ArrayType, RECORD_JSON } from '../../types/sql-type.ts'
 import { isList, type Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { checkLength } from '../characters.ts'
@@ -38,9 +39,26 @@ function objectOf(kind: JsonKind, members: readonly Member[]): JsonValue {
   return `{${members.map(([key, json]) => `${JSON.stringify(key)} : ${json}`).join(', ')}}`
 }
 
+/** Starts a line for each further field of an untyped record, which arrives as JSON. */
+function withMemberLines(json: string): string {
+  const lines: string[] = []
+  let start = 0
+  for (let at = 0, depth = 0; at < json.length; at = json[at] === '"' ? endOfString(json, at) : at + 1) {
+    const character = json[at]
+    if (character === '{' || character === '[') depth++
+    else if (character === '}' || character === ']') depth--
+    else if (character === ',' && depth === 1) {
+      lines.push(json.slice(start, at))
+      start = at + 1
+    }
+  }
+  return [...lines, json.slice(start)].join(',\n ')
+}
+
 function convert(kind: JsonKind): CompileCall {
   return nonStrict(([value = null, isPretty], call) => {
     if (value === null || isPretty === null) return null
+    if (isPretty && typeAt(call, 0).kind === 'json') return withMemberLines(value as string)
     return jsonValue(kind, new JsonWriter(kind).write(value, typeAt(call, 0), 0, isPretty ? ',\n ' : ','))
   })
 }
@@ -197,7 +215,7 @@ export const jsonAggregates: readonly AggregateFunction[] = [
   aggregate('json_agg', 'anyelement -> json', (call) => {
     const type = typeAt(call, 0)
     // As in PostgreSQL, each further array or row starts a line.
-    const line = type.kind === 'array' || type.kind === 'record' ? '\n ' : ''
+    const line = type.kind === 'array' || type.kind === 'record' || type === RECORD_JSON ? '\n ' : ''
     return () =>
       new JoinedText({
         ends: ['[', ']'],
