@@ -213,3 +213,25 @@ ALTER DOMAIN small ADD CHECK (VALUE::text ~ '.');
 --> refused
 ALTER DOMAIN mail ADD CHECK ((VALUE || '')::mail <> '');
 --> refused
+-- The checks of a domain follow the fields of its base type.
+CREATE TYPE extent AS (note text, low int, high int);
+CREATE DOMAIN rising AS extent CHECK ((VALUE).low < (VALUE).high) CHECK (VALUE IS NOT NULL);
+CREATE DOMAIN rising_far AS rising CHECK ((VALUE).high > 5);
+ALTER TYPE extent ADD ATTRIBUTE step int;
+SELECT ROW('a', 1, 2, NULL)::rising;
+--> error 23514
+ALTER TYPE extent DROP ATTRIBUTE note, ALTER ATTRIBUTE step TYPE bigint;
+SELECT ROW(1, 6, 0)::rising_far::text;
+--> row text
+--> (1,6,0)
+SELECT ROW(2, 1, 9)::rising;
+--> error 23514
+SELECT ROW(1, 2, 9)::rising_far;
+--> error 23514
+ALTER TYPE extent RENAME ATTRIBUTE low TO least;
+--> refused
+ALTER TYPE extent ALTER ATTRIBUTE low TYPE numeric;
+--> refused
+ALTER DOMAIN rising SET DEFAULT ROW(1, 2, 3);
+ALTER TYPE extent DROP ATTRIBUTE step;
+--> refused

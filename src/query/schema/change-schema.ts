@@ -10,7 +10,7 @@ import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { withRoutineSources } from '../../sql/ddl/routine-renames.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
-import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
+import { withTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
@@ -59,9 +59,8 @@ export function changeSchema(
   try {
     const committed = transaction && host.group.state.tables.definitions
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
-    checkTypeUsers(call, change)
-    // The routines keep their meaning, so rewriting them requires no privilege.
-    change = withRoutineSources(definitions, change, parsed.statement)
+    // The domains and routines keep their meaning, so rewriting them requires no privilege.
+    change = withRoutineSources(definitions, withTypeUsers(call, change), parsed.statement)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

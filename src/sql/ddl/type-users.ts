@@ -16,26 +16,24 @@ import {
   triggersOf,
 } from '../schema/definition.ts'
 import { allUsersOf } from '../schema/object-users.ts'
-import {
-  type DomainDefinition,
-  isUserType,
-  type SchemaObject,
-  type ViewColumn,
-  type ViewDefinition,
-} from '../schema/objects.ts'
+import { isUserType, type SchemaObject, type ViewColumn, type ViewDefinition } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
-import { isIdenticalType, isSameType } from '../types/compatibility.ts'
+import { isSameType } from '../types/compatibility.ts'
 import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
 import { tablesUsing } from './dependencies.ts'
+import { withCurrentFields } from './domain-fields.ts'
 import { withChange } from './schema-draft.ts'
 
-/** Throws SqlFailure if `change` makes a type too large or recursive, alters a view, or breaks a view or trigger. */
-export function checkTypeUsers(
+/**
+ * Adds the domains whose checks must follow a changed type. Throws SqlFailure if `change` makes a type too large or
+ * recursive, alters a view, or breaks a view, domain or trigger.
+ */
+export function withTypeUsers<Change extends Partial<SchemaChange>>(
   { definitions, environment }: NameResolution,
-  change: Partial<SchemaChange>,
-): void {
+  change: Change,
+): Change {
   const tables = (change.tables ?? [])
     .filter(({ id }) => id !== 0)
     .map((table) => ({ ...table, after: table.after?.pending ?? table.after }))
@@ -56,7 +54,9 @@ export function checkTypeUsers(
   )
   const changed =
     users.some(isAffected) || conditional.size > 0 ? withChange(definitions, { ...change, tables }) : null
-  if (changed === null) return
+  if (changed === null) return change
+  const objects = new Map(change.objects?.map((object) => [object.oid, object]))
+  const isPending = change.tables?.some(({ after }) => after?.pending !== undefined) === true
   const meter = new QueryMeter()
   for (const before of conditional) {
     const table = changed.tableByOid(before?.oid ?? 0)
@@ -72,7 +72,8 @@ export function checkTypeUsers(
   for (const before of users.filter(isAffected)) {
     const after = changed.objectByOid(before.oid)
     if (after !== null && isTypeOwner(after)) definedType(after, changed)
-    if (after?.kind === 'domain') checkDomainFields(after, definitions, changed)
+    const domain = after?.kind === 'domain' ? withCurrentFields(after, definitions, changed, isPending) : null
+    if (domain !== null) objects.set(domain.oid, { oid: domain.oid, after: domain })
     if (before.kind !== 'view' || after?.kind !== 'view' || before.text !== after.text) continue
     const columns = columnsIn(definitions, before)
     if (columns === null || columns === columnsIn(changed, after)) continue
@@ -82,6 +83,7 @@ export function checkTypeUsers(
       hint,
     ])
   }
+  return objects.size === 0 ? change : { ...change, objects: [...objects.values()] }
 }
 
 /** A trigger's condition follows the columns of OLD and NEW, but names all other fields in its text. */
@@ -102,14 +104,6 @@ function checkConditions(
       ])
     }
   }
-}
-
-/** The expressions of a domain have the fields that its base type had when they were bound. */
-function checkDomainFields(domain: DomainDefinition, before: Definitions, after: Definitions): void {
-  if (domain.checks.length === 0 && domain.default === undefined) return
-  if (isIdenticalType(currentType(domain.base, before), currentType(domain.base, after))) return
-  const hint = `drop the checks and the default of the domain ${domain.name} first`
-  throw new SqlFailure('NOT_SUPPORTED', ['changing the fields of the base type of a domain', hint])
 }
 
 type Definition = TableDefinition | SchemaObject
