@@ -101,6 +101,20 @@ test('P10: a star that was one record before cluster version 17 stays one in a s
   assert.deepEqual(await node.rows('SELECT * FROM exported, dumped'), [['(1,a)', '(1,a)']])
 })
 
+test('F10: a view over a function keeps its columns in a dump and an export after its row type changes', async () => {
+  const node = await withItems()
+  const session = new LocalSession(node)
+  await session.query(`CREATE FUNCTION items() RETURNS SETOF item LANGUAGE sql AS 'TABLE item';
+    CREATE VIEW stored AS SELECT * FROM items() WITH ORDINALITY WHERE id = 1`)
+  await node.rows('ALTER TABLE item ADD COLUMN extra INT')
+  const { definitions } = node.executor.engine.tables
+  const exported = exportedQuery(definitions, definitions.member('default', 'stored') as ViewDefinition)
+  await session.query(`CREATE VIEW exported AS ${exported};
+    DO $$ BEGIN EXECUTE 'CREATE VIEW dumped AS ' || pg_get_viewdef('stored'); END $$`)
+  for (const view of ['stored', 'exported', 'dumped'])
+    assert.equal(String(await node.rows(`SELECT * FROM ${view}`)), '1,a,1')
+})
+
 test('a view cannot expand a star in VALUES while older nodes would not', async () => {
   const session = new LocalSession(new SqlNode({ engineLevel: 16 }))
   const answer = await session.query('CREATE VIEW v AS SELECT (VALUES (t.*))::text FROM (SELECT 1) t')

@@ -5,6 +5,7 @@ import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
 import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
 import { type SqlEnvironment, USER_TYPES_LEVEL, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
 import { localName } from '../names/name-match.ts'
@@ -16,6 +17,7 @@ import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type {
   Dependency,
+  FunctionRow,
   RoutineDefinition,
   ViewColumn,
   ViewDefinition,
@@ -44,6 +46,7 @@ export type ViewQuery = Pick<
   | 'columns'
   | 'sources'
   | 'references'
+  | 'functionRows'
   | 'dependsOn'
 > & { readonly hasSideEffects: boolean }
 
@@ -70,7 +73,7 @@ export function defineView(
     )
   const bound = bindText(statement, context, false)
   const final = withCurrentRows(bound, statement, context) ?? bound
-  const { columns, sources, references, typed } = final
+  const { columns, sources, references, functionRows, typed } = final
   // A view may name itself in a constant.
   const isSource = sources.some(({ oid }) => oid === replaced?.oid)
   const dependsOn = final.dependsOn.filter(({ oid }) => isSource || oid !== replaced?.oid)
@@ -87,6 +90,7 @@ export function defineView(
     sources: hasComposites ? sources.map((source) => ({ ...source, hasRowType: true })) : sources,
     ...(hasComposites && { hasComposites }),
     ...((references.length > 0 || replaced?.references !== undefined) && { references }),
+    ...((functionRows.length > 0 || replaced?.functionRows !== undefined) && { functionRows }),
     dependsOn,
     hasSideEffects: bound.hasSideEffects,
   }
@@ -105,6 +109,7 @@ function expandsStars(
 
 interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn' | 'hasSideEffects'> {
   readonly references: readonly ViewReference[]
+  readonly functionRows: readonly FunctionRow[]
   readonly hasRecords: boolean
   readonly typed: ReadonlyMap<number, TypedLiteral>
 }
@@ -142,6 +147,8 @@ function bindText(
   const typed = new Map<number, TypedLiteral>()
   const sources = new Map<number, ViewSource>()
   const references = new Map<number, ViewReference>()
+  const functionRows: FunctionRow[] = []
+  const returned = new Map<number, Dependency & { readonly inWholeRow: Expression }>()
   const tables = new Map<number, number>()
   const dependencies = new Map<string, Dependency>()
   const depend = (oid: number, column: number): void => {
@@ -160,14 +167,16 @@ function bindText(
       if (input.kind !== 'view') tables.set(relation, oid)
       depend(oid, 0)
     },
+    functionRow: (row) => functionRows.push(row),
+    functionColumn: (inWholeRow, origin) => returned.set(inWholeRow.column, { ...origin, inWholeRow }),
     expression: (expression) => {
+      const origin = expression.kind === 'column' ? returned.get(expression.column) : undefined
+      if (origin !== undefined && origin.inWholeRow !== expression) depend(origin.oid, origin.column)
       hasRecords ||= hasPart(expression.type, ({ kind }) => kind === 'record')
       depend(typeDependency(expression.type), 0)
       if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
         depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
-      const oid =
-        expression.kind === 'constant' && expression.type.kind === 'oid' ? Number(expression.value) : 0
-      if (definitions.objectByOid(oid)?.kind === 'sequence') depend(oid, 0)
+      depend(sequenceIn(expression, definitions), 0)
     },
   }
   try {
@@ -194,6 +203,7 @@ function bindText(
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
       sources: [...sources.values()].sort((a, b) => a.at - b.at),
       references: [...references.values()],
+      functionRows,
       dependsOn: [...dependencies.values()],
       hasRecords: hasRecords || types.some(({ kind }) => kind !== 'enum'),
       hasSideEffects: inputs.uses.sideEffects === true,
@@ -203,6 +213,12 @@ function bindText(
     if (!(error instanceof SqlFailure) || error.at < 0) throw error
     throw new SqlFailure(error.code, error.values, textAt + error.at)
   }
+}
+
+/** The OID of the sequence that a constant names, or 0. */
+function sequenceIn(expression: Expression, definitions: Definitions): number {
+  const oid = expression.kind === 'constant' && expression.type.kind === 'oid' ? Number(expression.value) : 0
+  return definitions.objectByOid(oid)?.kind === 'sequence' ? oid : 0
 }
 
 /** A cast or a column definition can name a type that no bound expression has. */

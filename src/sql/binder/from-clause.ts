@@ -202,7 +202,7 @@ class FromBinder {
   #function(syntax: Of<'function'>, preceding: SourceNames): BoundSource {
     const { statement } = this.#environment
     const scope = blockScope(this.#environment, { names: preceding, first: this.#first, aggregate: null })
-    const { query, isScalar, named } = bindFunction(syntax, scope, statement)
+    const { query, isScalar, named, known } = bindFunction(syntax, scope, statement)
     const relation = statement.newRelation()
     const columns = query.columns.map((shown, i) => ({
       shown,
@@ -211,11 +211,22 @@ class FromBinder {
       isScalar,
     }))
     const alias = syntax.alias || syntax.name
-    const names = relationNames(alias, renamed(columns, syntax))
-    if (named !== undefined) {
-      const fields = columns.map(({ shown, expression }) => ({ name: shown.name, expression }))
-      statement.rowTypes.set(names, { name: named.name, named, fields })
-    }
+    const fields = columns.map(({ shown, expression }) => ({
+      name: shown.name,
+      expression: { ...expression },
+    }))
+    const visible = known.map(({ name, index, origin }): NamedColumn => {
+      const [column, field] = [columns[index], fields[index]]
+      if (column === undefined) {
+        const expression = columnAt({ kind: 'text' }, columnNumber(relation, columns.length))
+        statement.droppedColumns.set(expression.column, name)
+        return { shown: { name, type: expression.type, ...COMPUTED }, expression, isSystem: false }
+      }
+      if (origin && field) statement.context.observer?.functionColumn(field.expression, origin)
+      return { ...column, shown: { ...column.shown, name } }
+    })
+    const names = Object.assign(relationNames(alias, renamed(visible, syntax)), { returned: columns })
+    if (named !== undefined) statement.rowTypes.set(names, { name: named.name, named, fields })
     return this.#labeled({ kind: 'query', relation, query }, alias, names)
   }
 

@@ -27,6 +27,7 @@ import { isAnyRecord } from '../types/postgres/cast-rules.ts'
 import type { RowType } from '../types/sql-type.ts'
 import { type BoundQuery, blockOver, type NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
+import { type FunctionColumn, knownColumns } from './function-columns.ts'
 import type { StatementBinding } from './statement.ts'
 
 type FunctionSyntax = Extract<SourceSyntax, { readonly kind: 'function' }>
@@ -37,6 +38,7 @@ export interface FunctionQuery {
   readonly isScalar: boolean
   /** The composite type whose fields are its columns. */
   readonly named: RowType['named']
+  readonly known: readonly FunctionColumn[]
 }
 
 interface SourceCall {
@@ -69,21 +71,31 @@ export function bindFunction(
       at,
     )
   const isProcedure = syntax.calls.some(({ call }) => call.isProcedure)
+  const known: FunctionColumn[] = []
+  let width = 0
   const items = calls.flatMap((call, i) => {
     // The alias of a function names its column too, unless the function has a name for it.
     const name = found[i]?.outputName || (calls.length === 1 && alias) || call.name
     const columns = isProcedure && returnsScalar(call) ? [] : columnsOf(call, name)
     chargeNodes(scope.inputs, columns.length)
+    const result = {
+      type: call.callee.columns.length === 1 ? call.columns[0]?.type : undefined,
+      columns: columns.map((column) => ({ name: column.name, index: width++ })),
+    }
+    known.push(...knownColumns(syntax, i, result, statement.context))
     return columns
   })
   const ordinality = hasOrdinality ? columnNumber(statement.newRelation(), 0) : null
-  if (ordinality !== null)
+  if (ordinality !== null) {
+    known.push({ name: 'ordinality', index: width })
     items.push({ name: 'ordinality', expression: columnAt({ kind: 'bigint' }, ordinality) })
+  }
   const type = calls.length === 1 && !hasOrdinality ? calls[0]?.columns[0]?.type : undefined
   const oneRow = { kind: 'values', relation: statement.newRelation(), rows: [[]] } as const
   const block = { ...blockOver(oneRow, items), expansions: [{ calls, ordinality }] }
   return {
     query: statement.complete(block, first, at),
+    known,
     isScalar: items.length === 1 && calls.every(returnsScalar),
     named: type?.kind === 'record' && calls[0]?.callee.columns.length === 1 ? type.named : undefined,
   }

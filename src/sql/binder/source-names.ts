@@ -38,6 +38,8 @@ export interface SourceNames {
   readonly tables: ReadonlyMap<string, SourceNames>
   /** For a table or view without an alias: its namespace. */
   readonly namespace?: string
+  /** For a function: the columns that it has today, of which a view may know only some. */
+  readonly returned?: readonly NamedColumn[]
 }
 
 export const NO_NAMES: SourceNames = relationNames('', [])

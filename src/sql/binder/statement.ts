@@ -12,7 +12,7 @@ import type { QualifiedName } from '../names/object-name.ts'
 import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { EstimateSource } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
-import type { ViewSource } from '../schema/objects.ts'
+import type { Dependency, FunctionRow, ViewSource } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import {
   type BoundQuery,
@@ -53,6 +53,9 @@ export interface BindingObserver {
   /** The whole rows of tables and views are bound without their columns. Such a query cannot be planned. */
   readonly hasOpaqueRows: boolean
   source(name: QualifiedName, input: ViewInput, relation: number): void
+  functionRow(row: FunctionRow): void
+  /** A function in FROM returns a column of a table. The view needs it unless it only uses `inWholeRow`. */
+  functionColumn(inWholeRow: ColumnExpression, origin: Dependency): void
   expression(expression: Expression): void
 }
 
@@ -106,6 +109,8 @@ export class StatementBinding {
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
   readonly markers = new Map<number, ColumnExpression>()
   readonly rowTypes = new Map<SourceNames, RelationRowType>()
+  /** The fields that a function in a view no longer returns. A view that uses one must fail to bind. */
+  readonly droppedColumns = new Map<number, string>()
   /** The number of relations so far. */
   relations = 0
   /** How often a recursive query was bound again with wider types. */
@@ -179,6 +184,8 @@ export class StatementBinding {
     let isVolatile = block.marks.length > 0 || block.write !== null
     let depth = 0
     const addColumn = (column: ColumnExpression): void => {
+      const dropped = this.droppedColumns.get(column.column)
+      if (dropped !== undefined) throw new SqlFailure('COLUMN_NOT_FOUND', [dropped])
       if (relationOf(column.column) < first) outer.set(column.column, column)
     }
     const addQuery = (query: BoundQuery, level: number): void => {

@@ -64,12 +64,17 @@ export function parseStoredView(
 ): ReturnType<typeof parseViewQuery> {
   const parsed = parseViewQuery(withCurrentLiterals(view, definitions), view.queryDialect)
   const routines = routinesOfView(view, definitions)
-  if (routines.size + recordStars(view, parsed.query).length === 0) return parsed
+  const { functionRows = [] } = view
+  if (routines.size + functionRows.length + recordStars(view, parsed.query).length === 0) return parsed
   // The parser's cache shares its trees.
   const query = structuredClone(parsed.query)
   walkSyntax(query, null, (node) => {
     const routine = node.kind === 'call' ? routines.get(node.at ?? -1) : undefined
     if (routine !== undefined) Object.assign(node, { routine: routine.oid })
+    if (node.kind === 'function') {
+      const rows = functionRows.filter(({ at }) => at === node.at)
+      Object.assign(node, { formerFields: Object.fromEntries(rows.map((row) => [row.call, row.columns])) })
+    }
     return null
   })
   for (const star of recordStars(view, query)) {

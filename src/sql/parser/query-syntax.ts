@@ -246,6 +246,10 @@ export type SourceSyntax = Positioned &
         readonly calls: readonly SourceCallSyntax[]
         readonly isRowsFrom?: boolean
         readonly hasOrdinality: boolean
+        /** In a stored view: the fields that each call returned when the view was created. */
+        readonly formerFields?: Readonly<
+          Record<number, readonly { readonly id: number; readonly name: string }[]>
+        >
         readonly alias: string
         readonly columns: readonly Name[]
       }

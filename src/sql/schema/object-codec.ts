@@ -21,6 +21,7 @@ import {
   BODY_FORMS,
   type DomainCheck,
   type EnumDefinition,
+  type FunctionRow,
   PARALLEL_MODES,
   PARAMETER_MODES,
   PAYLOAD_MODES,
@@ -63,12 +64,13 @@ const COMMON = {
 } as const
 
 const VIEW_COLUMN = recordOf<ViewColumn>({ name: [1, STRING], type: [2, TYPE], comment: [3, STRING] })
+const SOURCE_COLUMN = recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] })
 const VIEW_SOURCE = recordOf<ViewSource>({
   at: [1, U32],
   oid: [2, U32],
   namespace: [3, STRING],
   name: [4, STRING],
-  columns: [5, listOf(recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] }))],
+  columns: [5, listOf(SOURCE_COLUMN)],
   hasCurrentRow: [6, BOOLEAN],
   hasRowType: [7, BOOLEAN],
 })
@@ -134,6 +136,10 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     hasComposites: [30, BOOLEAN],
     references: [24, listOf(recordOf<ViewReference>({ at: [1, U32], oid: [2, U32] }))],
     author: [25, U32],
+    functionRows: [
+      26,
+      listOf(recordOf<FunctionRow>({ at: [1, U32], call: [2, U32], columns: [3, listOf(SOURCE_COLUMN)] })),
+    ],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

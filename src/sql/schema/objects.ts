@@ -57,6 +57,15 @@ export interface ViewReference {
   readonly oid: number
 }
 
+/** The fields that a function in FROM returned when the view was created. */
+export interface FunctionRow {
+  /** The token of the FROM item, and the index of the call in it. */
+  readonly at: number
+  readonly call: number
+  /** The attributes of a composite type have the id 0, and are found by name. */
+  readonly columns: readonly SourceColumn[]
+}
+
 /** P10. */
 export interface ViewDefinition extends ObjectBase {
   readonly kind: 'view'
@@ -77,6 +86,8 @@ export interface ViewDefinition extends ObjectBase {
   readonly hasComposites?: boolean
   /** What the text names apart from its sources. From cluster version 17 on. */
   readonly references?: readonly ViewReference[]
+  /** From cluster version 17 on. */
+  readonly functionRows?: readonly FunctionRow[]
   /** F26: its routines can do only what this role may. It is present if the view uses a routine or has side effects. */
   readonly author?: number
 }

@@ -27,10 +27,11 @@ export function exportedQuery(definitions: Definitions, view: ViewDefinition): s
  * table with a subquery, which has neither the table's primary key nor its current row.
  */
 function needsPrinting(definitions: Definitions, view: ViewDefinition): boolean {
-  const { queryDialect, timeZone = 'UTC', sources } = view
+  const { queryDialect, timeZone = 'UTC', sources, functionRows = [] } = view
   if (queryDialect !== 'postgres') return false
   return (
     timeZone !== 'UTC' ||
+    functionRows.length > 0 ||
     pathNamespaces({ definitions, environment: viewEnvironment(view, POSTGRES) }).length > 1 ||
     sources.some((source) => !isUnchanged(definitions, source))
   )

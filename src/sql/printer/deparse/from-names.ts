@@ -213,7 +213,13 @@ export class FromNames {
   #ownColumns(source: SourceSyntax): readonly FromColumn[] {
     const known = this.starOf(source)
     const [stored, input] = [this.#storedOf(source), this.inputOf(source)]
-    if (!stored || !input) return known.map(({ expression, shown: { name } }) => ({ expression, name }))
+    if (!stored || !input) {
+      const visible = new Set(known.map(({ expression }) => expression))
+      return (this.#namesOf(source).returned ?? known).map(({ expression, shown: { name } }) => ({
+        expression: visible.has(expression) ? expression : null,
+        name,
+      }))
+    }
     const byId = new Map(stored.columns.map(({ id }, at) => [id, known[at]?.expression]))
     const columns = sourceColumns(input).map(({ id, name }) => ({ expression: byId.get(id) ?? null, name }))
     const byName = new Map(columns.map(({ name, expression }) => [name, expression]))
