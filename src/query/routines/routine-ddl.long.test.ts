@@ -74,11 +74,16 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
 test('F1: a column, field or label is not renamed if its meaning in a routine is uncertain', async () => {
   const run = sessionOn(new SqlNode())
   await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TYPE c AS (a int);
-    CREATE TABLE t (a int, other int); CREATE TABLE u (a int); CREATE TABLE w (x int)`)
+    CREATE TABLE t (a int, other int); CREATE TABLE u (a int); CREATE TABLE w (x int);
+    CREATE FUNCTION all_t() RETURNS SETOF t LANGUAGE sql AS 'TABLE t'`)
   const [column, label] = ['TABLE t RENAME a TO x', "TYPE mood RENAME VALUE 'sad' TO 'x'"]
   for (const [change, query] of [
     ['TABLE t RENAME other TO n', 'SELECT n FROM t'],
     ['TABLE t ADD n int', 'DELETE FROM t WHERE a = n'],
+    ['TABLE t ADD n int', 'SELECT n FROM all_t()'],
+    ['TABLE t ADD n int', 'SELECT p.n FROM t p'],
+    ['TYPE c ADD ATTRIBUTE n int', 'SELECT n FROM unnest(ARRAY[r])'],
+    [column, 'SELECT (SELECT a FROM all_t()) FROM u'],
     ['TABLE t ADD x serial', 'SELECT (SELECT x FROM t) FROM w'],
     ['TABLE t RENAME other TO x', 'SELECT (SELECT x FROM t) FROM w'],
     [column, 'SELECT 1 FROM t NATURAL JOIN u'],

@@ -82,6 +82,7 @@ export function bindFunction(
       type: call.callee.columns.length === 1 ? call.columns[0]?.type : undefined,
       columns: columns.map((column) => ({ name: column.name, index: width++ })),
     }
+    if (result.type) scope.inputs.onFunctionSource?.(result.type, alias || syntax.name)
     known.push(...knownColumns(syntax, i, result, statement.context))
     return columns
   })

@@ -59,7 +59,7 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const author = view.author === SERVICE_AUTHOR ? view.author : around.inputs.author
   const context = {
     ...shared,
-    inputs: { ...around.inputs, environment, author, onRoutine: undefined },
+    inputs: { ...around.inputs, environment, author, onRoutine: undefined, onFunctionSource: undefined },
     isInView: true,
   }
   return statement.within(context, () =>

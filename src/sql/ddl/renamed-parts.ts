@@ -8,7 +8,7 @@ import { printName } from '../names/print-name.ts'
 import { QUOTED_NAME, SqlTokens, TEXT, WORD } from '../parser/lexer.ts'
 import { unquote, unquoteName } from '../parser/literals.ts'
 import { parse } from '../parser/parse.ts'
-import type { Assignment, ExpressionSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { Assignment, ExpressionSyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { replaceTokens } from '../parser/replace-tokens.ts'
 import { isExpanded, valuesOf, walkSyntax } from '../parser/walk.ts'
 import { printText } from '../printer/expression.ts'
@@ -76,15 +76,20 @@ export function mayCaptureName(
   added: readonly string[],
   names: NameCandidates,
 ): boolean {
-  const isSource = (node: Node): boolean =>
-    'table' in node && 'alias' in node && names.oidOf(node.table) === owner
-  const isAffected = (node: Node): boolean =>
-    node.kind === 'column'
-      ? node.table === '' && added.includes(node.name)
-      : 'isNatural' in node && node.isNatural === true
+  const labelsOf = (node: Node | SourceSyntax): string[] => {
+    // The text does not show which type a function returns.
+    if (node.kind === 'function') return [node.alias || node.name]
+    const isOwner = 'table' in node && 'alias' in node && names.oidOf(node.table) === owner
+    return isOwner ? [node.alias || node.table.name] : []
+  }
   return parse(text, 'postgres').some(({ statement }) => {
     const nodes = [...nodesOf(statement)]
-    return nodes.some(isSource) && nodes.some(isAffected)
+    const labels = new Set(nodes.flatMap(labelsOf))
+    const isAffected = (node: Node): boolean =>
+      node.kind === 'column'
+        ? (node.table === '' || labels.has(node.table)) && added.includes(node.name)
+        : 'isNatural' in node && node.isNatural === true
+    return labels.size > 0 && nodes.some(isAffected)
   })
 }
 

@@ -53,7 +53,7 @@ export class RoutineSources {
   observe({
     statement,
     literals,
-  }: ParsedStatement): Pick<StatementInputs, 'onBound' | 'onLiteral' | 'onRoutine'> {
+  }: ParsedStatement): Pick<StatementInputs, 'onBound' | 'onFunctionSource' | 'onLiteral' | 'onRoutine'> {
     const { definitions } = this.#resolution
     const nodes = new Set<SyntaxNode>()
     walkSyntax(statement, null, (node) => nodes.add(node) && null)
@@ -71,6 +71,12 @@ export class RoutineSources {
         if (definitions.objectByOid(definition.oid) === null)
           throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a stored definition', ''])
         this.#note(at, definition)
+      },
+      onFunctionSource: (type, label) => {
+        if (!isComposite(type)) return
+        this.#depend(type.named.owner)
+        const table = definitions.tableByOid(type.named.owner)
+        if (table !== null) this.#noteColumns(table, label, columns)
       },
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = literals[index]
@@ -131,10 +137,13 @@ export class RoutineSources {
     const relation = lookUpRelation(this.#resolution, table)
     if (relation === null || relation.kind === 'system') return
     this.#note(table.at, relation)
-    const label = alias || table.name
+    if (isTable(relation)) this.#noteColumns(relation, alias || table.name, columns)
+  }
+
+  #noteColumns(table: TableDefinition, label: string, columns: ReadonlySet<string>): void {
     const isUsed = (name: string): boolean => columns.has(`.${name}`) || columns.has(`${label}.${name}`)
-    for (const { id, name } of isTable(relation) ? liveColumns(relation) : [])
-      if (isUsed('*') || isUsed(name) || isUsed(foldName(name))) this.#depend(relation.oid, id)
+    for (const { id, name } of liveColumns(table))
+      if (isUsed('*') || isUsed(name) || isUsed(foldName(name))) this.#depend(table.oid, id)
   }
 
   #noteLiteral(at: number, literal: Literal | undefined): void {
