@@ -13,7 +13,8 @@ export const BUDGETS = { fast: 3, long: 20, sim: 120, process: 120, docs: 240, t
 export const TIERS = Object.keys(BUDGETS)
 
 const CORES = Math.min(availableParallelism(), 4)
-const FILE_TIMEOUT_MS = 600_000
+/** It only ends a file that hangs. The longest takes six minutes in a full run, and twice that on a slow machine. */
+const FILE_TIMEOUT_MS = 1_200_000
 /** node:test prints this once all tests have run. */
 const SUMMARY = 'ℹ duration_ms'
 /** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
