@@ -187,6 +187,10 @@ export const limits = {
   sqlJsonPathLength: 16_384,
   /** Nested operators and successive accessors in a `jsonpath`. */
   sqlJsonPathDepth: 128,
+  /** Operands and operators in a `tsquery`. */
+  sqlTsqueryNodes: 10_000,
+  /** Nesting depth of a `tsquery`. Each operator of a chain such as `a & b & c` is one level. */
+  sqlTsqueryDepth: 1_000,
   /** Encoded size of a row's primary key, or of its indexed columns. */
   sqlKeyBytes: 4 * KiB,
   /** Characters in the names and values of the settings of one SQL session. */

@@ -25,6 +25,7 @@ import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
 import { routineCallErrors } from './subjects/routine-calls.ts'
 import { routineErrors } from './subjects/routines.ts'
+import { searchValueErrors } from './subjects/search-values.ts'
 import { sequenceErrors } from './subjects/sequences.ts'
 import { sessionErrors } from './subjects/sessions.ts'
 import { stringErrors } from './subjects/strings.ts'
@@ -47,6 +48,7 @@ const forms = {
   ...stringErrors,
   ...timeErrors,
   ...containerErrors,
+  ...searchValueErrors,
   ...vectorErrors,
   ...expressionErrors,
   ...aggregateErrors,
