@@ -150,6 +150,7 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
     recordOf<TypeIdentity>({ oid: [1, U32], arrayOid: [2, U32], owner: [3, U32], name: [4, STRING] }),
   ],
   hasDomainDefault: [12, BOOLEAN],
+  isHidden: [13, BOOLEAN],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   ...NUMBERED,

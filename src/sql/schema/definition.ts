@@ -75,6 +75,8 @@ export interface ColumnDefinition extends Described {
   readonly domain?: TypeIdentity
   /** `default` is a hidden copy of the domain's. */
   readonly hasDomainDefault?: boolean
+  /** F15: it stores a key or the predicate of one index, and no statement can name it. From cluster version 17 on. */
+  readonly isHidden?: boolean
 }
 
 export interface IndexDefinition extends Numbered {
@@ -371,8 +373,17 @@ export function withoutPending(table: TableDefinition): TableDefinition {
   return pending === undefined ? table : current
 }
 
-/** The columns that are not dropped, in the order of SELECT *. */
+/** The columns that are neither dropped nor hidden, in the order of SELECT *. */
 export function liveColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
+  return columns.filter(isLiveColumn)
+}
+
+export function isLiveColumn({ droppedIn, isHidden }: ColumnDefinition): boolean {
+  return droppedIn === 0 && isHidden !== true
+}
+
+/** The columns that a new row has values for, including hidden ones. */
+export function storedColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
   return columns.filter(({ droppedIn }) => droppedIn === 0)
 }
 
