@@ -3,9 +3,11 @@
  * (R14), which comparing modRevisions cannot. This is bounded replicated state: whatever it has forgotten counts as
  * changed. That costs the client a retry, but never a lost update.
  */
+
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { fnv1a } from '../../lib/fnv.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 
 /** How many deletions are remembered, in addition to the last flush or swap of each database. */
@@ -23,7 +25,7 @@ export class RecentDeletions {
 
   /** A record last changed at `modRevision` was deleted. */
   note(physicalKey: ByteString, modRevision: number): void {
-    const hash = hashOf(physicalKey)
+    const hash = fnv1a(physicalKey)
     this.#ring.push({ hash, modRevision })
     this.#newest.set(hash, Math.max(modRevision, this.#newest.get(hash) ?? 0))
     if (this.#ring.length >= 2 * CAPACITY) this.#forgetOldest()
@@ -37,7 +39,7 @@ export class RecentDeletions {
   /** True if the key of `database`, absent both at `revision` and now, existed in between or may have. */
   cameAndWent(database: number, physicalKey: ByteString, revision: number): boolean {
     if (revision < this.#knownFrom || revision < (this.#remappedAt[database] as number)) return true
-    return (this.#newest.get(hashOf(physicalKey)) ?? 0) > revision
+    return (this.#newest.get(fnv1a(physicalKey)) ?? 0) > revision
   }
 
   save(writer: ByteWriter): void {
@@ -76,11 +78,4 @@ export class RecentDeletions {
       this.#newest.set(hash, Math.max(modRevision, this.#newest.get(hash) ?? 0))
     }
   }
-}
-
-/** FNV-1a, 32 bits. */
-function hashOf(key: ByteString): number {
-  let hash = 0x811c9dc5
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
-  return hash >>> 0
 }

@@ -32,6 +32,7 @@ import {
   type GatewayExpression,
   KEY_ACTIONS,
   KEY_TIMINGS,
+  TOKEN_EXTRACTORS,
   TRIGGER_EVENTS,
   TRIGGER_MODES,
   VECTOR_METRICS,
@@ -162,6 +163,9 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   isHash: [13, BOOLEAN],
   operatorClasses: [15, listOf(STRING), 'note'],
   isHidden: [14, BOOLEAN],
+  extractors: [20, listOf(oneOf(TOKEN_EXTRACTORS))],
+  declaredMethod: [21, oneOf(['gin', 'gist', 'brin'])],
+  storageParameters: [22, listOf(STRING), 'note'],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
   ...NUMBERED,

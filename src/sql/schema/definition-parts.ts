@@ -54,3 +54,7 @@ export const TRIGGER_MODES = ['origin', 'disabled', 'replica', 'always'] as cons
 
 export type TriggerEvent = (typeof TRIGGER_EVENTS)[number]
 export type TriggerMode = (typeof TRIGGER_MODES)[number]
+
+/** F19: how a GIN index turns a value into tokens. Positions are stored, and changed tokens need a new item. */
+export const TOKEN_EXTRACTORS = ['scalar', 'array', 'jsonb', 'jsonb path', 'tsvector', 'trigram'] as const
+export type TokenExtractor = (typeof TOKEN_EXTRACTORS)[number]

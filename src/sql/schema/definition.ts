@@ -16,6 +16,7 @@ import type {
   KeyTiming,
   SourceReference,
   StoredExpression,
+  TokenExtractor,
   TriggerEvent,
   TriggerMode,
   VectorMetric,
@@ -104,6 +105,12 @@ export interface IndexDefinition extends Numbered {
   readonly isHash?: boolean
   /** P26: the same for the operator class of each key, or '' for the default. From cluster version 13 on. */
   readonly operatorClasses?: readonly string[]
+  /** F19: it is a GIN index, with one of these for each key. Otherwise it is a B-tree. From cluster version 17 on. */
+  readonly extractors?: readonly TokenExtractor[]
+  /** F21: the method after USING, which only the catalogs show. Read it with declaredMethodOf(). */
+  readonly declaredMethod?: 'gin' | 'gist' | 'brin'
+  /** The same for the `name=value` pairs of WITH. Both exist from cluster version 17 on. */
+  readonly storageParameters?: readonly string[]
   /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
   readonly isHidden?: boolean
   /** P17: it is ready, and only a transaction's snapshot shows it as filling. This is never stored. */

@@ -5,13 +5,28 @@ import { columnOf } from '../rows/layout.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { IndexDefinition, StoredExpression, TableDefinition } from './definition.ts'
 
+export const INDEX_METHODS = ['btree', 'hash', 'gin', 'gist', 'brin'] as const
+export type IndexMethod = (typeof INDEX_METHODS)[number]
+
 export function indexTypes(table: TableDefinition, { columns, keys }: IndexDefinition): readonly SqlType[] {
   return columns.map((id, at) => keys?.[at]?.expression?.expression.type ?? columnOf(table, id).type)
 }
 
-/** Whether it has an entry for every row, and only columns as its keys. */
-export function isPlainIndex({ columns, predicate }: IndexDefinition): boolean {
-  return predicate === undefined && !columns.includes(0)
+/** F19: its entries are tokens, so it can serve no order, range or uniqueness. */
+export function isGinIndex({ extractors }: IndexDefinition): boolean {
+  return extractors !== undefined
+}
+
+export function declaredMethodOf({
+  declaredMethod,
+  isHash,
+}: Pick<IndexDefinition, 'declaredMethod' | 'isHash'>): IndexMethod {
+  return declaredMethod ?? (isHash === true ? 'hash' : 'btree')
+}
+
+/** Whether it is a B-tree that has an entry for every row, and only columns as its keys. */
+export function isPlainIndex({ columns, predicate, extractors }: IndexDefinition): boolean {
+  return extractors === undefined && predicate === undefined && !columns.includes(0)
 }
 
 /** The indexes that can serve any query on their columns. */

@@ -101,7 +101,8 @@ function treeKey(tree: JsonTree): string {
   return key
 }
 
-function scalarKey(scalar: string): string {
+/** The key of a scalar, which is given as JSON text. */
+export function scalarKey(scalar: string): string {
   if (scalar.startsWith('"')) return `\x02${terminated(utf8Of(unquote(scalar)))}`
   if (scalar === 'null') return '\x01'
   if (scalar === 'false' || scalar === 'true') return scalar === 'false' ? '\x06' : '\x07'

@@ -1,0 +1,113 @@
+/**
+ * GIN tokens (F19): what an inverted index stores for a value. Replicas delete entries by extracting the tokens of the
+ * old row again, so the tokens of an extractor must never change.
+ *
+ *   entry: index prefix | position of the key u8 | token, as a bytea in key-codec.ts | primary key
+ */
+
+import { bigEndian32 } from '../../lib/big-endian.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { FNV_BASIS, fnv1a } from '../../lib/fnv.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import type { TokenExtractor } from '../schema/definition-parts.ts'
+import { endOfString } from '../types/json.ts'
+import { unquote, utf8Of } from '../types/json-tree.ts'
+import { type Jsonb, scalarKey } from '../types/jsonb.ts'
+import { elementOf, type SqlType } from '../types/sql-type.ts'
+import type { TsVector } from '../types/text-search/tsvector.ts'
+import { extentOf, type Value } from '../types/value.ts'
+import { encodeUncheckedKey } from './key-codec.ts'
+
+/** A longer token is cut, which is safe because every scan rechecks its rows. */
+const TOKEN_BYTES = 128
+const TOKEN_END = '\0\x01'
+
+/** Charges to the cost meter. `token` includes its share of the sort. */
+const COST = { value: 500, byte: 20, token: 700, jsonbKeyByte: 300 } as const
+/** The memory of a token in a set, apart from its bytes, and what extraction may take for each byte of a value. */
+const [TOKEN_MEMORY, BYTE_MEMORY] = [64, 10]
+
+type Extract = (value: Value, add: (token: ByteString) => void, type: SqlType, meter: Meter) => void
+
+const EXTRACTORS: Readonly<Record<TokenExtractor, Extract>> = {
+  scalar: (value, add, type) => add(encodeUncheckedKey([type], [value])),
+  array: (value, add, type, meter) => {
+    const types = [elementOf(type)]
+    if (types[0]?.kind === 'jsonb') meter.charge(COST.jsonbKeyByte * extentOf(value))
+    for (const item of value as readonly Value[]) if (item !== null) add(encodeUncheckedKey(types, [item]))
+  },
+  jsonb: (value, add) => extractJsonb(value as Jsonb, add, true),
+  'jsonb path': (value, add) => extractJsonb(value as Jsonb, add, false),
+  tsvector: (value, add) => {
+    const vector = value as unknown as TsVector
+    const bytes = vector.bytes.toString('latin1')
+    for (let at = 0; at < vector.count; at++) add(bytes.slice(vector.start(at), vector.end(at)))
+  },
+  trigram: () => {
+    throw new Error('Trigrams cannot be indexed yet')
+  },
+}
+
+/** The distinct tokens of a value, in key order. `type` is that of the index's key. NULL has none. */
+export function tokensOf(extractor: TokenExtractor, value: Value, type: SqlType, meter: Meter): ByteString[] {
+  if (value === null) return []
+  const held = meter.heldBytes
+  const extent = extentOf(value)
+  meter.charge(COST.value + COST.byte * extent)
+  meter.hold(BYTE_MEMORY * extent)
+  const tokens = new Set<ByteString>()
+  const add = (whole: ByteString): void => {
+    const token = whole.slice(0, TOKEN_BYTES)
+    meter.charge(COST.token)
+    if (tokens.size < tokens.add(token).size) meter.hold(TOKEN_MEMORY + token.length)
+  }
+  EXTRACTORS[extractor](value, add, type, meter)
+  meter.release(meter.heldBytes - held)
+  return [...tokens].sort()
+}
+
+/** What lies between the index prefix and the primary key in the entries of a token. */
+export function encodeToken(position: number, token: ByteString): ByteString {
+  return encodeTokenPrefix(position, token) + TOKEN_END
+}
+
+/** What follows the index prefix in the entries of all tokens that start with `prefix`. */
+export function encodeTokenPrefix(position: number, prefix: ByteString): ByteString {
+  const cut = prefix.slice(0, TOKEN_BYTES)
+  return String.fromCharCode(position) + (cut.includes('\0') ? cut.split('\0').join('\0\xff') : cut)
+}
+
+/** `start` is the length of the entry's index prefix. */
+export function primaryKeyOfEntry(entry: ByteString, start: number): ByteString {
+  return entry.slice(entry.indexOf(TOKEN_END, start + 1) + TOKEN_END.length)
+}
+
+/** The token that the extractor `jsonb` gives every document for which `document ? key` holds. */
+export function existenceToken(key: string): ByteString {
+  return `\x01${utf8Of(key)}`.slice(0, TOKEN_BYTES)
+}
+
+/**
+ * Each scalar gives a hash of the object keys that lead to it and of its value. Arrays add nothing to that path, so a
+ * document has all the hashes of any document that it contains. It reads the canonical text, and builds no tree.
+ */
+function extractJsonb({ text }: Jsonb, add: (token: ByteString) => void, hasExistence: boolean): void {
+  const containers: number[] = []
+  let path = FNV_BASIS
+  for (let at = 0; at < text.length; ) {
+    const start = at++
+    const first = text[start]
+    if (first === '{' || first === '[') containers.push(path)
+    else if (first === '}' || first === ']') path = containers.pop() as number
+    else if (first !== ',' && first !== ':' && first !== ' ') {
+      if (first === '"') at = endOfString(text, start)
+      else while (at < text.length && text[at] !== ',' && text[at] !== ']' && text[at] !== '}') at++
+      const scalar = text.slice(start, at)
+      const isKey = text[at] === ':'
+      if (isKey) path = fnv1a(scalarKey(scalar), containers.at(-1) as number)
+      else add(`\0${bigEndian32(fnv1a(scalarKey(scalar), path))}`)
+      if (hasExistence && first === '"' && containers.length <= 1 && (isKey || text[0] !== '{'))
+        add(existenceToken(unquote(scalar)))
+    }
+  }
+}
