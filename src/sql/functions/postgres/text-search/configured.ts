@@ -1,0 +1,35 @@
+/** Definitions of the functions whose first argument is an optional text search configuration. */
+
+import type { CallExpression, StatementContext } from '../../../expression/expression.ts'
+import type { Value } from '../../../types/value.ts'
+import { type CompileCall, define, type SqlFunction } from '../../function.ts'
+import { configOf, type TextSearchConfig } from './configurations.ts'
+
+export function defaultConfig(_context: StatementContext): TextSearchConfig {
+  return configOf(13_164)
+}
+
+const TRAITS = { isFrozen: false, steps: { call: 2000 } } as const
+
+/**
+ * Defines two strict functions. `number` takes a regconfig before the parameters of `signatures`, and is immutable. The
+ * next number uses default_text_search_config.
+ */
+export function defineConfigured<Args extends readonly (Value | undefined)[]>(
+  number: number,
+  name: string,
+  signatures: string,
+  evaluate: (config: TextSearchConfig, args: Args, context: StatementContext, call: CallExpression) => Value,
+): SqlFunction[] {
+  const compile: CompileCall = (call, args) => (row, frame) => {
+    const values = args.map((arg) => arg(row, frame))
+    if (values.includes(null)) return null
+    const { context } = frame
+    const config = call.function === number ? configOf(values.shift() as number) : defaultConfig(context)
+    return evaluate(config, values as readonly Value[] as Args, context, call)
+  }
+  return [
+    define(number, name, signatures.replace(/^|,/g, '$&regconfig '), compile, TRAITS),
+    define(number + 1, name, signatures, compile, { ...TRAITS, stability: 'statement' }),
+  ]
+}

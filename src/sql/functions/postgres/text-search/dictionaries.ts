@@ -1,0 +1,63 @@
+/** Text search dictionaries: each turns a token into its lexeme, or drops it as a stop word. */
+
+import type { Meter } from '../../../../protocol/cost-meter.ts'
+import { lowerCase } from '../../case-mapping.ts'
+import { detachedText } from '../../characters.ts'
+import { loadStemmer, type Stemmer } from './stemmers.ts'
+import { STOP_WORDS } from './stop-words.ts'
+
+export interface TextDictionary {
+  readonly oid: number
+  readonly name: string
+  /** Null for `simple`, which only converts to lower case. */
+  readonly language: string | null
+}
+
+interface LoadedLanguage {
+  readonly stemmer: Stemmer
+  readonly stopWords: ReadonlySet<string>
+  /** The lexemes of recent tokens. */
+  readonly cache: Map<string, string | null>
+}
+
+/** PostgreSQL leaves longer tokens unstemmed. */
+const STEMMED_BYTES = 1000
+/** The limit is for all languages together. */
+const CACHED_TOKENS = 30_000
+const CACHED_LENGTH = 24
+/** Units of the cost meter, for a token and for each of its characters. */
+const LOOKUP_COST = { token: 150, character: 15 }
+const ENGLISH_COST = { token: 800, character: 40 }
+const SNOWBALL_COST = { token: 5000, character: 500 }
+
+const languages = new Map<string, LoadedLanguage>()
+let cachedTokens = 0
+
+function loadLanguage(language: string): LoadedLanguage {
+  const stopWords = new Set(STOP_WORDS[language]?.split(/\s+/))
+  const loaded = { stemmer: loadStemmer(language), stopWords, cache: new Map() }
+  languages.set(language, loaded)
+  return loaded
+}
+
+/** Returns null for a stop word. The charge ignores the cache, so that the same documents are always refused. */
+export function lexize({ language }: TextDictionary, token: string, meter: Meter | undefined): string | null {
+  const cost = language === null ? LOOKUP_COST : language === 'english' ? ENGLISH_COST : SNOWBALL_COST
+  meter?.charge(cost.token + cost.character * token.length)
+  if (language === null) return lowerCase(token)
+  const loaded = languages.get(language) ?? loadLanguage(language)
+  if (token.length > CACHED_LENGTH)
+    return Buffer.byteLength(token) > STEMMED_BYTES ? lowerCase(token) : stem(loaded, token)
+  const cached = loaded.cache.get(token)
+  if (cached !== undefined) return cached
+  if (++cachedTokens % CACHED_TOKENS === 0) for (const { cache } of languages.values()) cache.clear()
+  const key = detachedText(token)
+  const lexeme = stem(loaded, key)
+  loaded.cache.set(key, lexeme)
+  return lexeme
+}
+
+function stem({ stemmer, stopWords }: LoadedLanguage, token: string): string | null {
+  const word = lowerCase(token)
+  return stopWords.has(word) ? null : stemmer.stem(word) || word
+}

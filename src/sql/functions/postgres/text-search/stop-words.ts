@@ -1,0 +1,13 @@
+/**
+ * Stop words, by language. These are the lists of PostgreSQL 15 (PostgreSQL License), which come from the Snowball
+ * project (BSD 3-Clause License, copyright Dr Martin Porter and Richard Boulton).
+ */
+
+export const STOP_WORDS: Readonly<Record<string, string>> = {
+  english: `a about above after again against all am an and any are as at be because been before being below between
+    both but by can did do does doing don down during each few for from further had has have having he her here hers
+    herself him himself his how i if in into is it its itself just me more most my myself no nor not now of off on
+    once only or other our ours ourselves out over own s same she should so some such t than that the their theirs
+    them themselves then there these they this those through to too under until up very was we were what when where
+    which while who whom why will with you your yours yourself yourselves`,
+}
