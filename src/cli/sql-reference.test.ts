@@ -119,6 +119,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   comment: 'COMMENT ON table t IS null',
   owner: 'ALTER table t OWNER TO ann',
   'create extension': 'CREATE EXTENSION "uuid-ossp"',
+  'alter extension': 'ALTER EXTENSION pg_trgm SET SCHEMA app',
   'drop extension': 'DROP EXTENSION vector',
 }
 

@@ -29,7 +29,7 @@ export interface SqlEnvironment {
   /** Within a view: the zone of its creator, in which its literals are read. */
   readonly literalZone?: string
   /** Within a view: what it uses. Newer objects on the search path do not hide these. */
-  readonly dependsOn?: readonly { readonly oid: number }[]
+  readonly dependsOn?: readonly { readonly oid: number }[] | undefined
   /** The session's routines in pg_temp. Read them with temporaryRoutinesOf(): their type belongs to a higher layer. */
   readonly temporaryRoutines?: readonly object[] | undefined
 }
@@ -115,6 +115,9 @@ export const FILES_LEVEL = 16
 
 /** The cluster version that adds pgvector's type and operators. */
 export const VECTORS_LEVEL = 16
+
+/** The cluster version that adds the stored extensions other than `vector` (F22). */
+export const EXTENSIONS_LEVEL = 17
 
 /** The cluster version that adds compaction, backup and export jobs, and storages in S3. */
 export const MAINTENANCE_LEVEL = 16

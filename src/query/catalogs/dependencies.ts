@@ -12,6 +12,7 @@ import {
   type TableDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
+import { extensionOfOid, typeOfExtension } from '../../sql/schema/extensions.ts'
 import { triggerDependencies, typeDependency } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import {
@@ -23,7 +24,7 @@ import {
 } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
-import { declaredOid, isVectorOid, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
+import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import {
@@ -60,8 +61,10 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
     const schema: Address = ['pg_namespace', objects.namespaceOid(namespace)]
     if (member.kind === 'extension') {
       yield dependency(['pg_extension', oid], schema)
-      yield dependency(['pg_type', VECTOR_TYPE.oid], ['pg_extension', oid], 'e')
-      yield dependency(['pg_type', VECTOR_TYPE.arrayOid], ['pg_type', VECTOR_TYPE.oid], 'i')
+      const type = typeOfExtension(member)
+      if (type === null) continue
+      yield dependency(['pg_type', declaredOid(type)], ['pg_extension', oid], 'e')
+      yield dependency(['pg_type', declaredOid(type) + 1], ['pg_type', declaredOid(type)], 'i')
       continue
     }
     yield dependency([isUserType(member) ? 'pg_type' : 'pg_class', oid], schema)
@@ -99,7 +102,7 @@ function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Genera
   const from: Address = ['pg_proc', routine.oid]
   yield dependency(from, ['pg_namespace', objects.namespaceOid(routine.namespace)])
   for (const oid of new Set([routine, ...routine.parameters].map(({ typeOid }) => typeOid)))
-    if (oid >= FIRST_OID || isVectorOid(oid)) yield dependency(from, ['pg_type', oid])
+    if (oid >= FIRST_OID || extensionOfOid(oid) !== undefined) yield dependency(from, ['pg_type', oid])
   yield* onObjects(
     objects,
     from,

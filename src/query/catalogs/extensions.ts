@@ -4,7 +4,7 @@
  */
 
 import { isTable, liveColumns, type NamespaceMember } from '../../sql/schema/definition.ts'
-import { VECTOR_VERSION, vectorExtension } from '../../sql/schema/extensions.ts'
+import { AVAILABLE_EXTENSIONS, EXTENSION_NAMES, installedExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
@@ -12,7 +12,6 @@ import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, cached, ROOT_OID } from './objects.ts'
 
 export const UUID_FUNCTION = 'uuid_generate_v4'
-const VERSIONS = { pg_stat_statements: '1.10', plpgsql: '1.0', 'uuid-ossp': '1.1', vector: VECTOR_VERSION }
 const PLPGSQL_OID = 13_559
 /** pg_dump skips an extension with the OID of a built-in object. This one is the last that an object could get. */
 const UUID_OSSP_OID = LAST_OID
@@ -23,26 +22,29 @@ export function extensionNamespace({ reader }: CatalogObjects): string {
 }
 
 export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
-  const row = (oid: number, extname: keyof typeof VERSIONS, namespace: string): SystemRow => {
+  const row = (oid: number, extname: string, namespace: string): SystemRow => {
     return {
       oid,
       extname,
       extowner: ROOT_OID,
       extnamespace: objects.namespaceOid(namespace),
-      extversion: VERSIONS[extname],
+      extversion: AVAILABLE_EXTENSIONS.get(extname)?.version ?? null,
     }
   }
   yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG)
-  const vector = vectorExtension(objects.reader.definitions, objects.reader.environment.database)
-  if (vector !== null) yield { ...row(vector.oid, 'vector', vector.namespace), extrelocatable: true }
+  const { definitions, environment } = objects.reader
+  for (const name of EXTENSION_NAMES) {
+    const found = installedExtension(definitions, environment.database, name)
+    if (found !== null) yield { ...row(found.oid, name, found.namespace), extrelocatable: true }
+  }
   if ([...objects.members()].some(callsUuidFunction))
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects)), extrelocatable: true }
 }
 
 export function* availableExtensionRows(objects: CatalogObjects): Generator<SystemRow> {
   const installed = new Set(Array.from(extensionRows(objects), ({ extname }) => extname))
-  for (const [name, version] of Object.entries(VERSIONS))
-    yield { name, default_version: version, installed_version: installed.has(name) ? version : null }
+  for (const [name, { version, comment }] of AVAILABLE_EXTENSIONS)
+    yield { name, default_version: version, installed_version: installed.has(name) ? version : null, comment }
 }
 
 const callsUuidFunction = cached((member: NamespaceMember): boolean => {

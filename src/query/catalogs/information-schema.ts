@@ -7,19 +7,14 @@ import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
-import { vectorExtension } from '../../sql/schema/extensions.ts'
+import { extensionOfOid, extensionOfType, installedExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
-import {
-  builtinOf,
-  declaredOid,
-  isVectorOid,
-  postgresTypeText,
-} from '../../sql/types/postgres/builtin-types.ts'
+import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
@@ -170,7 +165,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
   const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
   const element = kind === 'array' ? elementOf(type) : type
   const { definitions, environment } = objects.reader
-  const extension = element.kind === 'vector' ? vectorExtension(definitions, environment.database) : null
+  const extension = installedExtension(definitions, environment.database, extensionOfType(element))
   const owner = typeOwnerOf(definitions, declaredOid(element))
   const namespace = (owner ?? extension)?.namespace
   const name = owner?.name ?? builtinOf(element)?.name
@@ -209,10 +204,9 @@ function signatureTypeFacts(objects: CatalogObjects, oid: number, prefix: string
   const type = typeByOid(definitions, oid)
   const text = signatureTypeText(definitions, oid)
   const isArray = text.endsWith('[]')
-  const owner = isVectorOid(oid)
-    ? vectorExtension(definitions, environment.database)
-    : oid < FIRST_OID
-      ? null
+  const owner =
+    oid < FIRST_OID
+      ? installedExtension(definitions, environment.database, extensionOfOid(oid))
       : objects.owner(oid)
   const name = owner?.name ?? (type && builtinOf(elementOf(type))?.name) ?? text
   return [

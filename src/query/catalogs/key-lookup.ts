@@ -9,9 +9,8 @@ import {
   isMember,
   type NamespaceMember,
 } from '../../sql/schema/definition.ts'
-import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
+import { extensionOfOid } from '../../sql/schema/extensions.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
-import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
 import { CATALOGS, type CatalogOwner, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
 
 type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>
@@ -44,8 +43,9 @@ export function candidatesFor(
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
-    if (type.kind === 'oid' && isVectorOid(Number(key)))
-      for (const extension of nameIndexOf(definitions).get(VECTOR_EXTENSION) ?? []) found.add(extension)
+    if (type.kind === 'oid' && extensionOfOid(Number(key)) !== undefined)
+      for (const extension of nameIndexOf(definitions).get(extensionOfOid(Number(key)) ?? '') ?? [])
+        found.add(extension)
     if (type.kind === 'oid') continue
     if (name === 'proname')
       for (const namespace of definitions.namespaces)

@@ -13,7 +13,6 @@ import type {
 } from '../../sql/expression/catalog-lookup.ts'
 import { namedType } from '../../sql/expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
-import { isVectorName } from '../../sql/functions/postgres/vectors.ts'
 import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
@@ -30,7 +29,7 @@ import {
   type TriggerDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { vectorExtension } from '../../sql/schema/extensions.ts'
+import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
 import { type DomainDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
 import {
   isVisible,
@@ -46,9 +45,7 @@ import { isTypeOwner, typeIdentity, typeOwnerOf } from '../../sql/schema/user-ty
 import {
   builtinTypes,
   declaredOid,
-  isVectorOid,
   modifierOf,
-  oidOfType,
   postgresTypeText,
   typeOfOid,
   withModifier,
@@ -206,7 +203,7 @@ export class SchemaLookup implements CatalogLookup {
     const builtin = typeOfOid(oid)
     if (builtin !== null) {
       const text = postgresTypeText(withModifier(builtin, modifier ?? -1))
-      if (isVectorOid(oid)) {
+      if (extensionOfOid(oid) !== undefined) {
         const extension = this.#typeOwner(oid)
         return extension && text.replace(extension.name, () => this.#qualified(extension))
       }
@@ -220,14 +217,16 @@ export class SchemaLookup implements CatalogLookup {
 
   #typeOwner(oid: number): NamespaceMember | null {
     const { definitions, environment } = this.#objects.reader
-    if (isVectorOid(oid)) return vectorExtension(definitions, environment.database)
+    if (extensionOfOid(oid) !== undefined && typeOfOid(oid) !== null)
+      return installedExtension(definitions, environment.database, extensionOfOid(oid))
     const owner = typeOwnerOf(definitions, oid)
     return owner !== null && this.#objects.maySee(owner) ? owner : null
   }
 
   isVisible(variant: 'regclass' | 'regtype' | 'regproc', oid: number): boolean | null {
     if (variant === 'regproc') return this.#routines.isVisible(oid)
-    const isBuiltin = missingTypeText(oid) !== null || (typeOfOid(oid) !== null && !isVectorOid(oid))
+    const isBuiltin =
+      missingTypeText(oid) !== null || (typeOfOid(oid) !== null && extensionOfOid(oid) === undefined)
     if (variant === 'regtype' && isBuiltin) return true
     const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
     return found === undefined || found === null ? null : this.#isOnPath(found)
@@ -295,13 +294,13 @@ export class SchemaLookup implements CatalogLookup {
       relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
       object: (name, type, environment) => this.#objectName(name, type, environment) ?? name,
       input: (input, isHidden) => this.#qualified(input, isHidden),
-      function: (name, type) =>
+      function: (name, extension) =>
         name === UUID_FUNCTION
           ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
-          : this.#vectorQualifier(name, type) + quoteIdentifier(name),
+          : this.#extensionQualifier(extension) + quoteIdentifier(name),
       routine: (routine) => this.#routines.calledName(routine),
-      operator: (symbol, type) => {
-        const qualifier = this.#vectorQualifier(symbol, type)
+      operator: (symbol, extension) => {
+        const qualifier = this.#extensionQualifier(extension)
         return qualifier === '' ? symbol : `OPERATOR(${qualifier}${symbol})`
       },
     }
@@ -320,10 +319,10 @@ export class SchemaLookup implements CatalogLookup {
     }
   }
 
-  /** A schema and a dot if `name` is one of pgvector's and the search path would not find it; otherwise empty. */
-  #vectorQualifier(name: string, operand: SqlType | undefined): string {
-    const extension =
-      operand?.kind === 'vector' && isVectorName(name) ? this.#typeOwner(oidOfType(operand)) : null
+  /** A schema and a dot if the search path would not find the names of the extension; otherwise empty. */
+  #extensionQualifier(name: ExtensionName | undefined): string {
+    const { definitions, environment } = this.#objects.reader
+    const extension = installedExtension(definitions, environment.database, name)
     return extension === null ? '' : this.#qualified(extension).slice(0, -extension.name.length)
   }
 

@@ -1,5 +1,6 @@
 /** The rows of pg_type, pg_enum and pg_proc. */
 
+import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { DomainCheck, DomainDefinition } from '../../sql/schema/objects.ts'
 import { COMPOSITE_OIDS } from '../../sql/schema/oids.ts'
@@ -10,7 +11,6 @@ import {
   declaredOid,
   modifierOf,
   oidOfType,
-  VECTOR_TYPE,
 } from '../../sql/types/postgres/builtin-types.ts'
 import { categoryOf, isPreferred } from '../../sql/types/postgres/cast-rules.ts'
 import { isHiddenFromProbes, missingTypes } from '../../sql/types/postgres/missing-types.ts'
@@ -141,8 +141,10 @@ export function* typeRows(
       const kind = { typtype: 'e', typcategory: 'E', typinput: procedureOid('enum_in') ?? 0 }
       yield* withArray(member, { ...named, ...kind, oid, typarray: oid + 1 })
     } else if (member.kind === 'extension') {
-      const { type, arrayOid: typarray, category: typcategory } = VECTOR_TYPE
-      yield* withArray(type, { ...named, oid: VECTOR_TYPE.oid, typtype: 'b', typcategory, typarray })
+      const type = typeOfExtension(member)
+      if (type === null) continue
+      const kind = { typtype: 'b', typcategory: categoryOf(type), typcollation: collationOf(type) }
+      yield* withArray(type, { ...named, ...kind, oid: oidOfType(type), typarray: oidOfType(type) + 1 })
     } else if (member.kind === 'domain') {
       const { base } = member
       yield* withArray(base, {

@@ -4,9 +4,8 @@ import { limits } from '../../protocol/limits.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { type Commented, databaseNamed, schemaNamed, withComment } from '../../sql/ddl/comments.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { BUILT_IN_EXTENSIONS } from '../../sql/parser/databases.ts'
 import { isTable } from '../../sql/schema/definition.ts'
-import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
+import { AVAILABLE_EXTENSIONS } from '../../sql/schema/extensions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
@@ -21,8 +20,7 @@ export const comment: RunnerOf<'comment'> = (host, call, { target, text, at }, d
     throw new SqlFailure('SCHEMA_LIMIT', ['bytes in a comment', `${sqlCommentBytes}`, 'sqlCommentBytes'], at)
   const answer = messageResult(text === '' ? 'Comment removed' : 'Comment set')
   // A dump repeats the comment that the extension comes with.
-  if (target.kind === 'extension' && [...BUILT_IN_EXTENSIONS, VECTOR_EXTENSION].includes(target.name.text))
-    return done(answer)
+  if (target.kind === 'extension' && AVAILABLE_EXTENSIONS.has(target.name.text)) return done(answer)
   const after = withComment(call, target, text)
   if ('kind' in after && isTable(after) && isBeingChanged(after)) return waitForTable(host, call, after, done)
   changeSchema(host, call, replacing(after), done, () => done(answer))

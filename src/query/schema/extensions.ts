@@ -1,11 +1,17 @@
-/** CREATE and DROP EXTENSION. Only `vector` is stored; the functions of the others are always there (P26). */
+/** CREATE, ALTER and DROP EXTENSION (F22). Any account may run a CREATE or DROP that has nothing to do. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { checkTypeNameFree } from '../../sql/ddl/type-names.ts'
-import { VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { VECTOR_EXTENSION, vectorExtension } from '../../sql/schema/extensions.ts'
-import { creationNamespace } from '../../sql/schema/resolver.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import {
+  EXTENSIONS,
+  installedExtension,
+  isStoredExtension,
+  typeOfExtension,
+} from '../../sql/schema/extensions.ts'
+import type { ExtensionDefinition } from '../../sql/schema/objects.ts'
+import { creationNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
@@ -13,28 +19,60 @@ import { changeObjects, confirmUnchanged } from './objects.ts'
 export const createExtension: RunnerOf<'create extension'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
-  if (name.name !== VECTOR_EXTENSION) return done(messageResult('The extension is built in'))
-  if (vectorExtension(definitions, environment.database) !== null) {
+  if (!isStoredExtension(name.name)) return done(messageResult('The extension is built in'))
+  if (extensionNamed(call, name.name) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
     return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`, done)
   }
   if (!isAtLeast(call.actor.role, 'service'))
     throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
-  if (environment.clusterVersion < VECTORS_LEVEL) return done(refusedWith('UPGRADING'))
+  if (environment.clusterVersion < EXTENSIONS[name.name].level) return done(refusedWith('UPGRADING'))
   const namespace = creationNamespace(call, name).name
-  checkTypeNameFree(definitions, namespace, { text: name.name, at: name.at })
+  checkNamesFree(call, namespace, { text: name.name, at: name.at })
   const oid = definitions.nextOid
   const after = { kind: 'extension', oid, namespace, name: name.name, dialect: 'postgres' } as const
   changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
 }
 
+export const alterExtension: RunnerOf<'alter extension'> = (host, call, { name, schema }, done) => {
+  const found = extensionNamed(call, name.text) ?? refuseMissing(name)
+  const namespace =
+    schema && creationNamespace(call, { namespace: schema.text, name: name.text, at: schema.at }).name
+  if (namespace === null || namespace === found.namespace)
+    return confirmUnchanged(host, call, `Extension ${name.text} is unchanged`, done)
+  // Views and routines name such a type in their texts.
+  if (typeOfExtension(found) !== null)
+    throw new SqlFailure('NOT_SUPPORTED', ['moving an extension that has a type', ''], name.at)
+  checkNamesFree(call, namespace, name)
+  const objects = [{ oid: found.oid, after: { ...found, namespace } }]
+  changeObjects(host, call, { objects }, `Extension ${name.text} moved`, done)
+}
+
 export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement, done) => {
-  const { name, ifExists, isCascade } = statement
-  const found = vectorExtension(call.definitions, call.environment.database)
-  if (found === null) {
-    if (!ifExists) throw new SqlFailure('UNKNOWN_OBJECT', ['extension', name.text], name.at)
-    return confirmUnchanged(host, call, `Extension ${name.text} does not exist (skipped)`, done)
-  }
-  const objects = [{ oid: found.oid, after: null }]
-  changeObjects(host, call, { objects }, `Extension ${name.text} dropped`, done, isCascade)
+  const { names, ifExists, isCascade } = statement
+  const found = new Set(
+    names.flatMap((name) => extensionNamed(call, name.text) ?? (ifExists ? [] : refuseMissing(name))),
+  )
+  const shown = names.map(({ text }) => text).join(', ')
+  if (found.size === 0)
+    return confirmUnchanged(host, call, `Extension ${shown} does not exist (skipped)`, done)
+  if (!isAtLeast(call.actor.role, 'dba'))
+    throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
+  const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))
+  changeObjects(host, call, { objects }, `Extension ${shown} dropped`, done, isCascade)
+}
+
+function extensionNamed(
+  { definitions, environment }: NameResolution,
+  name: string,
+): ExtensionDefinition | null {
+  return isStoredExtension(name) ? installedExtension(definitions, environment.database, name) : null
+}
+
+function refuseMissing({ text, at }: Name): never {
+  throw new SqlFailure('UNKNOWN_OBJECT', ['extension', text], at)
+}
+
+function checkNamesFree({ definitions }: NameResolution, namespace: string, name: Name): void {
+  checkTypeNameFree(definitions, namespace, name)
 }

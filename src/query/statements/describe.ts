@@ -13,10 +13,10 @@ import { detachedText } from '../../sql/functions/characters.ts'
 import { CacheAdmission } from '../../sql/parser/parse-cache.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
-import { vectorExtension } from '../../sql/schema/extensions.ts'
+import { extensionOfType, installedExtension } from '../../sql/schema/extensions.ts'
 import { typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
-import { hasKind, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
+import { type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { mayUseType } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { planColumn } from '../reads/explain.ts'
@@ -154,7 +154,8 @@ function declaredTypes(
     // Without the extension, the cluster version may not have the type yet.
     if (
       type !== null &&
-      (!hasKind(type, 'vector') || vectorExtension(definitions, environment.database) !== null)
+      (extensionOfType(type) === undefined ||
+        installedExtension(definitions, environment.database, extensionOfType(type)) !== null)
     )
       // A parameter is checked against a domain only where it is cast or assigned to it.
       return withoutModifiers(type)

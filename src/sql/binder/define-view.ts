@@ -6,6 +6,7 @@ import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
 import { type SqlEnvironment, USER_TYPES_LEVEL, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
 import { localName } from '../names/name-match.ts'
@@ -176,7 +177,7 @@ function bindText(
       depend(typeDependency(expression.type), 0)
       if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
         depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
-      depend(sequenceIn(expression, definitions), 0)
+      depend(extensionDependency(expression) || sequenceIn(expression, definitions), 0)
     },
   }
   try {

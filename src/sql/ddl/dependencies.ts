@@ -17,6 +17,7 @@ import {
   triggersOf,
   withTriggers,
 } from '../schema/definition.ts'
+import { EXTENSIONS, type ExtensionName, extensionOfOid, isStoredExtension } from '../schema/extensions.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import {
   expressionsOf,
@@ -38,7 +39,7 @@ import type {
 import { busyFailure } from '../schema/pending-change.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
 import { topicName } from '../schema/topics.ts'
-import { declaredOid, VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
+import { declaredOid } from '../types/postgres/builtin-types.ts'
 import { identityOf, type SqlType } from '../types/sql-type.ts'
 import { writeType } from '../types/type-codec.ts'
 import { withoutColumn, withoutIndex } from './alter-table.ts'
@@ -108,14 +109,15 @@ class Cascade {
     for (const gone of this.dropped) {
       for (const user of usersOf(this.#definitions, gone.oid)) this.#dropIfUsing(user, gone)
       const object = this.#definitions.objectByOid(gone.oid)
-      if (object?.kind === 'extension') this.#dropVectors(databaseOf(object.namespace))
+      if (object?.kind === 'extension' && isStoredExtension(object.name))
+        this.#dropContents(object.name, databaseOf(object.namespace))
       for (const table of tablesUsing(this.#definitions, gone.oid)) this.#strip(table, gone)
     }
   }
 
-  /** The type has the same OID in every database, and the others keep it. */
-  #dropVectors(database: string): void {
-    const gone = { oid: VECTOR_TYPE.oid, column: 0 }
+  /** The contents of an extension have the same OID in every database, and the others keep them. */
+  #dropContents(extension: ExtensionName, database: string): void {
+    const gone = { oid: EXTENSIONS[extension].oid, column: 0 }
     for (const user of usersOf(this.#definitions, gone.oid))
       if (databaseOf(user.namespace) === database) this.#dropIfUsing(user, gone)
     for (const table of tablesUsing(this.#definitions, gone.oid))
@@ -295,7 +297,9 @@ export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 /** As PostgreSQL names an object in its messages. */
 function describe(definitions: Definitions, { oid, column }: Dependency): string {
   const found = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
-  if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
+  const extension = extensionOfOid(oid)
+  if (extension !== undefined) return `${EXTENSIONS[extension].hasType ? 'type' : 'extension'} ${extension}`
+  if (found === null) return `object ${oid}`
   if (!isTable(found))
     return `${objectKindOf(found).noun} ${found.kind === 'routine' ? routineLabel(definitions, found) : found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name

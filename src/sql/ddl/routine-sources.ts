@@ -5,6 +5,7 @@
 
 import { qualifiedRelation, relationInLiteral } from '../binder/relation-literals.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
 import { foldName } from '../names/name-match.ts'
@@ -102,8 +103,9 @@ export class RoutineSources {
         this.#names.set(at, printText(constant.text))
         for (const oid of constant.oids) this.#depend(oid)
       },
-      onBound: (syntax, { type }) => {
-        types.set(syntax, type)
+      onBound: (syntax, expression) => {
+        types.set(syntax, expression.type)
+        this.#depend(extensionDependency(expression))
         if (syntax.kind === 'field') this.noteField(types.get(syntax.operand), syntax.name)
         // The name in nextval('s') becomes a constant without passing onLiteral.
         let [name] = syntax.kind === 'call' && /^(next|curr|set)val$/.test(syntax.name) ? syntax.args : []

@@ -28,7 +28,7 @@ import {
   type TableDefinition,
 } from '../schema/definition.ts'
 import type { GatewayExpression } from '../schema/definition-parts.ts'
-import { vectorExtension } from '../schema/extensions.ts'
+import { extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { isUserType } from '../schema/objects.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
 import { withStandardSigns } from '../types/postgres/interval-input.ts'
@@ -118,7 +118,7 @@ function namesIn(
       const named = namedType(syntax.type, inputs)
       const type = named.domain === undefined ? elementOf(named) : named
       const owner =
-        type.kind === 'vector' && definitions ? vectorExtension(definitions, environment.database) : null
+        definitions && installedExtension(definitions, environment.database, extensionOfType(type))
       const oid = type.domain?.oid ?? (type.kind === 'enum' ? type.oid : owner?.oid)
       // The name of an array type, such as _mood, refers to the next OID.
       const offset = type !== named && !syntax.type.isArray && owner === null ? 1 : 0

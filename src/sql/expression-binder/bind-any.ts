@@ -58,7 +58,7 @@ function elementType({ type }: Expression, list: Expression): SqlType {
 
 function bindOperator(
   binder: Binder,
-  { operator, quantifier, at }: Quantified,
+  { operator, schema, quantifier, at }: Quantified,
   value: Expression,
   element: Expression,
 ): { readonly test: CallExpression; readonly isNegated: boolean } {
@@ -75,6 +75,7 @@ function bindOperator(
       [REGEX_OPERATOR.test(operator) ? matchedText(value, inputs) : value, element],
       at,
       inputs,
+      schema,
     )
   if (test.type.kind !== 'boolean') throw new SqlFailure('NOT_AN_ARRAY', ['operator to yield boolean'], at)
   const right = test.kind === 'call' && test.args.length === 2 ? test.args[1] : undefined

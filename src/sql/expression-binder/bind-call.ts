@@ -16,6 +16,7 @@ import { variadicForms } from '../functions/postgres/strings.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
@@ -41,6 +42,7 @@ import {
 } from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce, condition } from './coerce.ts'
+import { visibleFunctions } from './extension-calls.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { unstyled } from './interval-style.ts'
 import { comparable, withSessionTimes, withText } from './json-operands.ts'
@@ -115,7 +117,7 @@ export function bindBuiltInCall(
   syntax: CallSyntax,
   known?: readonly Expression[],
 ): Expression {
-  const { name, args, at } = syntax
+  const { name, args, schema = PG_CATALOG, at } = syntax
   if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
   const { dialect } = binder.scope.inputs.environment
   const aggregates = aggregatesNamed(name, dialect)
@@ -124,7 +126,7 @@ export function bindBuiltInCall(
     throw new SqlFailure('NEEDS_OVER', [name], at)
   if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.hasClock !== true)
     return bindBuiltInCall(binder, { ...syntax, name: 'now' })
-  const callees = functionsNamed(name, dialect)
+  const callees = visibleFunctions(binder.scope.inputs, name, schema)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
   if (callees.length === 0 && !isSetReturning(name, dialect)) refuseUnsupportedFunction(name, at, dialect)
   refuseAggregateClauses(syntax)
@@ -161,7 +163,7 @@ export function bindBuiltInCall(
   const isDateLiteral = name === 'date' && args[0]?.kind === 'literal'
   const call =
     (isDateLiteral ? castByName(name, bound, at, inputs) : null) ??
-    callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
+    callOf(visibleFunctions(inputs, name, schema, dialectOf(bound, inputs)), bound, at, inputs) ??
     fieldByName(name, bound) ??
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)

@@ -26,6 +26,7 @@ import { isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
+import { visibleExtensionFunctions } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
 import { checkTypeVersion } from './named-type.ts'
@@ -70,7 +71,9 @@ export function bindRoutineCall(
   const routines = routinesNamed(syntax, inputs)
   const hasForm = syntax.isVariadic !== true || variadicForms(name).length > 0
   const isPlain = syntax.argumentNames === undefined && hasForm && !isProcedure
-  const mayBeBuiltIn = isPlain && (!schema || isExtensionFunction(name))
+  const mayBeBuiltIn =
+    isPlain &&
+    (!schema || isExtensionFunction(name) || visibleExtensionFunctions(inputs, name, schema).length > 0)
   if (mayBeBuiltIn && (routines.length === 0 || isAggregateForm(syntax))) return BUILT_IN
   const args = known ?? syntax.args.map((arg) => binder.bind(arg))
   const types = args.map(({ type }) => type)

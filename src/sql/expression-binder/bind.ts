@@ -305,7 +305,7 @@ class ExpressionBinder implements Binder {
     return least || callOperator(operator, [bound], at, inputs)
   }
 
-  #binary({ operator, left, right, at }: Of<'binary'>): Expression {
+  #binary({ operator, schema, left, right, at }: Of<'binary'>): Expression {
     if (operator === 'and' || operator === 'or') {
       const number = FUNCTION[operator]
       // Flatten chains into one call, so that the planner sees all conditions at once.
@@ -320,7 +320,7 @@ class ExpressionBinder implements Binder {
     const { inputs } = this.scope
     if (REGEX_OPERATOR.test(operator))
       return callOperator(operator, [matchedText(this.bind(left), inputs), this.bind(right)], at, inputs)
-    return callOperator(operator, bindOperands(this, operator, left, right), at, this.scope.inputs)
+    return callOperator(operator, bindOperands(this, operator, left, right), at, inputs, schema)
   }
 
   #between(syntax: Of<'between'>): Expression {

@@ -40,6 +40,7 @@ import {
   resolveUnknown,
   withObjectNames,
 } from './coerce.ts'
+import { refuseUnseenFunction, visibleFunctions } from './extension-calls.ts'
 import { numberFor } from './function-choice.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { PRINTING, styledArguments } from './interval-style.ts'
@@ -69,9 +70,10 @@ export function callOperator(
   args: readonly Expression[],
   at: number,
   inputs: StatementInputs,
+  schema = '',
 ): Expression {
   const dialect = dialectOf(args, inputs)
-  const callees = functionsNamed(name, dialect)
+  const callees = visibleFunctions(inputs, name, schema, dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')
   // An operator with an overload for `character` must not take its operands for text.
   const isPadded = callees.some(({ signatures }) =>
@@ -148,9 +150,10 @@ export function refuseCall(
 ): never {
   const shown = `${name}(${typeNames(args, inputs).join(', ')})`
   refuseMissingOverload(name, args, shown, at, inputs)
+  if (inputs !== undefined) refuseUnseenFunction(inputs, name, shown, at)
   const dialect = dialectOf(args, inputs)
   const named = [
-    ...functionsNamed(name, dialect),
+    ...(inputs ? visibleFunctions(inputs, name, '', dialect) : functionsNamed(name, dialect)),
     ...aggregatesNamed(name, dialect),
     ...windowFunctionsNamed(name),
     ...setFunctionsNamed(name),

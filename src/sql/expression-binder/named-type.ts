@@ -3,6 +3,7 @@
 import { JSON_PATH_LEVEL, REGPROCEDURE_LEVEL, type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, NamespaceMember } from '../schema/definition.ts'
+import { typeOfExtension } from '../schema/extensions.ts'
 import { type ExtensionDefinition, isTypeObject } from '../schema/objects.ts'
 import { lookUp } from '../schema/resolver.ts'
 import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.ts'
@@ -62,10 +63,14 @@ export function lookUpType(
   for (const name of written.startsWith('_') ? [written, written.slice(1)] : [written]) {
     const find = (accepts: (member: NamespaceMember) => boolean): NamespaceMember | null =>
       lookUp({ definitions, environment }, { namespace, name, at }, accepts)
-    const member = find(isTypeObject) ?? (hasRowTypes ? find(isTypeOwner) : null)
+    const member = find(definesType) ?? (hasRowTypes ? find(isTypeOwner) : null)
     if (member !== null) return { member: member as NamedTypeOwner['member'], isArray: name !== written }
   }
   return null
+}
+
+function definesType(member: NamespaceMember): boolean {
+  return member.kind === 'extension' ? typeOfExtension(member) !== null : isTypeObject(member)
 }
 
 function userType(syntax: TypeSyntax, scope: TypeScope): SqlType | null {

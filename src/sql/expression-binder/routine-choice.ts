@@ -11,6 +11,7 @@ import {
 } from '../functions/postgres/resolve.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
+import { installedExtension } from '../schema/extensions.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
 import { pathNamespaces } from '../schema/resolver.ts'
@@ -25,6 +26,7 @@ import { asPostgresType, declaredOid, postgresTypeText } from '../types/postgres
 import { isAnyRecord, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
+import { visibleExtensionFunctions } from './extension-calls.ts'
 import type { StatementInputs } from './inputs.ts'
 import type { CallSyntax } from './scope.ts'
 
@@ -88,13 +90,16 @@ export function chooseRoutine(
   const own = byTypes.get(keyOf(types)) ?? [...byTypes.values()].flat()
   if (own.length === 0) return null
   const rivals = OWN_NAMES.has(syntax.name) ? [] : builtInOverloads(syntax)
-  const best = bestCandidates([...own, ...rivals.map((signature) => ({ signature }))], types)
+  const added = extensionOverloads(syntax, inputs)
+  const best = bestCandidates([...own, ...rivals.map((signature) => ({ signature })), ...added], types)
   if (best !== 'ambiguous') {
     const found = own.filter((choice) => best.includes(choice))
     const [first] = found
     if (first === undefined) return null
-    if (found.length < best.length && !winsTie(first, types, inputs)) return null
-    if (first.definition.author !== ROOT_AUTHOR) refuseCapture(ofRoot, syntax, types, inputs)
+    const rivalNamespace = added.find((each) => best.includes(each))?.namespace ?? PG_CATALOG
+    if (found.length < best.length && !winsTie(first, rivalNamespace, types, inputs)) return null
+    if (first.definition.author !== ROOT_AUTHOR)
+      refuseCapture([...ofRoot, ...added.map(({ signature }) => signature)], syntax, types, inputs)
     if (found.length === 1) return first
   }
   throw new SqlFailure(
@@ -147,6 +152,7 @@ function unhidden(earlier: RoutineChoice[], choice: RoutineChoice): RoutineChoic
 /** Whether a routine is preferred to a built-in function that fits as well. */
 function winsTie(
   { definition, signature }: RoutineChoice,
+  rivalNamespace: string,
   types: readonly SqlType[],
   { definitions, environment }: StatementInputs,
 ): boolean {
@@ -155,7 +161,23 @@ function winsTie(
   const path = pathNamespaces({ definitions: must(definitions, 'schema of a routine'), environment }).map(
     ({ name }) => name,
   )
-  return path.indexOf(definition.namespace) < path.indexOf(PG_CATALOG)
+  return path.indexOf(definition.namespace) < path.indexOf(rivalNamespace)
+}
+
+function extensionOverloads(
+  { schema, name, routine, argumentNames }: CallSyntax,
+  inputs: StatementInputs,
+): readonly { readonly signature: Overload; readonly namespace: string | undefined }[] {
+  const { definitions, environment } = inputs
+  if (definitions === null || schema === undefined || routine !== undefined || argumentNames !== undefined)
+    return []
+  // A stored text names its routines with their schemas.
+  const scope =
+    schema === '' ? inputs : { definitions, environment: { ...environment, dependsOn: undefined } }
+  return visibleExtensionFunctions(scope, name, schema).flatMap(({ extension, signatures }) => {
+    const namespace = installedExtension(definitions, environment.database, extension)?.namespace
+    return signatures.map((signature) => ({ signature, namespace }))
+  })
 }
 
 export function builtInOverloads({

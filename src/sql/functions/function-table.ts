@@ -81,8 +81,12 @@ assert(byNumber.size === numbered.length, 'Two functions have the same number')
 const hidden = new Set(postgresSets.flatMap(({ hides }) => hides))
 const byName = {
   classic: grouped([...allFunctions, ...regexFunctions]),
-  postgres: grouped([...postgresFunctions, ...allFunctions.filter(({ number }) => !hidden.has(number))]),
+  postgres: grouped([
+    ...postgresFunctions.filter(({ extension }) => extension === undefined),
+    ...allFunctions.filter(({ number }) => !hidden.has(number)),
+  ]),
 }
+const ofExtensionsByName = grouped(postgresFunctions.filter(({ extension }) => extension !== undefined))
 const aggregatesByName = {
   classic: grouped(aggregateFunctions),
   postgres: new Map([
@@ -106,9 +110,21 @@ export function functionOf(number: number): SqlFunction {
   return must(byNumber.get(number), 'function number')
 }
 
-/** The overloads of a name. Operators are named by their symbols. */
+/** The overloads of a name, without those of extensions. Operators are named by their symbols. */
 export function functionsNamed(name: string, dialect: Dialect = 'classic'): readonly SqlFunction[] {
   return byName[dialect].get(name) ?? []
+}
+
+export function extensionFunctionsNamed(name: string): readonly SqlFunction[] {
+  return ofExtensionsByName.get(name) ?? []
+}
+
+/** The comparisons and aggregates, which an extension with a type adds to those of other types. */
+const SHARED_NAMES = /^(?:=|<>|[<>]=?|!?~~?\*?|sum|avg|min|max)$/
+
+/** Whether it is bound like a built-in name, although a dump qualifies it with the schema of its operand's type. */
+export function isNameOfExtensionType(name: string): boolean {
+  return SHARED_NAMES.test(name) || vectorSet.functions.some((each) => each.name === name)
 }
 
 export function aggregatesNamed(name: string, dialect: Dialect = 'classic'): readonly AggregateFunction[] {

@@ -2,6 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import type { CallExpression, Evaluate, Expression } from '../expression/expression.ts'
+import type { ExtensionName } from '../schema/extensions.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import { returnedType } from '../types/postgres/cast-rules.ts'
@@ -72,6 +73,8 @@ export interface SqlFunction {
   readonly steps?: FunctionSteps | undefined
   /** Chooses the function that evaluates a call of this one. */
   readonly bindsAs?: FunctionChoice
+  /** F22: its names exist only in the schema of this extension. */
+  readonly extension?: ExtensionName
   /** For a distance between two vectors. */
   readonly estimate?: DistanceEstimate | undefined
 }
@@ -190,6 +193,10 @@ export function define(
     compile,
     steps,
   }
+}
+
+export function ofExtension(extension: ExtensionName, functions: readonly SqlFunction[]): SqlFunction[] {
+  return functions.map((each) => ({ ...each, extension }))
 }
 
 /** Marks a function that only special syntax can produce. */

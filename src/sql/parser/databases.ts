@@ -1,7 +1,7 @@
-/** Grammar of the statements about databases, extensions, comments and owners, which the `postgres` dialect adds. */
+/** Grammar of the statements about databases, comments and owners, which the `postgres` dialect adds. */
 
-import { VECTOR_EXTENSION } from '../schema/extensions.ts'
 import { SERVICE_ROLE } from '../schema/objects.ts'
+import { parseExtensionStatement } from './extensions.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
@@ -9,7 +9,6 @@ import { parseRoutineName } from './routine-signatures.ts'
 import { withoutEffect } from './schema-objects.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
-import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseTriggerName } from './triggers.ts'
 
@@ -30,7 +29,6 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 ])
 /** These name a locale. A database with another one is still created, with a warning, so that dumps restore. */
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
-export const BUILT_IN_EXTENSIONS: readonly string[] = ['uuid-ossp', 'plpgsql', 'pg_stat_statements']
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
 const ABSENT_KINDS = ['policy', 'rule', 'aggregate', 'statistics', 'publication']
 const OWNED = ['table', 'view', 'schema', 'database']
@@ -40,19 +38,8 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
   const { at } = reader
   if (reader.dialect !== 'postgres') return null
   if (reader.takeAll('create database')) return parseCreateDatabase(reader, at)
-  if (reader.takeAll('create extension')) return parseCreateExtension(reader, at)
-  if (reader.takeAll('drop extension')) {
-    const ifExists = reader.takeAll('if exists')
-    const name = reader.name('an extension name')
-    if (reader.is(','))
-      reader.unsupported('DROP EXTENSION with several names', 'drop each extension separately')
-    if (name.text === VECTOR_EXTENSION)
-      return { kind: 'drop extension', name, ifExists, isCascade: parseCascade(reader), at }
-    if (!ifExists) checkExtension(reader, name)
-    if (parseCascade(reader) && BUILT_IN_EXTENSIONS.includes(name.text))
-      reader.unsupported('DROP EXTENSION … CASCADE')
-    return withoutEffect('DROP EXTENSION', at)
-  }
+  if (reader.peek() === 'extension' && /^(?:create|alter|drop)$/.test(reader.word))
+    return parseExtensionStatement(reader)
   if (reader.is('drop') && ABSENT_KINDS.includes(reader.peek()) && reader.peek(2) === 'if') {
     const tag = `DROP ${reader.peek().toUpperCase()}`
     while (!reader.isEnd()) reader.advance()
@@ -106,24 +93,6 @@ function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSynt
     reader.unsupported(`CREATE DATABASE with ${option.toUpperCase()} ${value}`, hint, position)
   }
   return { kind: 'create database', name, locale, template, at }
-}
-
-function checkExtension(reader: TokenReader, { text, at }: Name): void {
-  if (!BUILT_IN_EXTENSIONS.includes(text)) reader.unsupported(`the extension ${text}`, '', at)
-}
-
-function parseCreateExtension(reader: TokenReader, at: number): NameStatementSyntax {
-  const ifNotExists = reader.takeAll('if not exists')
-  const name = reader.name('an extension name')
-  if (name.text !== VECTOR_EXTENSION) checkExtension(reader, name)
-  let namespace = ''
-  reader.take('with')
-  while (!reader.isEnd()) {
-    const option = reader.expectOne(['schema', 'version', 'cascade'])
-    if (option === 'schema' && name.text === VECTOR_EXTENSION) namespace = reader.namespace().text
-    else if (option !== 'cascade') parseValue(reader)
-  }
-  return { kind: 'create extension', name: { namespace, name: name.text, at: name.at }, ifNotExists, at }
 }
 
 /** ALTER kind name OWNER TO role. Returns null, and consumes nothing, for any other action. */

@@ -1,6 +1,6 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
-import { isVectorName } from '../functions/postgres/vectors.ts'
+import { extensionFunctionsNamed, isNameOfExtensionType } from '../functions/function-table.ts'
 import { isBareAlias, STANDARD_FUNCTIONS } from '../names/keywords.ts'
 import { plainCall } from './calls.ts'
 import { SYMBOL } from './lexer.ts'
@@ -105,12 +105,24 @@ function isQualifiedOperator(reader: TokenReader): boolean {
   return reader.word === 'operator' && reader.dialect === 'postgres' && reader.peek() === '('
 }
 
+/** The schema in OPERATOR(schema.symbol). It consumes nothing. */
+function operatorSchema(reader: TokenReader): { readonly schema: string } | null {
+  if (!isQualifiedOperator(reader) || reader.peek(3) !== '.') return null
+  const { at } = reader
+  reader.moveTo(at + 2)
+  const schema = reader.anyName().text
+  reader.moveTo(at)
+  return { schema }
+}
+
 /** Parses a symbol, or OPERATOR(pg_catalog.symbol). */
 export function parseOperator(reader: TokenReader): string {
   const isQualified = reader.takeAll('operator (')
   if (isQualified && reader.kind !== SYMBOL) {
     const isStandard = reader.anyName().text === STANDARD_FUNCTIONS
-    if (!isStandard && !isVectorName(reader.peek())) reader.unsupported('an operator outside pg_catalog')
+    const symbol = reader.peek()
+    if (!isStandard && !isNameOfExtensionType(symbol) && extensionFunctionsNamed(symbol).length === 0)
+      reader.unsupported('an operator outside pg_catalog')
     reader.expect('.')
   }
   const { word } = reader
@@ -199,14 +211,15 @@ function parseBinary(
   isRestricted: boolean,
 ): ExpressionSyntax {
   const { at } = reader
+  const schema = operatorSchema(reader)
   const operator = parseOperator(reader)
   const like = LIKE_SYMBOLS.get(operator)
   const isNegated = operator.startsWith('!')
   const spelled = like === undefined ? operator : isNegated ? `not ${like}` : like
   const quantified = parseQuantified(reader, left, spelled, at)
-  if (quantified !== null) return quantified
+  if (quantified !== null) return { ...quantified, ...schema }
   const right = parseExpression(reader, level + 1, isRestricted)
-  if (like === undefined) return { kind: 'binary', operator, left, right, at }
+  if (like === undefined) return { kind: 'binary', operator, left, right, at, ...schema }
   return { kind: 'like', operand: left, pattern: right, escape: null, operator: like, isNegated, at }
 }
 

@@ -65,9 +65,11 @@ export type NameStatementSyntax = Positioned &
     | { readonly kind: 'owner'; readonly target: ObjectName; readonly ifExists: boolean }
     /** The name is qualified with the schema of WITH SCHEMA. */
     | { readonly kind: 'create extension'; readonly name: QualifiedName; readonly ifNotExists: boolean }
+    /** Without a schema it is UPDATE, which has no effect: an extension has only one version. */
+    | { readonly kind: 'alter extension'; readonly name: Name; readonly schema: Name | null }
     | {
         readonly kind: 'drop extension'
-        readonly name: Name
+        readonly names: readonly Name[]
         readonly ifExists: boolean
         readonly isCascade: boolean
       }

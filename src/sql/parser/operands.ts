@@ -1,6 +1,6 @@
 /** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
-import { isVectorName } from '../functions/postgres/vectors.ts'
+import { isNameOfExtensionType } from '../functions/function-table.ts'
 import { STANDARD_FUNCTIONS, typeWords } from '../names/keywords.ts'
 import { isFunctionCall, isSpecialCall, parseCall, parseCallSchema, parseSpecialCall } from './calls.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
@@ -161,7 +161,7 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
 
 /** The functions of uuid-ossp, pgcrypto and vector are built in, but are written with their extension's schema. */
 export function isExtensionFunction(name: string): boolean {
-  return name.startsWith('uuid_') || name === 'gen_random_uuid' || isVectorName(name)
+  return name.startsWith('uuid_') || name === 'gen_random_uuid' || isNameOfExtensionType(name)
 }
 
 /** Whether a typed literal follows whose type has several words or a length. */

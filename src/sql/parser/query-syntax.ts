@@ -59,6 +59,8 @@ export type ExpressionSyntax = Positioned &
      */
     | {
         readonly kind: 'binary'
+        /** That of OPERATOR(schema.symbol). */
+        readonly schema?: string
         readonly operator: string
         readonly left: ExpressionSyntax
         readonly right: ExpressionSyntax
@@ -160,6 +162,7 @@ export type ExpressionSyntax = Positioned &
     /** x = ANY (…), x < ALL (…). */
     | {
         readonly kind: 'quantified'
+        readonly schema?: string
         readonly operator: string
         readonly left: ExpressionSyntax
         readonly quantifier: 'any' | 'all'

@@ -7,7 +7,7 @@ import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { printName } from '../names/print-name.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
-import { vectorExtension } from '../schema/extensions.ts'
+import { extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
 import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -27,7 +27,7 @@ export class DdlPrinter {
   readonly dialect: Dialect
   readonly #database: string
 
-  /** `database` determines the schema of the type `vector`. */
+  /** `database` determines the schemas of the types of extensions. */
   constructor(definitions: Definitions, dialect: Dialect, database = DEFAULT_DATABASE) {
     this.#database = database
     this.#definitions = definitions
@@ -43,7 +43,7 @@ export class DdlPrinter {
     if (type.kind === 'array' && type.domain === undefined) return `${this.type(type.element)}[]`
     const named = typeOwnerOf(this.#definitions, declaredOid(type))
     if (named !== null) return this.qualified(named)
-    const extension = type.kind === 'vector' ? vectorExtension(this.#definitions, this.#database) : null
+    const extension = installedExtension(this.#definitions, this.#database, extensionOfType(type))
     if (extension !== null)
       return postgresTypeText(type).replace(extension.name, () => this.qualified(extension))
     // CHARACTER without a length would mean CHARACTER(1).

@@ -1,7 +1,6 @@
 /** The schema objects that a definition needs: the types and sequences in its columns and expressions. */
 
-import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
-import { elementOf, hasKind, identityOf, type SqlType } from '../types/sql-type.ts'
+import { elementOf, hasKind, identityOf, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import {
   type IndexDefinition,
   liveColumns,
@@ -11,6 +10,7 @@ import {
   triggersOf,
 } from './definition.ts'
 import type { Dependency } from './definition-parts.ts'
+import { EXTENSION_NAMES, EXTENSIONS } from './extensions.ts'
 
 export function oidsIn(stored: StoredExpression | null | undefined): readonly number[] {
   return stored?.dependsOn?.map(({ oid }) => oid) ?? []
@@ -64,9 +64,12 @@ export function enumOf(type: SqlType): number {
   return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
 }
 
-/** The OID that a definition with this type depends on: that of the type's definition or of `vector`, or 0. */
+/** The OID that a definition with this type depends on: that of the type's definition or extension, or 0. */
 export function typeDependency(type: SqlType): number {
   const identity = type.domain ?? identityOf(elementOf(type))
   if (identity !== undefined) return identity.owner
-  return hasKind(type, 'vector') ? VECTOR_TYPE.oid : enumOf(type)
+  const extension = EXTENSION_NAMES.find(
+    (name) => EXTENSIONS[name].hasType && hasKind(type, name as TypeKind),
+  )
+  return extension === undefined ? enumOf(type) : EXTENSIONS[extension].oid
 }

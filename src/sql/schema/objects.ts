@@ -145,7 +145,7 @@ export interface DomainDefinition extends ObjectBase {
 
 export type UserTypeDefinition = EnumDefinition | CompositeDefinition | DomainDefinition
 
-/** It stands for its type too, which has the same name. From cluster version 16 on. */
+/** If it adds a type, that has the same name, and it stands for the type too. From cluster version 16 on. */
 export interface ExtensionDefinition extends ObjectBase {
   readonly kind: 'extension'
 }

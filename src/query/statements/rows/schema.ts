@@ -7,7 +7,7 @@ import { alterIndex, alterTable, createIndex, dropIndex } from '../../schema/alt
 import { comment, owner } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
-import { createExtension, dropExtension } from '../../schema/extensions.ts'
+import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
 import { dropObjects } from '../../schema/objects.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
@@ -207,7 +207,8 @@ export const SCHEMA_ROWS = {
     audit: { ...BY_NAME, of: 'new object' },
     run: createExtension,
   },
-  'drop extension': { ...OBJECT, role: ['dba', 'DROP EXTENSION'], audit: BY_NAME, run: dropExtension },
+  'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
+  'drop extension': { ...OBJECT, role: 'user', audit: { targets: ({ names }) => names }, run: dropExtension },
 
   'create routine': {
     ...OBJECT,

@@ -6,7 +6,7 @@
 import type { SqlEnvironment } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Definitions } from '../../schema/definition.ts'
-import { vectorExtension } from '../../schema/extensions.ts'
+import { installedExtension } from '../../schema/extensions.ts'
 import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType, postgresTypeText } from '../../types/postgres/builtin-types.ts'
 import {
@@ -253,6 +253,7 @@ export function resolveInPostgres<Kind extends Callable>(
 
 function hasVectors(inputs: CallSite | undefined): boolean {
   return (
-    inputs?.definitions != null && vectorExtension(inputs.definitions, inputs.environment.database) !== null
+    inputs?.definitions != null &&
+    installedExtension(inputs.definitions, inputs.environment.database, 'vector') !== null
   )
 }

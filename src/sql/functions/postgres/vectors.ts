@@ -174,11 +174,3 @@ export const vectorSet: FunctionSet = {
     defineAggregate('avg', 'vector -> vector', () => () => new VectorMean()),
   ],
 }
-
-/** The comparisons and aggregates, which the extension adds to those of other types. */
-const SHARED_NAMES = ['=', '<>', '<', '<=', '>', '>=', 'sum', 'avg']
-
-/** Whether the extension has a function or operator of this name, which a dump qualifies with its schema. */
-export function isVectorName(name: string): boolean {
-  return SHARED_NAMES.includes(name) || vectorSet.functions.some((each) => each.name === name)
-}

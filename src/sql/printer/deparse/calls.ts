@@ -6,7 +6,7 @@ import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowSyntax } from '..
 import { BOOLEAN, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
 import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
-import { argumentTypes } from './operand-types.ts'
+import { argumentTypes, extensionOfCall } from './operand-types.ts'
 import type { PrintedTerm } from './term.ts'
 import { list, type TermBuilder } from './term-builder.ts'
 
@@ -50,7 +50,7 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
   const terms = argumentsOf(printer, syntax)
   return call(
     specialSpelling(printer, syntax, terms) ?? [
-      build.style.function(name, terms[0]?.type),
+      build.style.function(name, extensionOfCall(name, terms)),
       '(',
       argumentList(printer, syntax, terms),
       ')',

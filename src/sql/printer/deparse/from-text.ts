@@ -16,6 +16,7 @@ import { unprintable } from './bound-text.ts'
 import { argumentsOf, routineCallText, type TermPrinter } from './calls.ts'
 import type { FromNames } from './from-names.ts'
 import { clause, HALF_STEP, separated, type TextLayout } from './layout.ts'
+import { extensionOfCall } from './operand-types.ts'
 import type { NamedTerm, PrintedTerm } from './term.ts'
 import { list } from './term-builder.ts'
 
@@ -170,7 +171,12 @@ export class FromPrinter {
 
   #builtInCall(call: SourceCallSyntax['call']): TextLayout {
     const terms = argumentsOf(this.#printer, call)
-    return [this.#printer.build.style.function(call.name, terms[0]?.type), '(', list(terms), ')']
+    return [
+      this.#printer.build.style.function(call.name, extensionOfCall(call.name, terms)),
+      '(',
+      list(terms),
+      ')',
+    ]
   }
 
   #join(source: Of<'join'>, preceding: readonly SourceSyntax[]): TextLayout {

@@ -9,9 +9,16 @@ import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { unstyled } from '../../expression-binder/interval-style.ts'
 import { operandType } from '../../expression-binder/postgres-comparison.ts'
 import { isIntegerType, parameterAt } from '../../functions/function.ts'
-import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../../functions/function-table.ts'
+import {
+  aggregatesNamed,
+  extensionFunctionsNamed,
+  functionsNamed,
+  isNameOfExtensionType,
+  windowFunctionsNamed,
+} from '../../functions/function-table.ts'
 import { resolveInPostgres, targetTypes } from '../../functions/postgres/resolve.ts'
 import { setFunctionsNamed } from '../../functions/set-returning.ts'
+import { type ExtensionName, isStoredExtension } from '../../schema/extensions.ts'
 import { builtinOf } from '../../types/postgres/builtin-types.ts'
 import { type SqlType, TEXT } from '../../types/sql-type.ts'
 
@@ -64,6 +71,7 @@ const TAKES_INTEGERS =
 export function argumentTypes(name: string, types: readonly SqlType[]): readonly SqlType[] {
   const callees = [
     ...functionsNamed(name, 'postgres'),
+    ...extensionFunctionsNamed(name),
     ...aggregatesNamed(name, 'postgres'),
     ...windowFunctionsNamed(name),
     ...setFunctionsNamed(name, 'postgres'),
@@ -81,6 +89,19 @@ export function argumentTypes(name: string, types: readonly SqlType[]): readonly
     if ((name === 'min' || name === 'max') && nameOf(type) === 'varchar') return TEXT
     return parameter === 'shown' ? type : (targets?.[at] ?? type)
   })
+}
+
+/** The extension that has the function or operator for these arguments, which have been cast already. */
+export function extensionOfCall(
+  name: string,
+  args: readonly { readonly type: SqlType }[],
+): ExtensionName | undefined {
+  const types = args.map(({ type }) => type)
+  const kind: string = types[0]?.kind ?? ''
+  if (isStoredExtension(kind) && isNameOfExtensionType(name)) return kind
+  const added = extensionFunctionsNamed(name)
+  if (added.length === 0) return undefined
+  return resolveInPostgres([...functionsNamed(name, 'postgres'), ...added], types)?.callee.extension
 }
 
 /** The types that have a function for their cast to a string. The others use their text form. */

@@ -2,6 +2,7 @@
 
 import type { SqlEnvironment } from '../../environment.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
+import type { ExtensionName } from '../../schema/extensions.ts'
 import type { RoutineDefinition } from '../../schema/objects.ts'
 import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType, declaredOid } from '../../types/postgres/builtin-types.ts'
@@ -19,7 +20,7 @@ import {
   withoutDomain,
 } from '../../types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
-import { isConversion, operatorTypes } from './operand-types.ts'
+import { extensionOfCall, isConversion, operatorTypes } from './operand-types.ts'
 import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'
 
 /** How the reader of a definition wants it. Names are qualified if the reader's search path would not find them. */
@@ -29,9 +30,8 @@ export interface PrintStyle {
   relation(oid: number): string
   /** The name in a constant of a type such as regclass, which was written in `environment`. */
   object(name: string, type: SqlType, environment: SqlEnvironment): string
-  /** `type` is that of the first operand, which tells whether the function or operator belongs to an extension. */
-  function(name: string, type?: SqlType): string
-  operator(symbol: string, type?: SqlType): string
+  function(name: string, extension?: ExtensionName): string
+  operator(symbol: string, extension?: ExtensionName): string
   routine(routine: RoutineDefinition): string
 }
 
@@ -167,7 +167,7 @@ export class TermBuilder {
     const texts = operands.map((term, at) =>
       this.operand(term, { kind: 'operator', symbol, isFirst: at === 0 }),
     )
-    const name = this.style.operator(symbol, operands[0]?.type)
+    const name = this.style.operator(symbol, extensionOfCall(symbol, operands))
     return { kind: 'operator', type, symbol, text: this.enclosed(separated(texts, ` ${name} `)) }
   }
 
