@@ -8,9 +8,12 @@
  * No tree is deeper than `limits.sqlTsqueryDepth`, so code that walks one may recurse.
  */
 
+import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { checkContentLength, checkLexemeLength } from './tsvector.ts'
+import type { ObjectValue } from '../object-value.ts'
+import { ELEMENT_EXTENT } from '../value.ts'
+import { checkContentLength, checkLexemeLength, quotedLexeme } from './tsvector.ts'
 
 export interface TsOperand {
   readonly kind: 'lexeme'
@@ -31,12 +34,19 @@ export interface TsBinary {
 
 export type TsNode = TsOperand | TsBinary | { readonly kind: 'not'; readonly operand: TsNode }
 
-export const OPERATOR_CODES = { not: 1, and: 2, or: 3, phrase: 4 } as const
+const OPERATOR_CODES = { not: 1, and: 2, or: 3, phrase: 4 } as const
 const OPERATORS = [undefined, 'not', 'and', 'or', 'phrase'] as const
 const LEXEME = 1
 const OPERATOR = 2
 
-export class TsQuery {
+const PRECEDENCE = { or: 1, and: 2, phrase: 3, not: 4 } as const
+const MAX_DISTANCE = 16_384
+/** The memory of a decoded node. */
+const NODE_BYTES = 200
+
+export const TSQUERY_TAG = 16
+
+export class TsQuery implements ObjectValue {
   readonly bytes: Buffer
   #root: TsNode | null | undefined
 
@@ -55,6 +65,104 @@ export class TsQuery {
     this.#root ??= decodeTree(this.bytes)
     return this.#root
   }
+
+  get tag(): number {
+    return TSQUERY_TAG
+  }
+
+  get extent(): number {
+    return this.bytes.length + ELEMENT_EXTENT * this.count
+  }
+
+  get memory(): number {
+    return 160 + this.bytes.length + NODE_BYTES * this.count
+  }
+
+  /** As in PostgreSQL, queries that differ only in weights and prefix marks are equal. */
+  get key(): string {
+    const parts = treeNodes(this.root).map((node) => {
+      if (node.kind === 'lexeme') return `'${node.word.toString('latin1')}`
+      return node.kind === 'phrase' ? node.distance : node.kind
+    })
+    return parts.join('\0')
+  }
+
+  /** PostgreSQL's order, in which the smaller value comes first. */
+  compare(other: TsQuery): number {
+    if (this.count !== other.count || this.isIdentical(other)) return this.count - other.count
+    const size = (query: TsQuery): number =>
+      operandsOf(query).reduce((sum, { word }) => sum + word.length + 1, 0)
+    return size(this) - size(other) || compareTerms(termOf(this.root as TsNode), termOf(other.root as TsNode))
+  }
+
+  isIdentical(other: TsQuery): boolean {
+    return this.bytes.equals(other.bytes)
+  }
+
+  write(writer: ByteWriter): void {
+    writer.bytes(this.bytes)
+  }
+
+  toString(): string {
+    return this.root === null ? '' : nodeText(this.root)
+  }
+}
+
+/** An operator whose precedence is below `least` needs parentheses. */
+export function nodeText(node: TsNode, least = 0): string {
+  if (node.kind === 'lexeme') {
+    let marks = node.isPrefix ? '*' : ''
+    for (let at = 0; at < 4; at++) if (node.weights & (8 >> at)) marks += 'ABCD'[at]
+    return quotedLexeme(node.word.toString()) + (marks && `:${marks}`)
+  }
+  const own = PRECEDENCE[node.kind]
+  if (node.kind === 'not') return `!${nodeText(node.operand, own)}`
+  const { kind, left, right, distance } = node
+  const symbol = kind === 'phrase' ? `<${distance === 1 ? '-' : distance}>` : kind === 'and' ? '&' : '|'
+  const text = `${nodeText(left, own)} ${symbol} ${nodeText(right, kind === 'phrase' ? own + 1 : own)}`
+  return own < least ? `( ${text} )` : text
+}
+
+/** A node in the form in which it is compared. ts_rewrite() gives AND and OR more than two children. */
+export interface TsTerm {
+  readonly node: TsNode
+  /** From right to left. They replace the operands of `node`. */
+  readonly children: readonly TsTerm[]
+  /** Terms sort by it in descending order: operators by their code, and then lexemes by their checksum. */
+  readonly rank: number
+}
+
+export function termOf(node: TsNode): TsTerm {
+  if (node.kind === 'lexeme') return { node, children: [], rank: checksumOf(node.word) }
+  const children = node.kind === 'not' ? [termOf(node.operand)] : [termOf(node.right), termOf(node.left)]
+  return { node, children, rank: 2 ** 31 + OPERATOR_CODES[node.kind] }
+}
+
+export function compareTerms(a: TsTerm, b: TsTerm): number {
+  let order = b.rank - a.rank || b.children.length - a.children.length
+  for (let at = 0; order === 0 && at < a.children.length; at++)
+    order = compareTerms(a.children[at] as TsTerm, b.children[at] as TsTerm)
+  if (order !== 0 || a.node.kind === 'not') return order
+  if (a.node.kind === 'lexeme') return a.node.word.compare((b.node as TsOperand).word)
+  return (b.node as TsBinary).distance - a.node.distance
+}
+
+/** PostgreSQL's legacy CRC-32, which has the reflected polynomial but shifts to the left. */
+function checksumOf(word: Buffer): number {
+  let sum = -1
+  for (let at = 0; at < word.length; at++) {
+    let remainder = (sum >>> 24) ^ (word[at] as number)
+    for (let bit = 0; bit < 8; bit++) remainder = (remainder >>> 1) ^ (-(remainder & 1) & 0xedb88320)
+    sum = remainder ^ (sum << 8)
+  }
+  return ~sum
+}
+
+export function checkDistance(distance: number): number {
+  if (distance >= 0 && distance <= MAX_DISTANCE) return distance
+  throw new SqlFailure('INVALID_ARGUMENT', [
+    `distance in phrase operator must be an integer value between zero and ${MAX_DISTANCE} inclusive`,
+  ])
 }
 
 export function checkTreeSize(nodes: number, depth: number): void {
@@ -108,7 +216,7 @@ export function tsQueryOf(root: TsNode | null): TsQuery {
     } else {
       bytes[to++] = OPERATOR
       bytes[to++] = OPERATOR_CODES[node.kind]
-      if (node.kind === 'phrase') to = bytes.writeUInt16BE(node.distance, to)
+      if (node.kind === 'phrase') to = bytes.writeUInt16BE(checkDistance(node.distance), to)
     }
   }
   return new TsQuery(bytes)

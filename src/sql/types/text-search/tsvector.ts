@@ -9,8 +9,10 @@
  * Numbers are big-endian. The positions of a lexeme end where the next lexeme starts.
  */
 
+import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { compareTexts } from '../compare.ts'
+import type { ObjectValue } from '../object-value.ts'
 
 /** These limits are PostgreSQL's. MAX_POSITION is also the mask that removes the weight from a position. */
 export const MAX_LEXEME_BYTES = 2_046
@@ -31,7 +33,17 @@ export interface TsEntry {
   readonly positions: readonly number[]
 }
 
-export class TsVector {
+/** An entry whose lexeme is a range of UTF-8, so that it can be copied without being decoded. */
+export interface RawEntry {
+  readonly bytes: Buffer
+  readonly start: number
+  readonly end: number
+  readonly positions: readonly number[]
+}
+
+export const TSVECTOR_TAG = 15
+
+export class TsVector implements ObjectValue {
   readonly bytes: Buffer
   /** The number of lexemes. Methods take the index of one as `at`. */
   readonly count: number
@@ -70,11 +82,12 @@ export class TsVector {
     return positions
   }
 
-  entries(): TsEntry[] {
-    const entries: TsEntry[] = []
-    for (let at = 0; at < this.count; at++)
-      entries.push({ lexeme: this.lexeme(at), positions: this.positions(at) })
-    return entries
+  positionCount(at: number): number {
+    return (this.start(at + 1) - this.end(at)) >> 1
+  }
+
+  entry(at: number, positions: readonly number[] = this.positions(at)): RawEntry {
+    return { bytes: this.bytes, start: this.start(at), end: this.end(at), positions }
   }
 
   /** The first lexeme that equals `word`, or starts with it if `isPrefix` is set; -1 if there is none. */
@@ -107,6 +120,84 @@ export class TsVector {
     }
     return (isPrefix ? common : length) - word.length
   }
+
+  get tag(): number {
+    return TSVECTOR_TAG
+  }
+
+  get extent(): number {
+    return this.bytes.length
+  }
+
+  get memory(): number {
+    return 160 + this.bytes.length
+  }
+
+  get key(): string {
+    return this.bytes.toString('latin1')
+  }
+
+  /** PostgreSQL's order, in which the smaller value comes first. */
+  compare(other: TsVector): number {
+    if (this.isIdentical(other)) return 0
+    let order = this.#postgresSize() - other.#postgresSize() || this.count - other.count
+    for (let at = 0; order === 0 && at < this.count; at++)
+      order = compareEntries(this.entry(at), other.entry(at))
+    return order
+  }
+
+  #postgresSize(): number {
+    let content = 0
+    for (let at = 0; at < this.count; at++)
+      content = contentAfter(content, this.end(at) - this.start(at), this.positionCount(at))
+    return 4 * this.count + content
+  }
+
+  isIdentical(other: TsVector): boolean {
+    return this.bytes.equals(other.bytes)
+  }
+
+  write(writer: ByteWriter): void {
+    writer.bytes(this.bytes)
+  }
+
+  toString(): string {
+    const parts: string[] = []
+    for (let at = 0; at < this.count; at++) {
+      const positions = this.positions(at).map(positionText).join(',')
+      parts.push(quotedLexeme(this.lexeme(at)) + (positions && `:${positions}`))
+    }
+    return parts.join(' ')
+  }
+}
+
+export function quotedLexeme(lexeme: string): string {
+  return `'${/['\\]/.test(lexeme) ? lexeme.replace(/['\\]/g, '$&$&') : lexeme}'`
+}
+
+function positionText(position: number): string {
+  return `${position & MAX_POSITION}${position > MAX_POSITION ? WEIGHT_LETTERS[position >> WEIGHT_SHIFT] : ''}`
+}
+
+export function compareLexemes(a: RawEntry, b: RawEntry): number {
+  for (let i = a.start, k = b.start; i < a.end && k < b.end; i++, k++) {
+    const order = (a.bytes[i] as number) - (b.bytes[k] as number)
+    if (order !== 0) return order
+  }
+  return a.end - a.start - (b.end - b.start)
+}
+
+/** Everything but the lexemes sorts in descending order. */
+function compareEntries(a: RawEntry, b: RawEntry): number {
+  const count = a.positions.length
+  let order =
+    Math.sign(b.positions.length) - Math.sign(count) || compareLexemes(a, b) || b.positions.length - count
+  for (let at = 0; order === 0 && at < count; at++) {
+    const left = a.positions[at] as number
+    const right = b.positions[at] as number
+    order = (right & MAX_POSITION) - (left & MAX_POSITION) || right - left
+  }
+  return order
 }
 
 /** It skips the argument checks of readUInt32BE(). No stored number has its top bit set. */
@@ -128,8 +219,15 @@ export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
     else for (const position of positions) known.push(position)
   }
   const lexemes = [...merged.keys()].sort(compareTexts)
+  const joined = lexemes.join('')
+  const bytes = Buffer.from(joined)
+  let end = 0
   return tsVectorOfSorted(
-    lexemes.map((lexeme) => ({ lexeme, positions: distinctPositions(merged.get(lexeme) as number[]) })),
+    lexemes.map((lexeme) => {
+      const start = end
+      end += bytes.length === joined.length ? lexeme.length : Buffer.byteLength(lexeme)
+      return { bytes, start, end, positions: distinctPositions(merged.get(lexeme) as number[]) }
+    }),
   )
 }
 
@@ -147,12 +245,12 @@ function distinctPositions(positions: number[]): number[] {
 }
 
 /** The lexemes, and the positions of each, must be distinct and in ascending order. */
-export function tsVectorOfSorted(entries: readonly TsEntry[]): TsVector {
+export function tsVectorOfSorted(entries: readonly RawEntry[]): TsVector {
   const base = 4 + 4 * entries.length
   let size = base
   let content = 0
-  for (const { lexeme, positions } of entries) {
-    const length = checkLexemeLength(Buffer.byteLength(lexeme))
+  for (const { start, end, positions } of entries) {
+    const length = checkLexemeLength(end - start)
     size += length + 2 * positions.length
     content = contentAfter(content, length, positions.length)
   }
@@ -160,17 +258,16 @@ export function tsVectorOfSorted(entries: readonly TsEntry[]): TsVector {
   const bytes = Buffer.allocUnsafe(size)
   let slot = bytes.writeUInt32BE(entries.length)
   let to = base
-  for (const { lexeme, positions } of entries) {
-    const length = bytes.write(lexeme, to)
-    slot = bytes.writeUInt32BE(((to - base) << LENGTH_BITS) | length, slot)
-    to += length
+  for (const { bytes: source, start, end, positions } of entries) {
+    slot = bytes.writeUInt32BE(((to - base) << LENGTH_BITS) | (end - start), slot)
+    for (let from = start; from < end; from++) bytes[to++] = source[from] as number
     for (const position of positions) to = bytes.writeUInt16BE(position, to)
   }
   return new TsVector(bytes)
 }
 
 /** Adds an entry to the size that a vector has in PostgreSQL, which determines both its limit and its sort order. */
-export function contentAfter(content: number, lexemeBytes: number, positionCount: number): number {
+function contentAfter(content: number, lexemeBytes: number, positionCount: number): number {
   const end = content + lexemeBytes
   return positionCount === 0 ? end : end + (end % 2) + 2 + 2 * positionCount
 }
