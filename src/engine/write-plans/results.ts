@@ -13,8 +13,8 @@ import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import type { Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { outputCost } from '../../sql/functions/costs.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { Jsonb } from '../../sql/types/jsonb.ts'
 import { escapeBytes } from '../../sql/types/kalam-json.ts'
+import { isObjectValue } from '../../sql/types/object-value.ts'
 import { canGrow, growthOf } from '../../sql/types/postgres/text-growth.ts'
 import { isVectorKind } from '../../sql/types/sql-type.ts'
 import { extentOf, isList, type Value } from '../../sql/types/value.ts'
@@ -168,6 +168,6 @@ function jsonBytes(value: Value): number {
   if (typeof value !== 'object' || value === null) return 12
   if (Buffer.isBuffer(value)) return 3 + 4 * value.length
   if (isList(value)) return value.reduce((sum: number, item) => sum + jsonBytes(item), 3)
-  if (value instanceof Jsonb) return jsonBytes(value.text)
+  if (isObjectValue(value)) return jsonBytes(value.toString())
   return value instanceof Float32Array ? 3 + 12 * value.length : 40 + extentOf(value)
 }

@@ -3,6 +3,7 @@
  * The table's non-key columns are optional, because only the key of a deleted row is known. A reader of several files
  * must take the row with the highest `_seq` for each key.
  */
+
 import type { SchemaElement } from 'hyparquet'
 import {
   type ColumnDefinition,
@@ -12,8 +13,10 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { MAX_PRECISION } from '../../sql/types/decimal.ts'
+import { descriptors } from '../../sql/types/descriptors.ts'
+import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
-import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { PlainType, SqlType } from '../../sql/types/sql-type.ts'
 import {
   DATE_INFINITY,
   DATE_MINUS_INFINITY,
@@ -124,42 +127,30 @@ const days: PhysicalType['physical'] = (value) =>
 const TEXT: PhysicalType = { elements: [{ type: 'BYTE_ARRAY', converted_type: 'UTF8' }], physical: same }
 
 function physicalTypeOf(type: SqlType): PhysicalType {
-  switch (type.kind) {
+  // Lists do not nest.
+  if (type.kind === 'array')
+    return listType(type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element))
+  switch (descriptors[type.kind].parquet) {
     case 'boolean':
       return { elements: [{ type: 'BOOLEAN' }], physical: same }
-    case 'smallint':
+    case 'int16':
       return { elements: [{ type: 'INT32', converted_type: 'INT_16' }], physical: same }
-    case 'int':
+    case 'int32':
       return { elements: [{ type: 'INT32' }], physical: same }
-    case 'bigint':
-    case 'oid':
+    case 'int64':
       return { elements: [{ type: 'INT64' }], physical: wide }
     case 'float':
-    case 'real':
       return { elements: [{ type: 'FLOAT' }], physical: (value) => Math.fround(value as number) }
     case 'double':
       return { elements: [{ type: 'DOUBLE' }], physical: same }
-    case 'decimal':
-      return decimalType(type)
-    case 'numeric': {
-      const [precision = 0, scale = -1] = type.modifiers ?? []
+    case 'decimal': {
+      const [precision = 0, scale = -1] = (asPostgresType(type) as PlainType).modifiers ?? []
       const fits = precision <= MAX_PRECISION && scale >= 0 && scale <= precision
       return fits ? decimalType({ kind: 'decimal', precision, scale }) : printedType(type)
     }
-    case 'array':
-      // Lists do not nest.
-      return listType(
-        type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element),
-      )
-    case 'jsonb':
-    case 'interval':
-    case 'inet':
-    case 'enum':
-      return printedType(type)
     case 'bytes':
       return { elements: [{ type: 'BYTE_ARRAY' }], physical: same }
-    case 'timestamp':
-    case 'datetime': {
+    case 'timestamp': {
       const isAdjustedToUTC = type.kind === 'datetime'
       const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC, unit: 'MICROS' } as const
       return { elements: [{ type: 'INT64', logical_type }], physical: micros }
@@ -182,7 +173,6 @@ function physicalTypeOf(type: SqlType): PhysicalType {
       }
     }
     case 'embedding':
-    case 'vector':
       return {
         elements: [
           { num_children: 1, converted_type: 'LIST' },
@@ -191,8 +181,10 @@ function physicalTypeOf(type: SqlType): PhysicalType {
         ],
         physical: (value) => [...(value as Float32Array)],
       }
-    default:
+    case 'text':
       return TEXT
+    default:
+      return printedType(type)
   }
 }
 

@@ -5,6 +5,7 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { DomainCheck, DomainDefinition } from '../../sql/schema/objects.ts'
 import { COMPOSITE_OIDS } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
+import { descriptors } from '../../sql/types/descriptors.ts'
 import {
   builtinOf,
   builtinTypes,
@@ -34,8 +35,6 @@ const ALIGNMENTS = new Map([
   [4, 'i'],
   [8, 'd'],
 ])
-
-const STORAGES: Readonly<Partial<Record<SqlType['kind'], string>>> = { numeric: 'm', inet: 'm', vector: 'e' }
 
 function procedureOid(name: string): number | undefined {
   return PROCEDURES.find((procedure) => procedure.name === name)?.oid
@@ -76,7 +75,7 @@ export function storageOf(type: SqlType): {
     length,
     isByValue: [1, 2, 4, 8].includes(length),
     alignment: isWide || type.kind === 'interval' ? 'd' : (ALIGNMENTS.get(length) ?? 'c'),
-    storage: isPlain ? 'p' : (STORAGES[type.kind] ?? 'x'),
+    storage: isPlain ? 'p' : (descriptors[type.kind].storage ?? 'x'),
   }
 }
 

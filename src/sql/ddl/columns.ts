@@ -13,6 +13,7 @@ import type { ColumnSyntax, WrittenExpression } from '../parser/syntax.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import type { StoredExpression } from '../schema/definition-parts.ts'
 import { domainChain } from '../schema/user-types.ts'
+import { descriptors } from '../types/descriptors.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
 import {
@@ -165,6 +166,8 @@ export function checkOrdered(
 ): void {
   const { kind } = type.kind === 'array' ? type.element : type
   if (kind === 'vector') throw new SqlFailure('NOT_SUPPORTED', ['an index on a vector', EXACT_SEARCH], at)
+  if (descriptors[kind].hasUnorderedKeys)
+    throw new SqlFailure('NOT_SUPPORTED', [`a B-tree index on a ${kind}`, ''], at)
   if (isJsonPath(type)) throw new SqlFailure('NO_OPERATOR_CLASS', ['jsonpath'], at)
   if (!WITHOUT_ORDER.includes(kind) && !PSEUDO_TYPES.includes(kind)) return
   if (dialect === 'postgres') throw new SqlFailure('NO_OPERATOR_CLASS', [kind], at)

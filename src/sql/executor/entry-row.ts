@@ -7,20 +7,11 @@ import { keyTypesOf } from '../rows/layout.ts'
 import type { RowBytes } from '../rows/row-codec.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { indexTypes } from '../schema/index-keys.ts'
+import { kindsWhere } from '../types/descriptors.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 
-const INTEGERS: readonly TypeKind[] = [
-  'smallint',
-  'int',
-  'bigint',
-  'timestamp',
-  'datetime',
-  'date',
-  'time',
-  'oid',
-  'enum',
-]
+const INTEGERS = kindsWhere(({ key }) => key === 'integer')
 /** P4: other types have equal values that differ, such as 1.0 and 1.00, or 0 and -0. */
 const PRESERVED: ReadonlySet<TypeKind> = new Set([...INTEGERS, 'boolean', 'uuid', 'text'])
 const INTEGER_SIZE = 8
@@ -54,7 +45,7 @@ function layoutOf(table: TableDefinition, index: IndexDefinition): EntryLayout {
   const positions = new Map<number, number>()
   for (const [at, id] of [...index.columns, ...table.primaryKey].entries())
     if (id !== 0 && isPreservedInKeys(all[at] as SqlType)) positions.set(id, at)
-  const sizes = all.map(({ kind }) => (INTEGERS.includes(kind) ? INTEGER_SIZE : (SIZES[kind] ?? 0)))
+  const sizes = all.map(({ kind }) => (INTEGERS.has(kind) ? INTEGER_SIZE : (SIZES[kind] ?? 0)))
   const leadingIntegers = sizes.findIndex(
     (size, at) => at === types.length || size !== INTEGER_SIZE || index.keys?.[at]?.isDescending === true,
   )

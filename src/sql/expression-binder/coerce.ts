@@ -14,6 +14,7 @@ import {
   NUMERIC,
 } from '../types/compatibility.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
+import type { CastContext } from '../types/descriptor.ts'
 import {
   asPostgresType,
   postgresTypeText,
@@ -21,7 +22,6 @@ import {
   withNamesForOids,
 } from '../types/postgres/builtin-types.ts'
 import {
-  type CastContext,
   canCast,
   isAnyRecord,
   isPostgresOnly,

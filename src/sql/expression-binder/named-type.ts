@@ -1,6 +1,6 @@
 /** Type name resolution, in either dialect. */
 
-import { JSON_PATH_LEVEL, REGPROCEDURE_LEVEL, type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
+import { type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, NamespaceMember } from '../schema/definition.ts'
 import { typeOfExtension } from '../schema/extensions.ts'
@@ -10,14 +10,9 @@ import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.t
 import { classicType } from '../types/classic-type.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
-import { builtinNamed, missingType, vectorType } from '../types/postgres/type-names.ts'
+import { builtinNamed, missingType, withParameters } from '../types/postgres/type-names.ts'
 import { elementOf, identityOf, type SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
-
-const TYPE_LEVELS: Readonly<Record<string, number>> = {
-  jsonpath: JSON_PATH_LEVEL,
-  regprocedure: REGPROCEDURE_LEVEL,
-}
 
 export interface TypeScope {
   readonly environment: SqlEnvironment
@@ -41,7 +36,7 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
 export function checkTypeVersion(type: SqlType, { clusterVersion }: SqlEnvironment, at = -1): void {
   const element = elementOf(type)
   const name = identityOf(element)?.name ?? builtinOf(element)?.name ?? ''
-  if (clusterVersion >= (identityOf(element) ? USER_TYPES_LEVEL : (TYPE_LEVELS[name] ?? 0))) return
+  if (clusterVersion >= (identityOf(element) ? USER_TYPES_LEVEL : (builtinOf(element)?.level ?? 0))) return
   throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
 }
 
@@ -79,7 +74,10 @@ function userType(syntax: TypeSyntax, scope: TypeScope): SqlType | null {
   const { member, isArray } = found
   if (syntax.parameters.length > 0 && member.kind !== 'extension' && member.kind !== 'enum')
     throw new SqlFailure('MODIFIER_NOT_ALLOWED', [syntax.name], syntax.at)
-  const element = member.kind === 'extension' ? vectorType(syntax) : definedType(member, scope.definitions)
+  const element =
+    member.kind === 'extension'
+      ? withParameters({ kind: 'vector' }, syntax)
+      : definedType(member, scope.definitions)
   if (isArray && element.kind === 'array') throw multidimensional(syntax.at)
   return isArray ? { kind: 'array', element } : element
 }

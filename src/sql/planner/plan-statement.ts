@@ -9,7 +9,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
-import type { TypeKind } from '../types/sql-type.ts'
+import { hasExactEquality } from '../types/descriptors.ts'
 import { hashedExists } from './hashed-exists.ts'
 import { withoutLimit } from './join-items.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
@@ -119,20 +119,6 @@ function planSubqueries(
   }
 }
 
-/** Equal values of these types can differ, as 0 and -0 do, so they cannot be the key of a cached result. */
-const INEXACT: readonly TypeKind[] = [
-  'float',
-  'double',
-  'interval',
-  'embedding',
-  'vector',
-  'real',
-  'numeric',
-  'jsonb',
-  'array',
-  'record',
-]
-
 function planSubquery(
   { query: bound, ...subquery }: Subquery,
   operandTypes: SubqueryPlan['operandTypes'],
@@ -148,7 +134,7 @@ function planSubquery(
   const isRepeatable =
     planning.allows('cached subqueries') &&
     !bound.isVolatile &&
-    !bound.outer.some(({ type }) => INEXACT.includes(type.kind))
+    !bound.outer.some(({ type }) => !hasExactEquality(type))
   const columns = isExists ? [] : columnsOfRelation(bound, relation)
   const isCacheable = slots.length === 0 || isRepeatable
   const plan = { ...subquery, operandTypes, root, columns, slots, isCacheable }

@@ -10,7 +10,7 @@
  *   embedding, vector             4 bytes for each number, then as bytes
  *   numeric                       01 negative, 02 zero, 03 positive; then the exponent u32, the digits and 00, all
  *                                 inverted when negative
- *   jsonb                         its key, as bytes
+ *   object values, such as jsonb  their key, as bytes
  *   array record                  each element as a column of an index entry, then 00
  *
  * The last column of a primary key is neither escaped nor terminated. In index entries all columns are, and a marker
@@ -25,11 +25,13 @@ import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.t
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { rescale } from '../types/decimal.ts'
+import type { KeyEncoding } from '../types/descriptor.ts'
+import { descriptors } from '../types/descriptors.ts'
 import { uuidOfKey, uuidToKey } from '../types/int128-codec.ts'
 import { intervalMicros } from '../types/interval.ts'
-import type { Jsonb } from '../types/jsonb.ts'
 import { magnitude, trimScale } from '../types/numeric.ts'
-import type { ArrayType, RowType, SqlType } from '../types/sql-type.ts'
+import type { ObjectValue } from '../types/object-value.ts'
+import type { ArrayType, PlainType, RowType, SqlType } from '../types/sql-type.ts'
 import { DAY } from '../types/times.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
 
@@ -95,47 +97,42 @@ export function checkKeySize(key: ByteString): ByteString {
   throw new SqlFailure('KEY_TOO_LONG', [String(key.length), String(limits.sqlKeyBytes)])
 }
 
+type DecimalType = Extract<SqlType, { kind: 'decimal' }>
+
+/** The most common types skip the lookup of their descriptor. */
+function encodingOf({ kind }: SqlType): KeyEncoding {
+  if (kind === 'int' || kind === 'bigint') return 'integer'
+  return kind === 'text' ? kind : descriptors[kind].key
+}
+
 function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
-  switch (type.kind) {
+  switch (encodingOf(type)) {
     case 'boolean':
       return value === true ? '\x01' : '\0'
-    case 'smallint':
-    case 'int':
-    case 'bigint':
-    case 'timestamp':
-    case 'datetime':
-    case 'date':
-    case 'time':
-    case 'oid':
-    case 'enum':
+    case 'integer':
       return encodeInteger(value as Integer)
-    case 'real':
-    case 'float':
     case 'double':
       return encodeDouble(value as number)
     case 'decimal':
-      return encodeWide(rescale(value as Decimal, type.scale).units)
+      return encodeWide(rescale(value as Decimal, (type as DecimalType).scale).units)
     case 'interval':
       return encodeWide(intervalMicros(value as Interval))
     case 'uuid':
       return uuidToKey(value as string)
     case 'numeric':
       return encodeNumeric(value as Decimal)
-    case 'jsonb':
-      return terminated((value as Jsonb).key, isLast)
-    case 'array':
-    case 'record': {
+    case 'object':
+      return terminated((value as ObjectValue).key, isLast)
+    case 'list': {
       const items = value as readonly Value[]
       return `${encodeNullableColumns(
-        items.map((_item, at) => itemType(type, at)),
+        items.map((_item, at) => itemType(type as ArrayType | RowType, at)),
         items,
       )}${LIST_END}`
     }
-    case 'inet':
     case 'bytes':
       return terminated(toByteString(value as Buffer), isLast)
     case 'embedding':
-    case 'vector':
       return terminated(Array.from(value as Float32Array, encodeSingle).join(''), isLast)
     default:
       return terminated(encodeText(value as string), isLast)
@@ -232,46 +229,34 @@ class KeyReader {
   }
 
   part(type: SqlType, isLast: boolean): Value {
-    switch (type.kind) {
+    switch (encodingOf(type)) {
       case 'boolean':
         return this.#key[this.at++] === '\x01'
-      case 'smallint':
-      case 'int':
-      case 'bigint':
-      case 'timestamp':
-      case 'datetime':
-      case 'date':
-      case 'time':
-      case 'oid':
-      case 'enum':
+      case 'integer':
         this.at += 8
         return decodeInteger(this.#key, this.at - 8)
-      case 'real':
-      case 'float':
       case 'double':
         return this.#double()
       case 'decimal':
-        return { units: this.#wide(), scale: type.scale }
+        return { units: this.#wide(), scale: (type as DecimalType).scale }
       case 'uuid':
         this.at += 16
         return uuidOfKey(this.#key.slice(this.at - 16, this.at))
       case 'numeric':
-        return this.#numeric(type.modifiers?.[1] ?? 0)
+        return this.#numeric((type as PlainType).modifiers?.[1] ?? 0)
       case 'interval': {
         const micros = this.#wide()
         return { months: 0, days: Number(micros / BigInt(DAY)), micros: Number(micros % BigInt(DAY)) }
       }
-      case 'jsonb':
-        this.#terminated(isLast)
-        return null
-      case 'array':
-      case 'record':
-        return this.#list(type)
-      case 'inet':
+      case 'object': {
+        const key = this.#terminated(isLast)
+        return descriptors[type.kind].object?.ofKey?.(key) ?? null
+      }
+      case 'list':
+        return this.#list(type as ArrayType | RowType)
       case 'bytes':
         return fromByteString(this.#terminated(isLast))
       case 'embedding':
-      case 'vector':
         return decodeEmbedding(this.#terminated(isLast))
       default:
         return decodeText(this.#terminated(isLast))

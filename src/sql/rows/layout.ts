@@ -3,7 +3,8 @@
 import { must } from '../../lib/assert.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
-import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import { descriptors } from '../types/descriptors.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameInKeys } from '../types/widening.ts'
 
@@ -66,38 +67,6 @@ export interface RowLayout {
   readonly textsAt: number
 }
 
-const FORMS: Readonly<Record<TypeKind, number>> = {
-  boolean: FORM.boolean,
-  smallint: FORM.integer,
-  int: FORM.integer,
-  bigint: FORM.integer,
-  timestamp: FORM.integer,
-  datetime: FORM.integer,
-  date: FORM.integer,
-  time: FORM.integer,
-  float: FORM.double,
-  double: FORM.double,
-  decimal: FORM.decimal,
-  uuid: FORM.uuid,
-  text: FORM.text,
-  json: FORM.text,
-  file: FORM.text,
-  interval: FORM.tagged,
-  unknown: FORM.text,
-  bytes: FORM.bytes,
-  embedding: FORM.embedding,
-  vector: FORM.embedding,
-  real: FORM.double,
-  oid: FORM.integer,
-  enum: FORM.integer,
-  void: FORM.text,
-  numeric: FORM.tagged,
-  jsonb: FORM.tagged,
-  inet: FORM.bytes,
-  array: FORM.tagged,
-  record: FORM.tagged,
-}
-
 /** Slot sizes by form. Variable-length forms store a u32. */
 const SIZES: readonly number[] = [1, 8, 8, 16, 16, 4, 4, 4, 4]
 
@@ -109,12 +78,12 @@ export function storedScale(type: SqlType): number | null {
 }
 
 function formOf(type: SqlType): number {
-  return storedScale(type) === null ? FORMS[type.kind] : FORM.decimal
+  return storedScale(type) === null ? FORM[descriptors[type.kind].row] : FORM.decimal
 }
 
 /** P4: equal values have one key, as 1.0 and 1.00 do. The row then stores the column too, even in a primary key. */
 function isLostInKeys({ kind }: SqlType): boolean {
-  return FORMS[kind] === FORM.tagged
+  return descriptors[kind].row === 'tagged'
 }
 
 const ROW_NUMBER: readonly SqlType[] = [{ kind: 'bigint' }]
@@ -203,7 +172,7 @@ function keySlots(table: TableDefinition): readonly ColumnSlot[] {
   let next = 0
   return table.primaryKey.map((id, i) => {
     const column = columnOf(table, id)
-    const form = FORMS[column.type.kind]
+    const form = FORM[descriptors[column.type.kind].row]
     const hasFixedOffset = form === FORM.integer && !Number.isNaN(next)
     const slot = slotOf(
       column,

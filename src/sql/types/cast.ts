@@ -11,11 +11,11 @@ import {
   readDecimal,
   rescale,
 } from './decimal.ts'
+import type { CastContext } from './descriptor.ts'
 import { readDouble, roundHalfEven } from './double.ts'
 import { checkRange, type IntegerKind, integerNames, integerOf, readInteger } from './integer.ts'
 import { intervalOf, readInterval } from './interval.ts'
 import { isFile, isJson } from './json.ts'
-import type { CastContext } from './postgres/cast-rules.ts'
 import { printValue, typeText } from './print.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
 import { checkTimestamp, DAY, joinMicros, readDate, readTime, readTimestamp, splitMicros } from './times.ts'

@@ -2,7 +2,7 @@
 
 import { compareDecimals } from './decimal.ts'
 import { compareIntervals } from './interval.ts'
-import { Jsonb } from './jsonb.ts'
+import { isObjectValue, type ObjectValue } from './object-value.ts'
 import { type Decimal, type Interval, isList, type Value } from './value.ts'
 
 /** Compares non-NULL values of one kind; integers and doubles count as one. Negative if `a` sorts first. */
@@ -50,7 +50,7 @@ function compareObjects(a: Value, b: Value): number {
   if (a instanceof Float32Array) return compareEmbeddings(a, b as Float32Array)
   if ('units' in (a as object)) return compareDecimals(a as Decimal, b as Decimal)
   if (isList(a)) return compareLists(a, b as readonly Value[])
-  if (a instanceof Jsonb) return compareJsonb(a, b as Jsonb)
+  if (isObjectValue(a)) return a.compare(b as ObjectValue)
   return compareIntervals(a as Interval, b as Interval)
 }
 
@@ -67,11 +67,6 @@ function compareLists(a: readonly Value[], b: readonly Value[]): number {
   return a.length - b.length
 }
 
-function compareJsonb(a: Jsonb, b: Jsonb): number {
-  if (a.text === b.text || a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
-}
-
 function compareEmbeddings(a: Float32Array, b: Float32Array): number {
   for (let i = 0; i < a.length && i < b.length; i++) {
     const order = compareValues(a[i] as number, b[i] as number)
@@ -85,7 +80,7 @@ export function isIdentical(a: Value, b: Value): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b)
   if (isList(a))
     return isList(b) && a.length === b.length && a.every((item, at) => isIdentical(item, b[at] as Value))
-  if (a instanceof Jsonb) return a.text === (b as Jsonb).text
+  if (isObjectValue(a)) return a.isIdentical(b as ObjectValue)
   if ('units' in a && a.scale !== (b as Decimal).scale) return false
   if ('months' in a && (a.months !== (b as Interval).months || a.days !== (b as Interval).days)) return false
   return compareObjects(a, b) === 0

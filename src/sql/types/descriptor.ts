@@ -72,8 +72,14 @@ export interface TypeTraits {
 
 /** No method is given NULL. Those that read throw SqlFailure for bad input. */
 export interface TypeDescriptor<V = NonNullable<Value>, T extends SqlType = SqlType> extends TypeTraits {
-  /** If it has a value class: its tag, and the reverse of its write(). The result must not share the reader's memory. */
-  readonly object?: { readonly tag: number; read(reader: ByteReader): ObjectValue }
+  /** Only if it has a value class. */
+  readonly object?: {
+    readonly tag: number
+    /** The reverse of write(). The result must not share the reader's memory. */
+    read(reader: ByteReader): ObjectValue
+    /** A value that has this key. A primary key requires it, because a deleted row leaves only its key. */
+    ofKey?(key: string): ObjectValue
+  }
   /** PostgreSQL's output function. */
   text(value: V, type: T, timeZone: string, style?: IntervalStyle): string
   /** PostgreSQL's input function. It need not apply the modifiers. */

@@ -3,6 +3,7 @@
  * stored, sent and searched without being parsed. Only comparing it needs more: its key.
  */
 
+import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkDepth, isJson } from './json.ts'
@@ -16,8 +17,11 @@ import {
   unquote,
   utf8Of,
 } from './json-tree.ts'
+import type { ObjectValue } from './object-value.ts'
 
-export class Jsonb {
+export const JSONB_TAG = 12
+
+export class Jsonb implements ObjectValue {
   readonly text: string
   #key: string | null = null
 
@@ -38,6 +42,31 @@ export class Jsonb {
   withKey(): this {
     this.#key ??= jsonKey(this.text)
     return this
+  }
+
+  get tag(): number {
+    return JSONB_TAG
+  }
+
+  get extent(): number {
+    return this.text.length
+  }
+
+  get memory(): number {
+    return 96 + 4 * this.text.length
+  }
+
+  compare(other: Jsonb): number {
+    if (this.text === other.text || this.key === other.key) return 0
+    return this.key < other.key ? -1 : 1
+  }
+
+  isIdentical(other: Jsonb): boolean {
+    return this.text === other.text
+  }
+
+  write(writer: ByteWriter): void {
+    writer.text(this.text)
   }
 
   toString(): string {

@@ -104,19 +104,6 @@ export type SqlType =
 
 export type TypeKind = SqlType['kind']
 
-/** Variable-length types, whose cost grows with the length of the value. */
-export const LONG_KINDS: ReadonlySet<TypeKind> = new Set([
-  'text',
-  'json',
-  'file',
-  'bytes',
-  'embedding',
-  'vector',
-  'jsonb',
-  'array',
-  'record',
-])
-
 /** Whether values of this kind are a Float32Array. */
 export function isVectorKind(kind: TypeKind | undefined): boolean {
   return kind === 'embedding' || kind === 'vector'

@@ -5,40 +5,8 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { descriptors, TYPE_KINDS } from './descriptors.ts'
 import { isComposite, type SqlType, type TypeIdentity, type TypeKind } from './sql-type.ts'
-
-/** These numbers must never change. */
-const numbers: Readonly<Record<TypeKind, number>> = {
-  boolean: 1,
-  smallint: 2,
-  int: 3,
-  bigint: 4,
-  float: 5,
-  double: 6,
-  text: 7,
-  json: 8,
-  bytes: 9,
-  timestamp: 10,
-  datetime: 11,
-  date: 12,
-  time: 13,
-  uuid: 14,
-  file: 15,
-  interval: 16,
-  unknown: 17,
-  decimal: 18,
-  embedding: 19,
-  real: 20,
-  numeric: 21,
-  jsonb: 22,
-  inet: 23,
-  oid: 24,
-  void: 25,
-  array: 26,
-  enum: 27,
-  record: 28,
-  vector: 29,
-}
 
 /** Is set in the number of a type that is followed by its variant and modifiers. */
 const DECLARED = 0x80
@@ -47,7 +15,7 @@ const DECLARED = 0x80
 const DOMAIN = 126
 const COMPOSITE = 127
 
-const kinds = new Map(Object.entries(numbers).map(([kind, number]) => [number, kind as TypeKind]))
+const kinds = new Map(TYPE_KINDS.map((kind) => [descriptors[kind].number, kind]))
 
 /** Each use of an enum or record type repeats its labels or fields, so a short statement could encode as gigabytes. */
 export function checkEncodedSize(bytes: number, most: number): void {
@@ -60,7 +28,7 @@ export function writeType(writer: ByteWriter, type: SqlType): void {
   if (type.domain !== undefined) writeIdentity(writer, DOMAIN, type.domain)
   if (isComposite(type)) writeIdentity(writer, COMPOSITE, type.named)
   const isDeclared = 'variant' in type || 'modifiers' in type
-  writer.u8(numbers[type.kind] | (isDeclared ? DECLARED : 0))
+  writer.u8(descriptors[type.kind].number | (isDeclared ? DECLARED : 0))
   if (isDeclared) {
     writer.text(type.variant ?? '')
     writer.list('modifiers' in type ? (type.modifiers ?? []) : [], (modifier) => writer.u32(modifier >>> 0))

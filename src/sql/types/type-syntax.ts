@@ -1,5 +1,6 @@
 /** The name of a type as it is written, before it is looked up. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import type { SqlType } from './sql-type.ts'
 
 /** A type as written: VARCHAR(30), DOUBLE PRECISION (as 'double precision'), INT[]. */
@@ -14,4 +15,9 @@ export interface TypeSyntax {
   /** Set if the type was not written, but is that of a result column: CREATE TABLE AS. */
   readonly resolved?: SqlType
   readonly at: number
+}
+
+export function checkParameter(what: string, value: number, min: number, max: number, at: number): void {
+  if (value >= min && value <= max) return
+  throw new SqlFailure('INVALID_TYPE_PARAMETER', [what, `${value}`, `${min}`, `${max}`], at)
 }

@@ -3,15 +3,17 @@
  *
  *   0 NULL   1 false   2 true   3 i32   4 i64   5 double   6 text   7 bytes
  *   8 decimal: scale u8, i128   9 interval: months i32, days i32, i64   10 embedding: u32, f32 each
- *   11 array or record: u32, values   12 jsonb: text   13 long numeric: scale u32, negative u8, bytes big-endian
+ *   11 array or record: u32, values   13 long numeric: scale u32, negative u8, bytes big-endian
+ *   12, and from 14 on: object values, whose descriptors read them
  */
 
 import { unreachable } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { descriptors } from './descriptors.ts'
 import { readI128, writeI128 } from './int128-codec.ts'
-import { Jsonb } from './jsonb.ts'
 import { magnitude } from './numeric.ts'
+import { isObjectValue } from './object-value.ts'
 import {
   type Decimal,
   type Integer,
@@ -35,9 +37,9 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   } else if (isList(value)) {
     writer.u8(11)
     writer.list(value, (item) => writeValue(writer, item))
-  } else if (value instanceof Jsonb) {
-    writer.u8(12)
-    writer.text(value.text)
+  } else if (isObjectValue(value)) {
+    writer.u8(value.tag)
+    value.write(writer)
   } else writeObject(writer, value)
 }
 
@@ -94,6 +96,10 @@ function writeObject(writer: ByteWriter, value: Buffer | Float32Array | Decimal 
   }
 }
 
+const objectReaders = new Map(
+  Object.values(descriptors).flatMap(({ object }) => (object ? [[object.tag, object.read] as const] : [])),
+)
+
 export function readValue(reader: ByteReader): Value {
   const form = reader.u8()
   switch (form) {
@@ -127,14 +133,12 @@ export function readValue(reader: ByteReader): Value {
     }
     case 11:
       return reader.list(() => readValue(reader))
-    case 12:
-      return new Jsonb(reader.text())
     case 13: {
       const [scale, sign] = [reader.u32(), reader.u8() === 1 ? -1n : 1n]
       return { units: sign * BigInt(`0x${reader.bytes().toString('hex')}`), scale }
     }
     default:
-      return unreachable(form as never, 'value encoding')
+      return objectReaders.get(form)?.(reader) ?? unreachable(form as never, 'value encoding')
   }
 }
 
@@ -149,8 +153,7 @@ export function sizeOfValue(value: Value): number {
   if (typeof value === 'string') return 24 + 2 * value.length
   if (typeof value !== 'object' || value === null) return 8
   if (isList(value)) return value.reduce((sum: number, item) => sum + sizeOfValue(item), 32)
-  // It may come to hold its key too.
-  if (value instanceof Jsonb) return 96 + 4 * value.text.length
+  if (isObjectValue(value)) return value.memory
   if (Buffer.isBuffer(value)) return 96 + value.length
   if (value instanceof Float32Array) return 96 + 4 * value.length
   return 'units' in value && isLongNumeric(value) ? 64 + NUMERIC_DIGITS / 2 : 64

@@ -14,13 +14,14 @@
  *   interval                 Interval
  *   real                     number, rounded to 32 bits
  *   numeric                  Decimal, at a scale of its own
- *   jsonb                    Jsonb
+ *   jsonb and later kinds    an ObjectValue of the kind's own class
  *   oid; enum                number; number, the `value` of its label
  *   array; record            an array of values, immutable
  *   void                     ''
  */
 
 import { Jsonb } from './jsonb.ts'
+import { isObjectValue, type ObjectValue } from './object-value.ts'
 
 /** Exact 64-bit integers: a number while it is safe, else a bigint. Never a bigint that a number could hold. */
 export type Integer = number | bigint
@@ -47,7 +48,7 @@ export type Value =
   | Float32Array
   | Decimal
   | Interval
-  | Jsonb
+  | ObjectValue
   | readonly Value[]
 
 /** Whether the value is an array or a record. */
@@ -103,7 +104,7 @@ export function extentOf(value: Value): number {
   if (typeof value !== 'object' || value === null) return 0
   if (ArrayBuffer.isView(value)) return value.byteLength
   if (isList(value)) return extentOfList(value)
-  if (value instanceof Jsonb) return value.text.length
+  if (isObjectValue(value)) return value.extent
   return 'units' in value && isLongNumeric(value) ? NUMERIC_DIGITS : 0
 }
 

@@ -1,7 +1,8 @@
 /** The hash table of joins and of IN: rows stored by column, with a chain through the rows of each key. */
 
 import { GrowingMap } from '../../../lib/growing-map.ts'
-import { LONG_KINDS, type SqlType } from '../../types/sql-type.ts'
+import { LONG_KINDS } from '../../types/descriptors.ts'
+import type { SqlType } from '../../types/sql-type.ts'
 import type { Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { sizeOfKey } from '../pipeline/distinct.ts'

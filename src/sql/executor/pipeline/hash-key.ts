@@ -2,8 +2,8 @@
 
 import { storedKey } from '../../../lib/growing-map.ts'
 import { intervalMicros } from '../../types/interval.ts'
-import { Jsonb } from '../../types/jsonb.ts'
 import { trimScale } from '../../types/numeric.ts'
+import { isObjectValue } from '../../types/object-value.ts'
 import { isList, type Value } from '../../types/value.ts'
 
 export type HashKey = null | boolean | number | bigint | string
@@ -14,7 +14,7 @@ export function hashKeyOf(value: Value, hasOneScale = false): HashKey {
   if (Buffer.isBuffer(value)) return value.toString('latin1')
   if (value instanceof Float32Array) return value.join()
   if (isList(value)) return `[${hashKeyOfRow([value.length, ...value])}`
-  if (value instanceof Jsonb) return value.key
+  if (isObjectValue(value)) return value.key
   if (!('units' in value)) return intervalMicros(value)
   if (hasOneScale) return value.units
   const { units, scale } = trimScale(value)

@@ -1,6 +1,8 @@
 /** PostgreSQL's type identifiers: the OID, name and modifier under which clients know each of our types. */
 
 import { must } from '../../../lib/assert.ts'
+import type { CatalogType } from '../descriptor.ts'
+import { descriptors, TYPE_KINDS } from '../descriptors.ts'
 import {
   elementOf,
   identityOf,
@@ -11,18 +13,10 @@ import {
   type TypeVariant,
 } from '../sql-type.ts'
 
-export interface BuiltinType {
-  readonly oid: number
-  /** 0 if there is no array of it. */
-  readonly arrayOid: number
-  /** As in pg_type. */
-  readonly name: string
-  /** As format_type() prints it, without modifiers. */
+export interface BuiltinType extends CatalogType {
   readonly sqlName: string
-  /** The bytes of a value in PostgreSQL, or a negative number if that varies. */
   readonly length: number
-  /** The letter of pg_type.typcategory. */
-  readonly category: string
+  readonly extension: string | undefined
   readonly type: SqlType
 }
 
@@ -30,74 +24,55 @@ function plain(kind: PlainKind, variant?: TypeVariant): PlainType {
   return variant === undefined ? { kind } : { kind, variant }
 }
 
-const ROWS: readonly (readonly [number, number, string, string, number, string, SqlType])[] = [
-  [16, 1000, 'bool', 'boolean', 1, 'B', plain('boolean')],
-  [17, 1001, 'bytea', 'bytea', -1, 'U', plain('bytes')],
-  [18, 1002, 'char', '"char"', 1, 'Z', plain('text', 'char')],
-  [19, 1003, 'name', 'name', 64, 'S', plain('text', 'name')],
-  [20, 1016, 'int8', 'bigint', 8, 'N', plain('bigint')],
-  [21, 1005, 'int2', 'smallint', 2, 'N', plain('smallint')],
-  [22, 1006, 'int2vector', 'int2vector', -1, 'A', vector(plain('smallint'), 'int2vector')],
-  [23, 1007, 'int4', 'integer', 4, 'N', plain('int')],
-  [24, 1008, 'regproc', 'regproc', 4, 'N', plain('oid', 'regproc')],
-  [25, 1009, 'text', 'text', -1, 'S', plain('text')],
-  [26, 1028, 'oid', 'oid', 4, 'N', plain('oid')],
-  [30, 1013, 'oidvector', 'oidvector', -1, 'A', vector(plain('oid'), 'oidvector')],
-  [114, 199, 'json', 'json', -1, 'U', plain('json')],
-  [194, 0, 'pg_node_tree', 'pg_node_tree', -1, 'Z', plain('text', 'pg_node_tree')],
-  [700, 1021, 'float4', 'real', 4, 'N', plain('real')],
-  [701, 1022, 'float8', 'double precision', 8, 'N', plain('double')],
-  [705, 0, 'unknown', 'unknown', -2, 'X', plain('unknown')],
-  [869, 1041, 'inet', 'inet', -1, 'I', plain('inet')],
-  [1042, 1014, 'bpchar', 'character', -1, 'S', plain('text', 'bpchar')],
-  [1043, 1015, 'varchar', 'character varying', -1, 'S', plain('text', 'varchar')],
-  [1082, 1182, 'date', 'date', 4, 'D', plain('date')],
-  [1083, 1183, 'time', 'time without time zone', 8, 'D', plain('time')],
-  [1114, 1115, 'timestamp', 'timestamp without time zone', 8, 'D', plain('timestamp')],
-  [1184, 1185, 'timestamptz', 'timestamp with time zone', 8, 'D', plain('datetime')],
-  [1186, 1187, 'interval', 'interval', 16, 'T', plain('interval')],
-  [1700, 1231, 'numeric', 'numeric', -1, 'N', plain('numeric')],
-  [2202, 2207, 'regprocedure', 'regprocedure', 4, 'N', plain('oid', 'regprocedure')],
-  [2205, 2210, 'regclass', 'regclass', 4, 'N', plain('oid', 'regclass')],
-  [2206, 2211, 'regtype', 'regtype', 4, 'N', plain('oid', 'regtype')],
-  [2249, 2287, 'record', 'record', -1, 'P', { kind: 'record', fields: [] }],
-  [2278, 0, 'void', 'void', 4, 'P', plain('void')],
-  [2950, 2951, 'uuid', 'uuid', 16, 'U', plain('uuid')],
-  [3802, 3807, 'jsonb', 'jsonb', -1, 'U', plain('jsonb')],
-  [4072, 4073, 'jsonpath', 'jsonpath', -1, 'U', plain('text', 'jsonpath')],
-  [4089, 4090, 'regnamespace', 'regnamespace', 4, 'N', plain('oid', 'regnamespace')],
-  [4096, 4097, 'regrole', 'regrole', 4, 'N', plain('oid', 'regrole')],
-]
-
-function vector(element: SqlType, variant: 'int2vector' | 'oidvector'): SqlType {
-  return { kind: 'array', element, variant }
+function described(row: CatalogType, type: SqlType): BuiltinType {
+  return { sqlName: row.name, length: -1, ...row, extension: descriptors[type.kind].extension, type }
 }
 
-export const builtinTypes: readonly BuiltinType[] = ROWS.map(
-  ([oid, arrayOid, name, sqlName, length, category, type]) => {
-    return { oid, arrayOid, name, sqlName, length, category, type }
-  },
+function catalogVector(
+  variant: 'int2vector' | 'oidvector',
+  oid: number,
+  arrayOid: number,
+  kind: PlainKind,
+): BuiltinType {
+  return described(
+    { name: variant, oid, arrayOid, category: 'A' },
+    { kind: 'array', element: plain(kind), variant },
+  )
+}
+
+const knownTypes = [
+  ...TYPE_KINDS.flatMap((kind) =>
+    descriptors[kind].catalog.map((row) => described(row, plain(kind as PlainKind, row.variant))),
+  ),
+  catalogVector('int2vector', 22, 1006, 'smallint'),
+  catalogVector('oidvector', 30, 1013, 'oid'),
+  described({ name: 'record', oid: 2249, arrayOid: 2287, category: 'P' }, { kind: 'record', fields: [] }),
+].sort((a, b) => a.oid - b.oid)
+
+/** The types of pg_catalog. */
+export const builtinTypes: readonly BuiltinType[] = knownTypes.filter(
+  ({ extension }) => extension === undefined,
 )
 
 /**
- * The type of the extension `vector`. It has the same OID in every database, so that a type needs no schema to be
- * described. No release of PostgreSQL uses the OIDs from 8000 to 9999.
+ * The type of an extension has the same OID in every database, so that it needs no schema to be described. No release
+ * of PostgreSQL uses the OIDs from 8000 to 9999.
  */
-export const VECTOR_TYPE: BuiltinType = {
-  oid: 8000,
-  arrayOid: 8001,
-  name: 'vector',
-  sqlName: 'vector',
-  length: -1,
-  category: 'U',
-  type: plain('vector'),
+export const extensionTypes: readonly BuiltinType[] = knownTypes.filter(
+  ({ extension }) => extension !== undefined,
+)
+
+/** The type of an extension that `type` is, or is an array of. */
+export function extensionTypeOf(type: SqlType): BuiltinType | null {
+  const { kind } = elementOf(type)
+  return extensionTypes.find((each) => each.type.kind === kind) ?? null
 }
+
+export const VECTOR_TYPE = must(extensionTypeOf(plain('vector')), 'type vector')
 
 export function isVectorOid(oid: number): boolean {
   return oid === VECTOR_TYPE.oid || oid === VECTOR_TYPE.arrayOid
 }
-
-const knownTypes = [...builtinTypes, VECTOR_TYPE]
 
 function keyOf(type: SqlType): string {
   return ('variant' in type ? type.variant : undefined) ?? type.kind
@@ -189,14 +164,10 @@ export function withModifier(type: SqlType, modifier: number): SqlType {
       return type.variant === 'varchar' || type.variant === 'bpchar'
         ? { ...type, modifiers: [modifier - HEADER] }
         : type
-    case 'time':
-    case 'timestamp':
-    case 'datetime':
     case 'interval':
-    case 'vector':
       return { ...type, modifiers: [modifier & 0xffff] }
     default:
-      return type
+      return descriptors[type.kind].modifiers ? { ...(type as PlainType), modifiers: [modifier] } : type
   }
 }
 

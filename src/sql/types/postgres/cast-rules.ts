@@ -1,6 +1,8 @@
 /** PostgreSQL's cast table: which types convert to which, and in what context. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import type { CastContext } from '../descriptor.ts'
+import { descriptors, kindsWhere } from '../descriptors.ts'
 import {
   elementOf,
   hasDomain,
@@ -12,31 +14,8 @@ import {
 } from '../sql-type.ts'
 import { asPostgresType, builtinOf, declaredOid } from './builtin-types.ts'
 
-/** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
-export type CastContext = 'implicit' | 'assignment' | 'explicit'
-
 /** From narrow to wide. A cast to a wider one is implicit, and the reverse is an assignment cast. */
 const NUMBERS: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'numeric', 'real', 'double']
-
-/** By source type. The casts among numbers, and those through the text form, are not listed. */
-const CASTS: Readonly<Partial<Record<TypeKind, Readonly<Partial<Record<TypeKind, CastContext>>>>>> = {
-  boolean: { int: 'explicit' },
-  smallint: { oid: 'implicit' },
-  int: { oid: 'implicit', boolean: 'explicit' },
-  bigint: { oid: 'implicit' },
-  oid: { int: 'assignment', bigint: 'assignment' },
-  date: { timestamp: 'implicit', datetime: 'implicit' },
-  time: { interval: 'implicit' },
-  timestamp: { datetime: 'implicit', date: 'assignment', time: 'assignment' },
-  datetime: { timestamp: 'assignment', date: 'assignment', time: 'assignment' },
-  interval: { time: 'assignment' },
-  json: { jsonb: 'assignment' },
-  jsonb: {
-    json: 'assignment',
-    boolean: 'explicit',
-    ...Object.fromEntries(NUMBERS.map((kind) => [kind, 'explicit'])),
-  },
-}
 
 /** An embedding takes an array of any numbers. */
 const NUMBER_LIST: SqlType = { kind: 'array', element: { kind: 'double' } }
@@ -82,7 +61,7 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (to.kind === 'text' && to.variant === 'char') return from.kind === 'int' ? 'explicit' : null
   if (to.kind === 'text') return 'assignment'
   if (from.kind === 'text') return to.kind === 'oid' && to.variant === 'regclass' ? 'implicit' : 'explicit'
-  return CASTS[from.kind]?.[to.kind] ?? null
+  return descriptors[from.kind].castsTo?.[to.kind] ?? descriptors[to.kind].castsFrom?.[from.kind] ?? null
 }
 
 /** Whether it is the pseudo-type `record`, which every record fits as it is. */
@@ -108,19 +87,9 @@ export function categoryOf(type: SqlType): string {
   return builtinOf(type)?.category ?? (type.kind === 'enum' ? 'E' : 'A')
 }
 
-const PREFERRED: ReadonlySet<TypeKind> = new Set([
-  'boolean',
-  'double',
-  'oid',
-  'text',
-  'datetime',
-  'interval',
-  'inet',
-])
-
 /** Whether the type is the one that its category prefers when a call or a common type is resolved. */
 export function isPreferred(type: SqlType): boolean {
-  return PREFERRED.has(type.kind) && !('variant' in type)
+  return descriptors[type.kind].isPreferred === true && !('variant' in type)
 }
 
 /** The type as operators take it, which for a domain is its base type. */
@@ -138,18 +107,7 @@ export function returnedType(type: SqlType): SqlType {
   return element.kind === 'text' && element.variant === 'bpchar' ? type : withoutModifiers(type)
 }
 
-const POSTGRES_KINDS: ReadonlySet<TypeKind> = new Set([
-  'real',
-  'numeric',
-  'jsonb',
-  'inet',
-  'oid',
-  'void',
-  'array',
-  'enum',
-  'record',
-  'vector',
-])
+const POSTGRES_KINDS = kindsWhere(({ classic }) => classic === undefined)
 
 /** Whether only `postgres` can create the type. A classic statement follows PostgreSQL's rules for its values. */
 export function isPostgresOnly({ kind }: SqlType): boolean {

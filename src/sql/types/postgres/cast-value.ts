@@ -3,6 +3,7 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import { castValue } from '../cast.ts'
 import { decimalText, decimalToDouble } from '../decimal.ts'
+import { descriptors } from '../descriptors.ts'
 import { significantText } from '../double.ts'
 import { inetText } from '../inet.ts'
 import { readJsonb } from '../jsonb.ts'
@@ -15,17 +16,16 @@ import {
   type RowType,
   type SqlType,
   type TypeKind,
-  withoutDomain,
 } from '../sql-type.ts'
 import { type Decimal, type Integer, shortened, type Value } from '../value.ts'
 import { mapElements } from './array-text.ts'
 import { asPostgresType, postgresTypeText } from './builtin-types.ts'
-import { afterCharacters, readFloat, readString, toReal, withoutPadding } from './scalar-text.ts'
+import { readFloat, readString, toReal } from './scalar-text.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
 import type { TextSettings } from './text-settings.ts'
 import { castTemporal, TEMPORAL_KINDS } from './time-values.ts'
 import { sessionZone } from './time-zone.ts'
-import { checkDeclaredLength, checkVector, vectorOfArray } from './vector.ts'
+import { checkVector, vectorOfArray } from './vector.ts'
 
 export interface CastSettings extends TextSettings {
   /** An explicit cast truncates a string that is too long, and others refuse it. */
@@ -80,6 +80,8 @@ function convert(
   if (to.kind === 'embedding' || to.kind === 'file') return toClassic(value, from, to)
   if (from.kind === 'text' || from.kind === 'unknown')
     return readPostgresText(value as string, asPostgresType(to), timeZone, settings)
+  const cast = from.kind === to.kind ? undefined : (descriptors[to.kind].cast ?? descriptors[from.kind].cast)
+  if (cast !== undefined) return cast(value as NonNullable<Value>, from, to)
   if (from.kind === 'jsonb' && to.kind !== 'jsonb') return ofJsonb(String(value), to)
   if (TEMPORAL_KINDS.has(to.kind)) return castTemporal(value, from.kind, to, sessionZone(timeZone))
   switch (to.kind) {
@@ -195,19 +197,8 @@ function withModifiers(value: Value, type: SqlType, settings: CastSettings): Val
   if (type.kind === 'decimal') return fitNumeric(value as Decimal, type.precision, type.scale)
   if (type.kind === 'array' && 'modifiers' in type.element)
     return (value as readonly Value[]).map((item) => withModifiers(item, type.element, settings))
-  const [first, second = 0] = 'modifiers' in type ? (type.modifiers ?? []) : []
-  if (first === undefined) return value
-  if (type.kind === 'vector') return checkDeclaredLength(value as Float32Array, first)
-  if (type.kind === 'numeric') return fitNumeric(value as Decimal, first, second)
-  return type.kind === 'text' ? fitString(value as string, type, first, settings) : value
-}
-
-function fitString(text: string, type: PlainType, length: number, { isExplicit }: CastSettings): string {
-  if (text.length <= length) return text
-  const { end } = afterCharacters(text, length)
-  if (!isExplicit && withoutPadding(text).length > end)
-    throw new SqlFailure('TOO_LONG_FOR_TYPE', [postgresTypeText(withoutDomain(type))])
-  return readString(text.slice(0, end), type.variant)
+  if (!('modifiers' in type) || type.modifiers?.[0] === undefined) return value
+  return descriptors[type.kind].fit?.(value, type, settings.isExplicit) ?? value
 }
 
 const ZONELESS: readonly TypeKind[] = ['text', 'unknown', 'date', 'time', 'timestamp']

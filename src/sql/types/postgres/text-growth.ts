@@ -3,6 +3,7 @@
  * print as megabytes, so the cost meter counts these too (Q8). Log entries depend on the result.
  */
 
+import { isObjectValue } from '../object-value.ts'
 import type { SqlType } from '../sql-type.ts'
 import { ELEMENT_EXTENT, type Value } from '../value.ts'
 import { labelOf } from './scalar-text.ts'
@@ -29,7 +30,7 @@ export function growthOf(value: Value, type: SqlType, copies = 1): number {
       growth += growthOf((value as readonly Value[])[at] ?? null, field.type, 2 * copies)
   } else if (type.kind === 'vector') {
     growth += ELEMENT_EXTENT * (value as Float32Array).length
-  } else if (typeof value === 'string' || type.kind === 'jsonb' || type.kind === 'enum') {
+  } else if (typeof value === 'string' || isObjectValue(value) || type.kind === 'enum') {
     const text = type.kind === 'enum' ? labelOf(value as number, type) : String(value)
     if (copies > 1) growth += (copies - 1) * quotesIn(text)
     growth += Math.max(paddedLength(type) - text.length, 0)

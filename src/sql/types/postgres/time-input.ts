@@ -16,7 +16,6 @@ import {
   splitMicros,
 } from '../times.ts'
 import { LONGEST_SHORT_TEXT, shortened, type Value } from '../value.ts'
-import { postgresTypeText } from './builtin-types.ts'
 import { readPostgresInterval } from './interval-input.ts'
 import type { InputSettings } from './text-settings.ts'
 import {
@@ -362,7 +361,7 @@ class TimeFields {
   #fail(): never {
     if (!this.#settings.isReplicated && LABELED_FIELDS.test(this.#text))
       throw new SqlFailure('NOT_SUPPORTED', [`the time format of '${shortened(this.#text)}'`, 'use ISO 8601'])
-    const name = postgresTypeText({ kind: this.#type.kind } as SqlType).replace(' without time zone', '')
+    const name = this.#type.kind === 'datetime' ? 'timestamp with time zone' : this.#type.kind
     throw new SqlFailure('INVALID_TIME_TEXT', [name, shortened(this.#text)])
   }
 

@@ -1,13 +1,11 @@
 /** Type name resolution in the `postgres` dialect. */
 
-import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { descriptors } from '../descriptors.ts'
 import type { PlainType, SqlType } from '../sql-type.ts'
-import type { TypeSyntax } from '../type-syntax.ts'
-import { NUMERIC_DIGITS } from '../value.ts'
+import { checkParameter, type TypeSyntax } from '../type-syntax.ts'
 import { builtinTypes } from './builtin-types.ts'
 import { missingTypeOid } from './missing-types.ts'
-import { VECTOR_DIMENSIONS_MAX } from './vector.ts'
 
 /** The spellings that are key words, and so cannot be quoted or qualified, by their names in pg_type. */
 const KEY_WORDS: Readonly<Record<string, string>> = {
@@ -47,7 +45,6 @@ const OF_EXTENSIONS = ['citext', 'hstore', 'ltree', 'halfvec', 'sparsevec']
 /** FLOAT(n) with more binary digits than this is a double precision. */
 const REAL_DIGITS = 24
 const DOUBLE_DIGITS = 53
-const SECOND_DIGITS = 6
 
 /** The name in pg_type of what `syntax` spells. It also names the result column of a cast. */
 export function catalogName({ name, parameters, isExact }: TypeSyntax): string {
@@ -69,50 +66,21 @@ export function builtinNamed(syntax: TypeSyntax): SqlType | null {
     return type
   }
   // CHARACTER means CHARACTER(1), unlike bpchar.
-  if (parameters.length === 0)
-    return isKeyWord && name === 'bpchar' ? { ...(type as PlainType), modifiers: [1] } : type
-  return { ...(type as PlainType), modifiers: modifiersOf(name, syntax) }
+  if (parameters.length === 0 && isKeyWord && name === 'bpchar')
+    return { ...(type as PlainType), modifiers: [1] }
+  return withParameters(type, syntax)
 }
 
-function modifiersOf(name: string, { parameters, at }: TypeSyntax): readonly number[] {
-  const [first = 0, second = 0] = parameters
-  if (parameters.length > (name === 'numeric' ? 2 : 1))
+/** Adds the modifiers that `syntax` gives to the type which it names. */
+export function withParameters(type: SqlType, syntax: TypeSyntax): SqlType {
+  const { parameters, at } = syntax
+  if (parameters.length === 0) return type
+  if (parameters.length > (type.kind === 'numeric' ? 2 : 1))
     throw new SqlFailure('INVALID_ARGUMENT', ['invalid type modifier'], at)
-  switch (name) {
-    case 'numeric':
-      checkParameter('NUMERIC precision', first, 1, NUMERIC_DIGITS, at)
-      checkParameter('NUMERIC scale', second, -NUMERIC_DIGITS, NUMERIC_DIGITS, at)
-      return [first, second]
-    case 'varchar':
-    case 'bpchar':
-      checkParameter(`length for type ${name}`, first, 1, limits.sqlTextLength, at)
-      return [first]
-    case 'time':
-    case 'timestamp':
-    case 'timestamptz':
-    case 'interval':
-      checkParameter(`precision for type ${name}`, Math.min(first, SECOND_DIGITS), 0, SECOND_DIGITS, at)
-      return [Math.min(first, SECOND_DIGITS)]
-    default:
-      throw new SqlFailure('MODIFIER_NOT_ALLOWED', [name], at)
-  }
-}
-
-/** `vector` or `vector(n)`. */
-export function vectorType({ parameters, at }: TypeSyntax): SqlType {
-  const [dimensions] = parameters
-  if (dimensions === undefined) return { kind: 'vector' }
-  const invalid = (message: string): SqlFailure => new SqlFailure('INVALID_ARGUMENT', [message], at)
-  if (parameters.length > 1) throw invalid('invalid type modifier')
-  if (dimensions < 1) throw invalid('dimensions for type vector must be at least 1')
-  if (dimensions > VECTOR_DIMENSIONS_MAX)
-    throw invalid(`dimensions for type vector cannot exceed ${VECTOR_DIMENSIONS_MAX}`)
-  return { kind: 'vector', modifiers: [dimensions] }
-}
-
-export function checkParameter(what: string, value: number, min: number, max: number, at: number): void {
-  if (value >= min && value <= max) return
-  throw new SqlFailure('INVALID_TYPE_PARAMETER', [what, `${value}`, `${min}`, `${max}`], at)
+  const name = catalogName(syntax)
+  const modifiers = descriptors[type.kind].modifiers?.(syntax, name)
+  if (modifiers === undefined) throw new SqlFailure('MODIFIER_NOT_ALLOWED', [name], at)
+  return { ...(type as PlainType), modifiers }
 }
 
 /** P26: a type of PostgreSQL that we lack is refused by name. */

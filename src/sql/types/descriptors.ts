@@ -1,0 +1,76 @@
+/** The table of type descriptors (F17). The build fails until every kind has its row. */
+
+import type { TypeDescriptor, TypeTraits } from './descriptor.ts'
+import { enumType, inet, uuid } from './kinds/identifiers.ts'
+import {
+  bigint,
+  boolean,
+  decimal,
+  double,
+  float,
+  int,
+  numeric,
+  oid,
+  real,
+  smallint,
+} from './kinds/numbers.ts'
+import { bytes, file, json, jsonb, text, unknown, voidType } from './kinds/strings.ts'
+import { date, datetime, interval, time, timestamp } from './kinds/times.ts'
+import { embedding, vector } from './kinds/vectors.ts'
+import type { SqlType, TypeKind } from './sql-type.ts'
+
+type ContainerKind = 'array' | 'record'
+/** What any kind has, and what it may have. */
+type AnyDescriptor = TypeTraits & Partial<TypeDescriptor>
+
+const CONTAINER = { catalog: [], row: 'tagged', key: 'list', isLong: true } as const
+
+export const descriptors: {
+  readonly [Kind in TypeKind]: Kind extends ContainerKind ? AnyDescriptor : TypeDescriptor
+} = {
+  array: { ...CONTAINER, number: 26 },
+  bigint,
+  boolean,
+  bytes,
+  date,
+  datetime,
+  decimal,
+  double,
+  embedding,
+  enum: enumType,
+  file,
+  float,
+  inet,
+  int,
+  interval,
+  json,
+  jsonb,
+  numeric,
+  oid,
+  real,
+  record: { ...CONTAINER, number: 28 },
+  smallint,
+  text,
+  time,
+  timestamp,
+  unknown,
+  uuid,
+  vector,
+  void: voidType,
+}
+
+export const TYPE_KINDS = Object.keys(descriptors) as readonly TypeKind[]
+
+export function kindsWhere(test: (descriptor: AnyDescriptor) => boolean | undefined): ReadonlySet<TypeKind> {
+  return new Set(TYPE_KINDS.filter((kind) => test(descriptors[kind])))
+}
+
+/** Variable-length types, whose cost grows with the length of the value. */
+export const LONG_KINDS = kindsWhere(({ isLong }) => isLong)
+
+const EXACT_KINDS = kindsWhere(({ row }) => row !== 'tagged' && row !== 'double' && row !== 'embedding')
+
+/** P4: whether equal values are identical, unlike 1.0 and 1.00, or 0 and -0. */
+export function hasExactEquality({ kind }: SqlType): boolean {
+  return EXACT_KINDS.has(kind)
+}
