@@ -234,7 +234,7 @@ export function isNumberType(type: string): boolean {
 }
 
 export function isTextType(type: string): boolean {
-  return /^(text|name|bpchar|character( varying)?(\(\d+\))?)$/.test(type)
+  return /^(text|citext|name|bpchar|character( varying)?(\(\d+\))?)$/.test(type)
 }
 
 export function isJsonType(type: string): boolean {

@@ -4,6 +4,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
 import { compareValues } from '../../sql/types/compare.ts'
+import { differsInCase } from '../../sql/types/kinds/citext.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledAssignment } from './compiled.ts'
@@ -113,7 +114,7 @@ export function isSame(
 
 function isEqual(a: Value, b: Value): boolean {
   if (a === b) return true
-  return a !== null && b !== null && compareValues(a, b) === 0
+  return a !== null && b !== null && compareValues(a, b) === 0 && !differsInCase(a, b)
 }
 
 /** The columns of `row` for encodeRow(). Each is charged first, and a row that is too large is refused unfinished. */

@@ -174,7 +174,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
     data_type:
       kind === 'array'
         ? 'ARRAY'
-        : owner !== null || kind === 'vector'
+        : owner !== null || extension !== null
           ? 'USER-DEFINED'
           : postgresTypeText(withoutModifiers(type)),
     character_maximum_length: kind === 'text' ? first : null,

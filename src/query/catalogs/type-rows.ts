@@ -56,6 +56,7 @@ export function* procedureRows(objects: CatalogObjects): Generator<SystemRow> {
 
 export function collationOf(type: SqlType): number {
   if (type.kind === 'array') return collationOf(type.element)
+  if (type.kind === 'citext') return COLLATIONS.default
   if (type.kind !== 'text' || type.variant === 'char' || type.variant === 'jsonpath') return 0
   return type.variant === 'name' ? COLLATIONS.C : COLLATIONS.default
 }

@@ -6,8 +6,8 @@ import { assert, must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { isComposite, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
@@ -122,9 +122,8 @@ function execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): void 
     throw new SqlFailure('NOT_SUPPORTED', ['EXECUTE of a statement that PREPARE does not accept', ''])
   if (parameters.length > 0 && values.length !== parameters.length)
     throw new SqlFailure('EXECUTE_ARGUMENTS', [name, `${parameters.length}`, `${values.length}`])
-  const casts = parameters.map(
-    (type, at) => `CAST((${values[at]}) AS ${unlimitedName(type, call.state.definitions)})`,
-  )
+  const printer = new DdlPrinter(call.state.definitions, 'postgres', call.state.environment.database)
+  const casts = parameters.map((type, at) => `CAST((${values[at]}) AS ${unlimitedName(type, printer)})`)
   evaluate(casts, call, (row) => {
     const typed = parameters.map((type, at) => ({ type, value: row[at] ?? null }))
     call.replace({ ...parsed, values: typed, resultType, source: '' })
@@ -132,11 +131,11 @@ function execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): void 
 }
 
 /** The name of a type without a length, since a cast would cut the value to it. */
-function unlimitedName(type: SqlType, definitions: Definitions): string {
-  if (type.kind === 'enum' || isComposite(type)) return new DdlPrinter(definitions, 'postgres').type(type)
-  if (type.kind === 'vector') return type.kind
+function unlimitedName(type: SqlType, printer: DdlPrinter): string {
+  if (type.kind === 'enum' || isComposite(type)) return printer.type(type)
+  if (builtinOf(type)?.extension !== undefined) return printer.type(withoutModifiers(type))
   if (type.kind !== 'array') return `pg_catalog."${must(builtinOf(type), 'built-in type').name}"`
-  return type.variant === undefined ? `${unlimitedName(type.element, definitions)}[]` : postgresTypeText(type)
+  return type.variant === undefined ? `${unlimitedName(type.element, printer)}[]` : postgresTypeText(type)
 }
 
 function evaluate(

@@ -60,8 +60,13 @@ export function callNumber(
   at: number,
   inputs: StatementInputs,
 ): Expression {
-  const callee = functionOf(number)
+  const callee = functionOf(number === FUNCTION.like && ignoresCase(args) ? FUNCTION.ilike : number)
   return callOf([callee], args, at, inputs) ?? refuseOperator(callee.name, args, at, inputs)
+}
+
+/** Whether a pattern is matched against a citext. A literal takes that type from its pattern. */
+export function ignoresCase([text, pattern]: readonly { readonly type: SqlType }[]): boolean {
+  return (text?.type.kind === 'unknown' ? pattern : text)?.type.kind === 'citext' && pattern !== undefined
 }
 
 /** As in PostgreSQL, a string literal is first assumed to have the type of the other operand. */
@@ -72,6 +77,7 @@ export function callOperator(
   inputs: StatementInputs,
   schema = '',
 ): Expression {
+  if ((name === '~' || name === '!~') && ignoresCase(args)) return callOperator(`${name}*`, args, at, inputs)
   const dialect = dialectOf(args, inputs)
   const callees = visibleFunctions(inputs, name, schema, dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')

@@ -217,6 +217,9 @@ function coerceInPostgres(
       inputs,
     )
   }
+  const text = textBetween(from, type)
+  if (text !== null && canCast(from, type, how))
+    return coerceInPostgres(coerceInPostgres(expression, text, how, at, inputs), type, how, at, inputs)
   const named = castOfName(expression, type, how, at, inputs)
   if (from.kind === 'unknown' && expression.kind === 'value') inputs?.onLiteral?.(expression, type)
   if (named !== null) return named
@@ -239,6 +242,16 @@ function coerceInPostgres(
     return castInZone(cast, timeZone)
   const isRelabeled = isBinaryCoercible(from, type) || (isText(from, type) && isBinaryCoercible(TEXT, type))
   return isRelabeled ? relabeled(expression, type, at) : cast
+}
+
+/** A cast between citext and a type that is no string goes through text, whose casts know the session's settings. */
+function textBetween(from: SqlType, to: SqlType): SqlType | null {
+  if (from.kind === 'array' && to.kind === 'array') {
+    const element = textBetween(from.element, to.element)
+    return element && { kind: 'array', element }
+  }
+  if ((from.kind === 'citext') === (to.kind === 'citext')) return null
+  return from.kind === 'text' || from.kind === 'unknown' || to.kind === 'text' ? null : TEXT
 }
 
 /** A cast between a reg type and text looks the object up on the gateway node (P5). Null for other casts. */

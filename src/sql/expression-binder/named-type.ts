@@ -1,5 +1,6 @@
 /** Type name resolution, in either dialect. */
 
+import { must } from '../../lib/assert.ts'
 import { type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, NamespaceMember } from '../schema/definition.ts'
@@ -76,7 +77,7 @@ function userType(syntax: TypeSyntax, scope: TypeScope): SqlType | null {
     throw new SqlFailure('MODIFIER_NOT_ALLOWED', [syntax.name], syntax.at)
   const element =
     member.kind === 'extension'
-      ? withParameters({ kind: 'vector' }, syntax)
+      ? withParameters(must(typeOfExtension(member), 'type of an extension'), syntax)
       : definedType(member, scope.definitions)
   if (isArray && element.kind === 'array') throw multidimensional(syntax.at)
   return isArray ? { kind: 'array', element } : element

@@ -16,6 +16,7 @@ import { logicFunctions } from './logic.ts'
 import { mathematicalFunctions } from './mathematics.ts'
 import { arraySet } from './postgres/arrays.ts'
 import { catalogSet } from './postgres/catalog.ts'
+import { citextSet } from './postgres/citext.ts'
 import { connectionSet } from './postgres/connection.ts'
 import type { FunctionSet } from './postgres/function-set.ts'
 import { jsonSet } from './postgres/json.ts'
@@ -69,6 +70,7 @@ export const postgresSets: readonly FunctionSet[] = [
   backendSet,
   sequenceSet,
   catalogSet,
+  citextSet,
   vectorSet,
 ]
 
@@ -119,8 +121,8 @@ export function extensionFunctionsNamed(name: string): readonly SqlFunction[] {
   return ofExtensionsByName.get(name) ?? []
 }
 
-/** The comparisons and aggregates, which an extension with a type adds to those of other types. */
-const SHARED_NAMES = /^(?:=|<>|[<>]=?|!?~~?\*?|sum|avg|min|max)$/
+/** The comparisons, aggregates and set functions, which an extension with a type adds to those of other types. */
+const SHARED_NAMES = /^(?:=|<>|[<>]=?|!?~~?\*?|sum|avg|min|max|regexp_matches|regexp_split_to_table)$/
 
 /** Whether it is bound like a built-in name, although a dump qualifies it with the schema of its operand's type. */
 export function isNameOfExtensionType(name: string): boolean {

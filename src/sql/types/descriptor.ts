@@ -49,7 +49,10 @@ export interface TypeTraits {
   readonly number: number
   /** Its names in PostgreSQL: its own and those of its variants. */
   readonly catalog: readonly CatalogType[]
-  /** The extension in whose schema its names exist. Without one, they are in pg_catalog. */
+  /**
+   * The extension in whose schema its names exist. Its OIDs are the same in every database, so that it needs no schema
+   * to be described. No release of PostgreSQL uses those from 8000 to 9999.
+   */
   readonly extension?: string
   /** Only for the types that `classic` can create: KalamDB's name in results, and the names in statements. */
   readonly classic?: { readonly dataType: string; readonly names: readonly string[] }

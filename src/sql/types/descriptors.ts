@@ -1,6 +1,7 @@
 /** The table of type descriptors (F17). The build fails until every kind has its row. */
 
 import type { TypeDescriptor, TypeTraits } from './descriptor.ts'
+import { citext } from './kinds/citext.ts'
 import { enumType, inet, uuid } from './kinds/identifiers.ts'
 import {
   bigint,
@@ -32,6 +33,7 @@ export const descriptors: {
   bigint,
   boolean,
   bytes,
+  citext,
   date,
   datetime,
   decimal,

@@ -28,6 +28,8 @@ export type PlainKind =
   | 'void'
   // From cluster version 16 on. Its modifier is the number of dimensions.
   | 'vector'
+  // From cluster version 17 on.
+  | 'citext'
 
 /** PostgreSQL types whose values are those of another kind: the first six are text, and the others are OIDs. */
 export type TypeVariant =

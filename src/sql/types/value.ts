@@ -114,7 +114,7 @@ const OUTSIDE_LATIN_1 = /[\u0100-\uffff]/
 export function contentBytesOf(value: Value): number {
   if (typeof value === 'string') return OUTSIDE_LATIN_1.test(value) ? 2 * value.length : value.length
   if (value instanceof Jsonb) return contentBytesOf(value.text)
-  if (!isList(value)) return extentOf(value)
+  if (!isList(value)) return isObjectValue(value) ? value.memory : extentOf(value)
   return value.reduce((sum: number, item) => sum + ELEMENT_EXTENT + contentBytesOf(item), 0)
 }
 

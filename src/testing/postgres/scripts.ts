@@ -10,8 +10,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { extensionOfType } from '../../sql/schema/extensions.ts'
 import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
-import { hasKind } from '../../sql/types/sql-type.ts'
 import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
 
 export const SCRIPTS = fileURLToPath(new URL('../../../src/query/postgres-scripts/', import.meta.url))
@@ -54,7 +54,7 @@ export function readScript(name: string): ScriptStatement[] {
 
 function columnText({ name, oid, modifier }: WireColumn): string {
   const type = typeOfOid(oid)
-  if (type !== null && hasKind(type, 'vector')) return `${name} user-defined`
+  if (type !== null && extensionOfType(type) !== undefined) return `${name} user-defined`
   if (type !== null) return `${name} ${postgresTypeText(withModifier(type, modifier))}`
   return `${name} ${oid < FIRST_USER_OID ? oid : 'user-defined'}`
 }

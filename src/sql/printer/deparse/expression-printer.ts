@@ -308,22 +308,25 @@ export class ExpressionPrinter implements TermPrinter {
           { kind: 'column', type: types[at] ?? TEXT, text: '' },
         ])[0] as PrintedTerm,
     )
+    const name = this.build.operatorName(symbol, [values[0]?.type ?? TEXT, types[0] ?? TEXT])
     const words =
-      symbol === '=' && quantifier === 'any' ? 'IN' : `${symbol} ${quantifier.toUpperCase()}`.trimEnd()
+      name === '=' && quantifier === 'any' ? 'IN' : `${name} ${quantifier.toUpperCase()}`.trimEnd()
     const isNested = left.kind === 'row' && values[0]?.type.kind === 'record'
     const tested = values.length > 1 || isNested ? [isNested ? 'ROW(' : '(', list(values), ')'] : list(values)
     return { kind: 'test', type: BOOLEAN, text: ['(', tested, ` ${words} (`, text, '))'] }
   }
 
   #like({ operand, pattern, escape: sign, operator, isNegated }: Of<'like'>): PrintedTerm {
-    const args = this.terms(sign === null ? [pattern] : [pattern, sign]).map((arg) =>
-      this.build.coerced(arg, TEXT),
-    )
+    const args = this.terms(sign === null ? [pattern] : [pattern, sign])
     const name = operator === 'similar' ? 'similar_to_escape' : sign === null ? null : 'like_escape'
     const right: PrintedTerm =
       name === null
         ? (args[0] as PrintedTerm)
-        : { kind: 'call', type: TEXT, text: [name, '(', list(args), ')'] }
+        : {
+            kind: 'call',
+            type: TEXT,
+            text: [name, '(', list(args.map((arg) => this.build.coerced(arg, TEXT))), ')'],
+          }
     return this.build.infix(
       `${isNegated ? '!' : ''}${PATTERN_OPERATORS[operator]}`,
       this.term(operand),

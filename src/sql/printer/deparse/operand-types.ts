@@ -4,7 +4,7 @@
  */
 
 import { comparisonNumbers } from '../../expression-binder/bind-comparison.ts'
-import { callOperator } from '../../expression-binder/call.ts'
+import { callOperator, ignoresCase } from '../../expression-binder/call.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { unstyled } from '../../expression-binder/interval-style.ts'
 import { operandType } from '../../expression-binder/postgres-comparison.ts'
@@ -32,6 +32,7 @@ const FAMILIES: readonly (readonly string[])[] = [
 
 /** Our functions also take a path as text, unlike PostgreSQL's. */
 const JSON_PATH: SqlType = { kind: 'text', variant: 'jsonpath' }
+const CITEXT: SqlType = { kind: 'citext' }
 
 function nameOf(type: SqlType): string {
   return builtinOf(type)?.name ?? type.kind
@@ -48,8 +49,11 @@ export function operatorTypes(
     return types.map((type) => (family?.includes(nameOf(type)) === true ? type : common))
   }
   const [first = TEXT] = types
-  if (types.length === 2 && /^!?~~?\*?$/.test(symbol))
+  if (types.length === 2 && /^!?~~?\*?$/.test(symbol)) {
+    if (ignoresCase(types.map((type) => ({ type }))))
+      return [CITEXT, types[1]?.kind === 'text' ? TEXT : CITEXT]
     return [['bpchar', 'name'].includes(nameOf(first)) ? first : TEXT, TEXT]
+  }
   if (symbol === '@?' || symbol === '@@') return [{ kind: 'jsonb' }, JSON_PATH]
   const operands = types.map((type) => ({ kind: 'column', type, column: 0 }) as const)
   const call = callOperator(symbol, operands, -1, inputs)
@@ -59,7 +63,7 @@ export function operatorTypes(
     if (type.kind === 'bigint' && ['date', 'json', 'jsonb'].includes(types[1 - at]?.kind ?? ''))
       return { kind: 'int' }
     const isAnyType =
-      symbol === '||' && taken.kind === 'text' && type.kind !== 'text' && type.kind !== 'unknown'
+      symbol === '||' && taken.kind === 'text' && !['text', 'citext', 'unknown'].includes(type.kind)
     return isAnyType || (type.kind === 'real' && /^[-+*/]$/.test(symbol)) ? type : taken
   })
 }
@@ -112,5 +116,7 @@ export function isConversion(from: SqlType, to: SqlType): boolean {
   if (to.kind === 'array' || to.kind === 'json' || to.kind === 'jsonb') return false
   if (to.kind === 'oid') return from.kind === 'text' || from.kind === 'bigint'
   if ('modifiers' in to || nameOf(to) === 'name') return true
-  return to.kind === 'text' ? CONVERTED_TO_TEXT.includes(nameOf(from)) : from.kind !== 'text'
+  return to.kind === 'text' || to.kind === 'citext'
+    ? CONVERTED_TO_TEXT.includes(nameOf(from))
+    : from.kind !== 'text'
 }

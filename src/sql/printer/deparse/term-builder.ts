@@ -162,6 +162,11 @@ export class TermBuilder {
     return terms.map((term, at) => this.coerced(term, types[at] as SqlType))
   }
 
+  operatorName(symbol: string, types: readonly SqlType[]): string {
+    const operands = types.map((type) => ({ type }))
+    return this.style.operator(symbol, extensionOfCall(symbol, operands))
+  }
+
   infix(symbol: string, left: PrintedTerm, right: PrintedTerm, type = BOOLEAN): PrintedTerm {
     const operands = this.operands(symbol, [left, right])
     const texts = operands.map((term, at) =>
@@ -203,7 +208,8 @@ export class TermBuilder {
     const right = this.coerced(array, { kind: 'array', element: other })
     // Without a cast, a subquery that returns the array would be read as ANY (SELECT …).
     const label = right.isSubquery === true ? `::${this.style.type(right.type)}` : ''
-    const opening = ` ${symbol} ${quantifier.toUpperCase()} (`
+    const name = this.operatorName(symbol, [own, other])
+    const opening = ` ${name} ${quantifier.toUpperCase()} (`
     return this.operation('quantified', [this.coerced(left, own), opening, right, label, ')'])
   }
 }

@@ -54,26 +54,6 @@ export const builtinTypes: readonly BuiltinType[] = knownTypes.filter(
   ({ extension }) => extension === undefined,
 )
 
-/**
- * The type of an extension has the same OID in every database, so that it needs no schema to be described. No release
- * of PostgreSQL uses the OIDs from 8000 to 9999.
- */
-export const extensionTypes: readonly BuiltinType[] = knownTypes.filter(
-  ({ extension }) => extension !== undefined,
-)
-
-/** The type of an extension that `type` is, or is an array of. */
-export function extensionTypeOf(type: SqlType): BuiltinType | null {
-  const { kind } = elementOf(type)
-  return extensionTypes.find((each) => each.type.kind === kind) ?? null
-}
-
-export const VECTOR_TYPE = must(extensionTypeOf(plain('vector')), 'type vector')
-
-export function isVectorOid(oid: number): boolean {
-  return oid === VECTOR_TYPE.oid || oid === VECTOR_TYPE.arrayOid
-}
-
 function keyOf(type: SqlType): string {
   return ('variant' in type ? type.variant : undefined) ?? type.kind
 }

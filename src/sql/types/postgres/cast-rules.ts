@@ -36,6 +36,10 @@ export function canCast(from: SqlType, to: SqlType, how: CastContext): boolean {
 function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (from.kind === 'unknown') return 'implicit'
   if (from.kind === 'array' && to.kind === 'array') return contextOf(from.element, to.element)
+  if (to.kind === 'citext') return from.kind === 'citext' ? 'implicit' : 'assignment'
+  if (from.kind === 'citext' && categoryOf(to) !== 'S') return 'explicit'
+  if (from.kind === 'citext')
+    return !('variant' in to) || to.variant === 'varchar' ? 'implicit' : 'assignment'
   if (from.kind === 'array' && to.kind === 'vector')
     return VECTOR_ELEMENTS.includes(from.element.kind) ? 'assignment' : null
   if (from.kind === 'vector' && to.kind === 'array') return to.element.kind === 'real' ? 'implicit' : null

@@ -73,6 +73,8 @@ function convert(
   settings: TextSettings = { timeZone: 'UTC' },
 ): Value {
   const { timeZone } = settings
+  if (from.kind === 'citext') return convert(String(value), { kind: 'text' }, to, settings)
+  if (to.kind === 'citext') return readPostgresText(toText(value, from, to, settings), to, timeZone)
   if (from.kind === 'unknown' && to.kind === 'text' && to.variant === 'char' && !settings.isReplicated)
     return readPostgresText(value as string, to, timeZone)
   if (to.kind === 'text') return readString(toText(value, from, to, settings), to.variant)
@@ -201,7 +203,7 @@ function withModifiers(value: Value, type: SqlType, settings: CastSettings): Val
   return descriptors[type.kind].fit?.(value, type, settings.isExplicit) ?? value
 }
 
-const ZONELESS: readonly TypeKind[] = ['text', 'unknown', 'date', 'time', 'timestamp']
+const ZONELESS: readonly TypeKind[] = ['text', 'citext', 'unknown', 'date', 'time', 'timestamp']
 
 /** Whether the result of the cast depends on the session's time zone. */
 export function usesTimeZone(from: SqlType, to: SqlType): boolean {

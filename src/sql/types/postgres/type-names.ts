@@ -40,7 +40,7 @@ const builtins: ReadonlyMap<string, SqlType> = new Map(
   }),
 )
 
-const OF_EXTENSIONS = ['citext', 'hstore', 'ltree', 'halfvec', 'sparsevec']
+const OF_EXTENSIONS = ['hstore', 'ltree', 'halfvec', 'sparsevec']
 
 /** FLOAT(n) with more binary digits than this is a double precision. */
 const REAL_DIGITS = 24
