@@ -280,7 +280,7 @@ export const limits = {
   /** Total size of a table's column defaults when the role `user` adds one. */
   sqlUserDefaultBytes: 1 * KiB,
   /** Indexes on a table. */
-  sqlIndexes: 64,
+  sqlIndexes: 128,
   /** CHECK constraints on a table. */
   sqlChecks: 2_000,
   /** Triggers on a table. */
@@ -331,6 +331,10 @@ export const limits = {
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
+  /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
+  sqlRowTokens: 100_000, // F19
+  /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
+  sqlChangedTokens: 300_000, // F19
   /** Size of a file in a FILE column. */
   uploadedFileBytes: 25 * MiB,
   /** Files that one request may upload. */

@@ -16,7 +16,8 @@ import { primaryKeyName } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { WriteBudget } from './budget.ts'
 import { checkRow } from './constraints.ts'
-import { indexEntryOf, indexValuesOf, keyValuesOf } from './index-entries.ts'
+import { checkedTokens, NO_VALUE } from './gin-entries.ts'
+import { entriesOf, indexValuesOf, keyValuesOf } from './index-entries.ts'
 import { linksOf } from './key-link.ts'
 import { KeyLookups } from './key-lookups.ts'
 import { chargedColumns } from './new-row.ts'
@@ -63,9 +64,10 @@ export function encodeAppended(
   })
   const unique = new UniqueKeys(context, highest)
   if (shape.hasKey) unique.check(null, keyspace.row(''), keys)
-  for (const index of shape.indexes) {
-    const entries = mapRows(rows, (row, at) =>
-      indexEntryOf(keyspace, index, row, keys[at] as ByteString, meter),
+  for (const index of shape.btrees) {
+    const entries = mapRows(
+      rows,
+      (row, at) => entriesOf(keyspace, index, row, keys[at] as ByteString, meter)[0] ?? null,
     )
     if (index.definition.isUnique)
       unique.check(
@@ -90,6 +92,12 @@ export function encodeAppended(
     budget.takeBytes(key.length + end)
     writer.add(kinds.row, key, bytes, 0, end)
   })
+  if (shape.gins.length > 0)
+    mapRows(rows, (row, at) => {
+      const { entries, count } = checkedTokens(keyspace, shape.gins, row, keys[at] as ByteString, meter)
+      budget.takeTokens(count)
+      for (const entry of entries) writer.add(kinds.index, entry.slice(SHARED_START), NO_VALUE)
+    })
   return { commands: writer.finish(), highest }
 }
 

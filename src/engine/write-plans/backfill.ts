@@ -180,7 +180,12 @@ function run(
     const index = shape.indexes.find(({ definition }) => definition === indexes[position])
     if (index === undefined) return keys.length
     meter.charge(found.length * index.types.length * INDEX_COLUMN_COST)
-    own.backfillIndex(index, found)
+    if (!shape.gins.includes(index)) own.backfillIndex(index, found)
+    else
+      for (const each of found) {
+        own.backfillIndex(index, [each])
+        if (isBatchFull(context)) return keys.indexOf(each.key) + 1
+      }
     return keys.length
   }
   if (kind === 'key') {

@@ -26,6 +26,8 @@ export const COST = {
   keyColumn: 150,
   keyObject: 1_000,
   keyByte: 15,
+  /** Building the key of a GIN entry, and comparing it with those of the row's other version. */
+  ginEntry: 500,
 } as const
 
 /** The memory of the objects that refer to a found, new or changed row, or to an index key. */
@@ -46,6 +48,7 @@ export class WriteBudget {
   #bytes = 0
   #found = 0
   #steps = 0
+  #tokens = 0
 
   /** Rows that will be changed. */
   takeRows(count: number): void {
@@ -65,6 +68,13 @@ export class WriteBudget {
     const bytes = this.#bytes + count
     if (bytes <= limits.sqlChangedBytes) return
     throw new SqlFailure('TOO_MANY_BYTES', [`${bytes}`, `${limits.sqlChangedBytes}`])
+  }
+
+  /** F19: the entries of GIN indexes count here instead, so that a row of any size can be deleted. */
+  takeTokens(count: number): void {
+    this.#tokens += count
+    if (this.#tokens > limits.sqlChangedTokens)
+      throw new SqlFailure('TOO_MANY_INDEX_TOKENS', [`${limits.sqlChangedTokens}`])
   }
 
   /** Counts the bytes of the rows that statements match, whether or not they change. */

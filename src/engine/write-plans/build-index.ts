@@ -11,6 +11,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { decodeTable, encodeTable } from '../../sql/schema/definition-codec.ts'
+import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import { limitFailure } from '../../sql/schema/schema-change.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
@@ -18,7 +19,7 @@ import { objectLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
 import { processRows } from './backfill.ts'
-import { type IndexEntry, indexEntryOf, isHeld } from './index-entries.ts'
+import { entriesOf, type IndexEntry, isHeld } from './index-entries.ts'
 import type { RowChange } from './returned-rows.ts'
 import type { TableRows } from './table-rows.ts'
 import type { IndexShape } from './table-shape.ts'
@@ -29,7 +30,9 @@ export function encodeBuild(
   index: IndexDefinition,
   keys: readonly ByteString[],
 ): Buffer[] {
-  return [encodeTable({ ...table, indexes: [index], checks: [] }), ...keys.map(fromByteString)]
+  // F19: a row's tokens are limited in all GIN indexes together.
+  const others = isGinIndex(index) ? table.indexes.filter((each) => each !== index && isGinIndex(each)) : []
+  return [encodeTable({ ...table, indexes: [index, ...others], checks: [] }), ...keys.map(fromByteString)]
 }
 
 /** Replies with the number of keys that were processed. */
@@ -81,17 +84,17 @@ export function clearBuiltEntries(
     !old.indexes.some(({ id, state }) => id === definition.id && state !== 'dropped')
   const built = shape.indexes.filter(isBuilt)
   const row = new StoredRow(meter)
-  const entryOf = (index: IndexShape, key: ByteString, bytes: Buffer): IndexEntry | null => {
+  const builtOf = (index: IndexShape, key: ByteString, bytes: Buffer): readonly IndexEntry[] => {
     try {
-      return indexEntryOf(keyspace, index, row.set(shape.table, keyspace.row(key), bytes), key, meter)
+      return entriesOf(keyspace, index, row.set(shape.table, keyspace.row(key), bytes), key, meter)
     } catch (error) {
-      if (error instanceof SqlFailure && error.form.isStatementLevel !== true) return null
+      if (error instanceof SqlFailure && error.form.isStatementLevel !== true) return []
       throw error
     }
   }
   for (const index of built) {
     const entries = changes.flatMap(
-      ({ before }) => (before && entryOf(index, before.key, before.bytes)) ?? [],
+      ({ before }) => (before && builtOf(index, before.key, before.bytes)) ?? [],
     )
     store.need(entries.filter(({ holder }) => holder !== null).map(({ key }) => key))
     for (const entry of entries)

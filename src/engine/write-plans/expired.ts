@@ -6,7 +6,8 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { type IndexEntry, indexEntryOf, isHeld } from './index-entries.ts'
+import { storedTokens } from './gin-entries.ts'
+import { entriesOf, type IndexEntry, isHeld } from './index-entries.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 import type { WriteContext } from './write-context.ts'
 
@@ -20,14 +21,15 @@ export interface ExpiredRow {
 /** Emits no row event. */
 export function removeExpired(
   { rows, tables, meter, replicated }: WriteContext,
-  { table, indexes }: TableShape,
+  { table, indexes, btrees, gins }: TableShape,
   keyspace: TableKeyspace,
   { key, seq, bytes }: ExpiredRow,
 ): void {
   const rowKey = keyspace.row(key)
   if (bytes !== null && indexes.length > 0) {
     const row = new StoredRow(meter).set(table, rowKey, bytes)
-    for (const index of indexes) {
+    for (const entry of storedTokens(keyspace, gins, row, key, meter).entries) rows.putIndex(entry, null)
+    for (const index of btrees) {
       const indexed = indexEntryOrNull(keyspace, index, row, key, meter)
       // An index that was created since may lack this row, and hold another one under the same key.
       if (indexed !== null && (indexed.holder === null || isHeld(rows, indexed))) {
@@ -52,7 +54,7 @@ function indexEntryOrNull(
   const bytes = index.definition.columns.reduce((sum, column) => sum + row.storedBytesOf(column), 0)
   if (bytes > limits.sqlKeyBytes) return null
   try {
-    return indexEntryOf(keyspace, index, row, key, meter)
+    return entriesOf(keyspace, index, row, key, meter)[0] ?? null
   } catch (error) {
     if (error instanceof SqlFailure) return null
     throw error

@@ -6,10 +6,12 @@ import { immutableContext } from '../../sql/expression/row-context.ts'
 import { encodeDirected } from '../../sql/rows/directed-key.ts'
 import { checkKeySize } from '../../sql/rows/key-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { Rows } from '../state/rows.ts'
 import { COST } from './budget.ts'
-import type { BoundExpression, IndexShape } from './table-shape.ts'
+import { checkedTokens } from './gin-entries.ts'
+import { type IndexShape, isSelected } from './table-shape.ts'
 
 /** `holder` is the row's key if the entry must be unique; otherwise null. */
 export interface IndexEntry {
@@ -20,19 +22,26 @@ export interface IndexEntry {
   readonly value: ByteString
 }
 
-/** Null if a partial index leaves the row out. Throws SqlFailure when the row is too long for the index. */
-export function indexEntryOf(
+/**
+ * F18: the row's distinct entries, in key order. A B-tree has one, unless it is partial and leaves the row out. Throws
+ * SqlFailure when the row is too large for the index.
+ */
+export function entriesOf(
   keyspace: TableKeyspace,
   index: IndexShape,
   row: Tuple,
   key: ByteString,
   meter: Meter,
-): IndexEntry | null {
+): readonly IndexEntry[] {
+  if (isGinIndex(index.definition)) {
+    const { entries } = checkedTokens(keyspace, [index], row, key, meter)
+    return entries.map((entry) => ({ index, key: entry, holder: null, value: '' }))
+  }
   const values = entryValuesOf(index, row, meter)
-  return values && entryWithValues(keyspace, index, values, key)
+  return values === null ? [] : [entryWithValues(keyspace, index, values, key)]
 }
 
-/** The part of indexEntryOf() that is charged. */
+/** The part of entriesOf() that is charged for a B-tree. */
 export function entryValuesOf(index: IndexShape, row: Tuple, meter: Meter): readonly Value[] | null {
   const viewed = index.pending?.view(row) ?? row
   if (index.predicate !== null && !isSelected(index.predicate, viewed, meter)) return null
@@ -50,14 +59,6 @@ export function entryWithValues(
   const prefix = keyspace.index(id) + checkKeySize(encodeDirected(index.types, keys, values))
   if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key, value: key }
   return { index, key: prefix + key, holder: null, value: keys === undefined ? '' : key }
-}
-
-export function isSelected({ evaluate, values }: BoundExpression, row: Tuple, meter: Meter): boolean {
-  const held = meter.heldBytes
-  meter.charge(COST.key)
-  const result = evaluate(row, { values, context: immutableContext(meter) })
-  meter.release(meter.heldBytes - held)
-  return result === true
 }
 
 export function indexValuesOf(

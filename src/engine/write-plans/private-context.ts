@@ -21,7 +21,7 @@ import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import type { SnapshotCheck, WriteContext } from './write-context.ts'
-import type { WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
+import type { TokenCounts, WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
@@ -80,6 +80,7 @@ export class PrivateContext implements WriteContext {
   readonly #hasChangedSchema: boolean
   readonly #isOuterTarget: PrivateState['isOuterTarget']
   readonly #engineLevel: number
+  #tokens: Map<ByteString, TokenCounts> | null = null
 
   constructor(
     base: CommandContext,
@@ -139,6 +140,12 @@ export class PrivateContext implements WriteContext {
       this.rows.putIndex(keyspace.change(seq) + key, bytes)
   }
 
+  noteTokens(storageKey: ByteString, removed: number, added: number): void {
+    this.#tokens ??= new Map()
+    const known = this.#tokens.get(storageKey)
+    this.#tokens.set(storageKey, { removed: known?.removed || removed, added: added || (known?.added ?? 0) })
+  }
+
   /** A row that was staged looks like a committed one. */
   mayAwaitCheck(table: TableDefinition, { bytes }: ReturnedRow): boolean {
     const mayBeNew = seqOf(bytes) >= PROVISIONAL_SEQ || this.#writeSet.isPrivate(table.id)
@@ -158,7 +165,19 @@ export class PrivateContext implements WriteContext {
   /** Ends the run, and returns its changes. */
   finish(): WrittenRecords {
     this.rows.commit()
-    return this.#store.written
+    const { written } = this.#store
+    const noted = this.#tokens
+    if (noted === null) return written
+    for (const pair of written) {
+      const tokens = noted.get(pair[0])
+      if (tokens !== undefined && noted.delete(pair[0])) pair[1] = { ...pair[1], tokens }
+    }
+    // The rest are unchanged rows that have entered a new index.
+    for (const [key, tokens] of noted) {
+      const record = this.#writeSet.get(key)
+      if (record !== undefined) written.push([key, { ...record, tokens }])
+    }
+    return written
   }
 }
 
@@ -220,7 +239,10 @@ class LayeredStore implements EngineStore {
     const replaced = kindAt(key) === kinds.row ? this.stored.get(key) : null
     this.written.push([
       key,
-      { bytes: value && copyToKeep(value, 0, value.length), replacedSeq: replaced ? seqOf(replaced) : 0 },
+      {
+        bytes: value?.length ? copyToKeep(value, 0, value.length) : value,
+        replacedSeq: replaced ? seqOf(replaced) : 0,
+      },
     ])
   }
 

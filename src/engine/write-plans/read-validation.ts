@@ -14,10 +14,13 @@ import type { TableReads } from '../../sql/write-format/commit-request.ts'
 import type { CommandContext } from '../context.ts'
 import { checkOwnRows } from '../shards/own-rows.ts'
 import { COST, OBJECT_BYTES, WriteBudget } from './budget.ts'
-import { indexEntryOf } from './index-entries.ts'
+import { entriesOf } from './index-entries.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 import { floorOf } from './tombstone-gc.ts'
+
+/** F19: rather than spend more than this on the tokens of other transactions' rows, a commit assumes a conflict. */
+const EXTRACTION_COST = 500_000_000
 
 /** Throws SqlFailure. */
 export function checkReads(context: CommandContext, owner: string, reads: TableReads): void {
@@ -56,10 +59,14 @@ function hasChanged(context: CommandContext, owner: string, { table: id, seq, ra
   const keys = changes.filter(({ isDeletion }) => !isDeletion).map(({ key }) => key)
   stored.needSome(keys)
   const row = new StoredRow(meter)
+  const hasGin = indexes.some((index) => shape.gins.includes(index))
   return keys.some((key) => {
+    if (hasGin && meter.cost > EXTRACTION_COST) return true
     const bytes = stored.get(key)
     if (bytes === null) return false
     row.set(table, keyspace.row(key), bytes)
-    return indexes.some((index) => wasRead(indexEntryOf(keyspace, index, row, key, meter)?.key ?? ''))
+    return indexes.some((index) =>
+      entriesOf(keyspace, index, row, key, meter).some((entry) => wasRead(entry.key)),
+    )
   })
 }

@@ -24,10 +24,18 @@ import type { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { removeExpired } from './expired.ts'
 import {
+  checkedTokens,
+  entriesOnlyIn,
+  hasSameTokens,
+  NO_TOKENS,
+  NO_VALUE,
+  storedTokens,
+} from './gin-entries.ts'
+import {
+  entriesOf,
   entryValuesOf,
   entryWithValues,
   type IndexEntry,
-  indexEntryOf,
   indexValuesOf,
   isHeld,
   isShared,
@@ -58,7 +66,7 @@ export interface StatementEffect {
   readonly replaced?: readonly ReturnedRow[]
 }
 
-/** A change with the index entries that it removes (`left`) and adds (`entered`). */
+/** A change with the B-tree entries that it removes (`left`) and adds (`entered`). */
 interface Step extends KeyedChange {
   /** The `_seq` of a row that uses it as its key; otherwise 0. */
   readonly seq: number
@@ -207,7 +215,7 @@ export class TableRows {
     const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)
     const entries = inserted.flatMap((row) =>
       unique
-        .flatMap((index) => this.#indexEntryOf(index, row, '?') ?? [])
+        .flatMap((index) => this.#entriesOf(index, row, '?'))
         .map((entry) => this.#held(entry))
         .filter(({ holder }) => holder !== null),
     )
@@ -227,7 +235,7 @@ export class TableRows {
 
   /** The key of the row that conflicts with `row` in a unique index; null if there is none. */
   holderOf(index: IndexShape, row: Tuple): ByteString | null {
-    const entry = this.#indexEntryOf(index, row, '?')
+    const [entry = null] = this.#entriesOf(index, row, '?')
     const bytes = entry === null || entry.holder === null ? null : this.#context.rows.get(entry.key)
     const found = bytes === null ? null : toByteString(bytes)
     return found === null || (this.#expiredSeq > 0 && this.get(found) === null) ? null : found
@@ -253,6 +261,8 @@ export class TableRows {
       if (this.shape.table.kind === 'user') this.#countChanges(replicated, changes)
     }
     const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
+    // This comes after all reads of the rows, so that a miss does not repeat the extraction.
+    if (this.shape.gins.length > 0) this.#changeTokens(steps)
     if (this.shape.hasFiles) this.#changeFiles(changes)
     this.feed?.flush()
     this.onChange?.(steps)
@@ -304,7 +314,11 @@ export class TableRows {
     found: readonly { readonly key: ByteString; readonly row: Tuple }[],
   ): void {
     const { rows } = this.#context
-    const entries = found.map(({ key, row }) => this.#indexEntryOf(index, row, key))
+    if (this.shape.gins.includes(index)) {
+      for (const { key, row } of found) this.#backfillTokens(index, key, row)
+      return
+    }
+    const entries = found.map(({ key, row }) => this.#entriesOf(index, row, key)[0] ?? null)
     rows.need(entries.flatMap((entry) => (entry === null || entry.holder === null ? [] : [entry.key])))
     entries.forEach((entry, i) => {
       if (entry === null) return
@@ -316,18 +330,50 @@ export class TableRows {
     })
   }
 
+  #backfillTokens(index: IndexShape, key: ByteString, row: Tuple): void {
+    const { entries, count } = checkedTokens(this.keyspace, this.shape.gins, row, key, this.meter)
+    this.#countTokens(key, 0, count)
+    const prefix = this.keyspace.index(index.definition.id)
+    for (const entry of entries) if (entry.startsWith(prefix)) this.#context.rows.putIndex(entry, NO_VALUE)
+  }
+
+  /** F19: writes the difference. All removals come first, because a row may take the key that another one vacates. */
+  #changeTokens(steps: readonly Step[]): void {
+    const { keyspace, meter } = this
+    const { table, gins } = this.shape
+    const { rows } = this.#context
+    const filled = gins.filter((index) => !this.clearedIndexes.includes(index))
+    const entered = mapRows(steps, ({ before, after, key }) => {
+      const row = before && this.#before.set(table, keyspace.row(before.key), before.bytes)
+      const mayStay = row !== null && after !== null && before?.key === key && filled.length === gins.length
+      if (mayStay && hasSameTokens(gins, row, after, meter)) return []
+      const from = before && row ? storedTokens(keyspace, filled, row, before.key, meter) : NO_TOKENS
+      const to = after ? checkedTokens(keyspace, gins, after, key, meter) : NO_TOKENS
+      if (before !== null) this.#countTokens(before.key, from.count, 0)
+      if (after !== null) this.#countTokens(key, 0, to.count)
+      for (const entry of entriesOnlyIn(from, to, meter)) rows.putIndex(entry, null)
+      return entriesOnlyIn(to, from, meter)
+    })
+    for (const entries of entered) for (const entry of entries) rows.putIndex(entry, NO_VALUE)
+  }
+
+  #countTokens(key: ByteString, removed: number, added: number): void {
+    this.#budget.takeTokens(removed + added)
+    this.#context.noteTokens?.(this.keyspace.row(key), removed, added)
+  }
+
   #stepOf({ before, after }: RowChange): Step {
-    const { indexes, hasKey, table } = this.shape
+    const { btrees, hasKey, table } = this.shape
     const isBySeq = !hasKey && table.kind === 'stream' && before === null
     const seq = isBySeq ? this.#context.tables.takeSeq(this.#context.stampMs) : 0
     const key = after === null ? '' : this.#newKeyOf(before, after, seq)
-    if (indexes.length === 0) return { before, after, key, seq, left: NO_ENTRIES, entered: NO_ENTRIES }
+    if (btrees.length === 0) return { before, after, key, seq, left: NO_ENTRIES, entered: NO_ENTRIES }
     const row =
       before === null ? null : this.#before.set(this.shape.table, this.keyspace.row(before.key), before.bytes)
     const oldKey = before?.key ?? ''
     const left: IndexEntry[] = []
     const entered: IndexEntry[] = []
-    for (const index of indexes) {
+    for (const index of btrees) {
       const hasEntry = before !== null && row !== null && !this.clearedIndexes.includes(index)
       const old = hasEntry ? entryValuesOf(index, row, this.meter) : null
       // Encoding is put off only where it cannot fail, because the order of errors is replicated behavior.
@@ -355,8 +401,8 @@ export class TableRows {
     )
   }
 
-  #indexEntryOf(index: IndexShape, row: Tuple, key: ByteString): IndexEntry | null {
-    return indexEntryOf(this.keyspace, index, row, key, this.meter)
+  #entriesOf(index: IndexShape, row: Tuple, key: ByteString): readonly IndexEntry[] {
+    return entriesOf(this.keyspace, index, row, key, this.meter)
   }
 
   #held(entry: IndexEntry): IndexEntry {

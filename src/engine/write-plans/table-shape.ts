@@ -1,6 +1,8 @@
 /** Table shape: what writes need from a table's definition, compiled once per schema version. */
 
+import type { Meter } from '../../protocol/cost-meter.ts'
 import type { Evaluate } from '../../sql/expression/expression.ts'
+import { immutableContext } from '../../sql/expression/row-context.ts'
 import { columnOf, keyTypesOf } from '../../sql/rows/layout.ts'
 import {
   type ColumnDefinition,
@@ -11,10 +13,11 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
-import { indexTypes } from '../../sql/schema/index-keys.ts'
+import { indexTypes, isGinIndex } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
+import { COST } from './budget.ts'
 import { compileGuarded } from './guarded.ts'
 
 /** An expression of the definition, with the values that it refers to. */
@@ -62,6 +65,9 @@ export interface TableShape {
   readonly checks: readonly CheckShape[]
   /** The indexes that writes maintain. */
   readonly indexes: readonly IndexShape[]
+  /** The same, by their method (F18), and in the order of their creation. */
+  readonly btrees: readonly IndexShape[]
+  readonly gins: readonly IndexShape[]
 }
 
 const shapes = new WeakMap<TableDefinition, TableShape>()
@@ -92,10 +98,10 @@ function withPending(shape: TableShape, pending: TableDefinition): TableShape {
   return {
     ...shape,
     checks: [...shape.checks, ...added.checks.map(viewed)],
-    indexes: [
+    ...byMethod([
       ...shape.indexes,
       ...added.indexes.map((index) => ({ ...index, pending: { columns: added.columns, view } })),
-    ],
+    ]),
   }
 }
 
@@ -135,7 +141,15 @@ function makeShape(table: TableDefinition): TableShape {
         if (a.domain || b.domain) return Number(!a.domain) - Number(!b.domain)
         return table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0
       }),
-    indexes: table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition)),
+    ...byMethod(table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition))),
+  }
+}
+
+function byMethod(indexes: readonly IndexShape[]): Pick<TableShape, 'indexes' | 'btrees' | 'gins'> {
+  return {
+    indexes,
+    btrees: indexes.filter(({ definition }) => !isGinIndex(definition)),
+    gins: indexes.filter(({ definition }) => isGinIndex(definition)),
   }
 }
 
@@ -161,4 +175,12 @@ function isMaintained({ state }: IndexDefinition): boolean {
 
 export function boundOf({ expression, values }: StoredExpression): BoundExpression {
   return { evaluate: compileGuarded(expression), values }
+}
+
+export function isSelected({ evaluate, values }: BoundExpression, row: Tuple, meter: Meter): boolean {
+  const held = meter.heldBytes
+  meter.charge(COST.key)
+  const result = evaluate(row, { values, context: immutableContext(meter) })
+  meter.release(meter.heldBytes - held)
+  return result === true
 }

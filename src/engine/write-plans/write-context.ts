@@ -20,6 +20,8 @@ export interface WriteContext
   readonly isDeferred?: ((key: ForeignKeyDefinition) => boolean) | undefined
   /** P12: is told each parent row whose loss of a key awaits a deferred check. */
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
+  /** F19: is told the GIN tokens of the old and the new version of a row, which the commit will extract again. */
+  noteTokens?(storageKey: ByteString, removed: number, added: number): void
   /** F7: whether an enclosing statement may have written the row, and has yet to check its foreign keys. */
   mayAwaitCheck?(table: TableDefinition, row: ReturnedRow): boolean
   /** P23: the key of a new row in a table without a primary key, if it is not to come from takeIds(). */

@@ -12,6 +12,14 @@ export interface WrittenRecord {
   readonly bytes: Buffer | null
   /** The `_seq` of the committed row that it replaces; 0 if there is none, and for index entries. */
   readonly replacedSeq: number
+  /** F19: set for a row whose GIN entries have changed. */
+  readonly tokens?: TokenCounts
+}
+
+/** The tokens of the committed row, and of the row that replaces it. */
+export interface TokenCounts {
+  readonly removed: number
+  readonly added: number
 }
 
 export type WrittenRecords = readonly (readonly [ByteString, WrittenRecord])[]
@@ -23,6 +31,7 @@ export interface TableWrites {
   /** What the commit will count toward the limits of Q8. */
   readonly changedRows: number
   readonly changedBytes: number
+  readonly changedTokens: number
   readonly heldBytes: number
   /** Whether a row that other rows may reference was ever updated or deleted. */
   readonly hasReplaced: boolean
@@ -35,6 +44,7 @@ export const NO_WRITES: TableWrites = {
   addedRows: 0,
   changedRows: 0,
   changedBytes: 0,
+  changedTokens: 0,
   heldBytes: 0,
   hasReplaced: false,
   stagings: null,
@@ -93,7 +103,10 @@ export class WriteSet {
   }
 
   /** With `isPrivate`, it counts only the private tables, or only the others. */
-  total(measure: 'changedRows' | 'changedBytes' | 'heldBytes', isPrivate?: boolean): number {
+  total(
+    measure: 'changedRows' | 'changedBytes' | 'changedTokens' | 'heldBytes',
+    isPrivate?: boolean,
+  ): number {
     let sum = 0
     for (const writes of this.#tables.values())
       if (isPrivate !== (writes.stagings === null)) sum += writes[measure]
@@ -121,7 +134,7 @@ export class WriteSet {
     for (const [key, given] of records) {
       let writes = tables.get(tableAt(key)) ?? NO_WRITES
       const old = writes.records.get(key)
-      const record = old === undefined ? given : { bytes: given.bytes, replacedSeq: old.replacedSeq }
+      const record = old === undefined ? given : merged(old, given)
       if (old !== undefined) {
         supersededBytes += heldBytesOf(key, old)
         writes = counted(writes, writes.records, key, old, -1)
@@ -154,6 +167,15 @@ export class WriteSet {
   }
 }
 
+/** What describes the committed row comes from the older record. */
+function merged(
+  { replacedSeq, tokens: first }: WrittenRecord,
+  { bytes, tokens = first }: WrittenRecord,
+): WrittenRecord {
+  if (tokens === undefined) return { bytes, replacedSeq }
+  return { bytes, replacedSeq, tokens: { removed: (first ?? tokens).removed, added: tokens.added } }
+}
+
 /** Adds a record to the totals, or with a `sign` of -1 subtracts it. */
 function counted(
   writes: TableWrites,
@@ -170,6 +192,8 @@ function counted(
     addedRows: writes.addedRows + sign * (Number(exists) - Number(existed)),
     changedRows: writes.changedRows + sign * Number(exists || existed),
     changedBytes: writes.changedBytes + sign * (key.length + (isRow ? (record.bytes?.length ?? 0) : 0)),
+    changedTokens:
+      writes.changedTokens + sign * (record.tokens ? record.tokens.removed + record.tokens.added : 0),
     heldBytes: writes.heldBytes + sign * heldBytesOf(key, record),
     hasReplaced: writes.hasReplaced || existed || kind === kinds.change,
     stagings: writes.stagings,

@@ -8,7 +8,7 @@
 import { accountKey, accountOf, decodeAccount, ownerOf } from '../../engine/accounts/account.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { passesCheck } from '../../engine/write-plans/constraints.ts'
-import { type IndexEntry, indexEntryOf } from '../../engine/write-plans/index-entries.ts'
+import { entriesOf, type IndexEntry } from '../../engine/write-plans/index-entries.ts'
 import { KeyLink } from '../../engine/write-plans/key-link.ts'
 import { type IndexShape, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
 import { keyNames, valueText } from '../../engine/write-plans/violations.ts'
@@ -194,12 +194,13 @@ export class TableCheck implements QueryExecution {
     }
     this.rows++
     for (const index of indexes) {
-      const entry = this.#entryOf(keyspace, index, values, keySuffix(row))
-      if (entry === null) continue
-      if (entry === undefined) report(problems.missingEntries(table, index.definition))
-      else if (!this.#isSecondScan) this.#checksums.add('required', entry.key, entry.value)
-      else if (this.#checksums.mayDiffer(entry.key))
-        this.#lookups.push({ row, key: entry.key, entry, isExpired })
+      const entries = this.#entriesOf(keyspace, index, values, keySuffix(row))
+      if (entries === undefined) report(problems.missingEntries(table, index.definition))
+      for (const entry of entries ?? []) {
+        if (!this.#isSecondScan) this.#checksums.add('required', entry.key, entry.value)
+        else if (this.#checksums.mayDiffer(entry.key))
+          this.#lookups.push({ row, key: entry.key, entry, isExpired })
+      }
     }
     if (this.#isSecondScan) return
     const { group, count } = this.#identity
@@ -244,7 +245,9 @@ export class TableCheck implements QueryExecution {
         this.#ready,
       ),
     )
-    for (const { row, entry, holder } of unmatched) {
+    // A row counts once, however many of its entries in a GIN index are missing.
+    const distinct = new Map(unmatched.map((each) => [`${each.entry.index.definition.id} ${each.row}`, each]))
+    for (const { row, entry, holder } of distinct.values()) {
       const isDuplicate = holder !== null && (yield* this.#hasEntry(this.#keyspaceOf(row), holder, entry))
       const describe = isDuplicate ? problems.duplicateKeys : problems.missingEntries
       this.#violations.push({ row, problem: describe(table, entry.index.definition) })
@@ -256,7 +259,7 @@ export class TableCheck implements QueryExecution {
     const bytes = yield* this.#get(keyspace.row(key))
     if (bytes === null) return false
     const values = this.#row.set(this.#shape.table, keyspace.row(key), bytes)
-    return this.#entryOf(keyspace, entry.index, values, key)?.key === entry.key
+    return this.#entriesOf(keyspace, entry.index, values, key)?.[0]?.key === entry.key
   }
 
   *#tally({ row, problem }: Violation): Pauses {
@@ -293,13 +296,13 @@ export class TableCheck implements QueryExecution {
     return `(${keyNames({ columns: table.primaryKey }, columns).join(', ')})=(${shown.join(', ')})`
   }
 
-  #entryOf(
+  #entriesOf(
     keyspace: TableKeyspace,
     index: IndexShape,
     values: StoredRow,
     key: ByteString,
-  ): IndexEntry | null | undefined {
-    return this.#attempt(() => indexEntryOf(keyspace, index, values, key, this.#context.meter))
+  ): readonly IndexEntry[] | undefined {
+    return this.#attempt(() => entriesOf(keyspace, index, values, key, this.#context.meter))
   }
 
   /** Returns undefined if the evaluation fails. Each has its own cost limit, as it had when it was validated. */

@@ -332,6 +332,12 @@ export function excessOf(writeSet: WriteSet): SqlFailure | null {
     return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
   if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)
     return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
+  if (writeSet.total('changedTokens', false) > limits.sqlChangedTokens)
+    return new SqlFailure('TRANSACTION_TOO_LARGE', [
+      `${limits.sqlChangedTokens}`,
+      'GIN tokens',
+      'sqlChangedTokens',
+    ])
   return null
 }
 

@@ -1,7 +1,7 @@
 /** Index catch-up (Q18): derives a transaction's entries again once the backfill of an unbuilt index has ended. */
 
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
-import { indexEntryOf } from '../../engine/write-plans/index-entries.ts'
+import { entriesOf } from '../../engine/write-plans/index-entries.ts'
 import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
@@ -67,7 +67,7 @@ function deriveEntries(
       (version) => version && new StoredRow(meter).set(table, storageKey, version),
     )
     const [left, entered] = [before, row].map(
-      (it) => it && indexEntryOf(rows.keyspace, index, it, key, meter),
+      (it) => it && entriesOf(rows.keyspace, index, it, key, meter)[0],
     )
     if (left?.key === entered?.key) return []
     if (left) context.rows.putIndex(left.key, null)

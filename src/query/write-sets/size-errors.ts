@@ -8,6 +8,7 @@ import { isHolderLimit } from '../locks/lock-failures.ts'
 const SIZE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
   'TOO_MANY_ROWS',
   'TOO_MANY_BYTES',
+  'TOO_MANY_INDEX_TOKENS',
   'TOO_MUCH_FOUND',
   'CASCADE_TOO_LARGE',
   'COPY_TOO_LARGE',
@@ -19,4 +20,9 @@ export function isSizeError(error: StatementError): boolean {
   if (isHolderLimit(error.failure)) return true
   const { code, values } = error.failure
   return SIZE_ERRORS.has(code) || (code === 'QUERY_TOO_LARGE' && values[0] === WRITE_OPERATOR)
+}
+
+/** F19: no single row causes this error, and the size of a batch does not predict it. */
+export function hasTooManyTokens(error: StatementError | undefined): boolean {
+  return error?.kind === 'sql' && error.failure.code === 'TOO_MANY_INDEX_TOKENS'
 }

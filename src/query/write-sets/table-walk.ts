@@ -16,13 +16,15 @@ import {
   tableRange,
 } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { metered } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { withWriteSet } from '../transactions/merged-state.ts'
-import type { TransactionWork, WorkStep } from './work.ts'
+import { hasTooManyTokens } from './size-errors.ts'
+import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
 
 export interface WalkedRow {
   readonly storageKey: ByteString
@@ -33,6 +35,8 @@ export interface WalkedRow {
 const BATCH_ROWS = 1_000
 const BATCH_VALUES = 40_000
 const BATCH_BYTES = 2 * 1024 * 1024
+/** A GIN index may have an entry for each byte. */
+const GIN_BATCH_BYTES = 64 * 1024
 
 /** In a table with owners, the range has other records too. */
 export function rowRangeOf(table: TableDefinition): StorageKeyRange {
@@ -88,10 +92,19 @@ export class TableWalk {
     const { columns, indexes } = this.#table
     const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
     const most = Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting)
+    const mostBytes = indexes.some(isGinIndex) ? GIN_BATCH_BYTES : BATCH_BYTES
+    const inParts =
+      (items: readonly Item[]): WorkStep =>
+      (done) =>
+        stepFor(items)((failure) => {
+          const half = items.length >> 1
+          if (half === 0 || !hasTooManyTokens(failure?.error)) return done(failure)
+          inSequence([inParts(items.slice(0, half)), inParts(items.slice(half))])(done)
+        })
     const next: WorkStep = (done) => {
       const items: Item[] = []
       let size = 0
-      const isFull = (): boolean => items.length >= most || size >= BATCH_BYTES
+      const isFull = (): boolean => items.length >= most || size >= mostBytes
       this.#read(context, (record) => {
         context?.beginRow?.()
         const item = convert(record)
@@ -100,7 +113,7 @@ export class TableWalk {
         return !isFull()
       })((failure) => {
         if (failure !== null || items.length === 0) return done(failure)
-        stepFor(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
+        inParts(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
       })
     }
     return next

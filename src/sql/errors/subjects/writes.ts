@@ -20,6 +20,19 @@ export const writeErrors = {
     hint: 'write fewer or smaller rows per statement or transaction',
     isStatementLevel: true,
   },
+  TOO_MANY_INDEX_TOKENS: {
+    number: 3700,
+    state: '54000',
+    text: 'the changed rows have more than {0} tokens in GIN indexes (limit sqlChangedTokens): nothing was changed',
+    hint: 'write fewer or smaller rows per statement or transaction',
+    isStatementLevel: true,
+  },
+  ROW_TOO_LARGE_FOR_GIN: {
+    number: 3701,
+    state: '54000',
+    text: 'a row has more than {0} tokens in the GIN indexes of its table (limit sqlRowTokens)',
+    hint: 'index a part of the value, or leave such rows out with a partial index',
+  },
   SECOND_CHANGE: {
     number: 407,
     state: '21000',

@@ -1,0 +1,116 @@
+/**
+ * GIN entries (F19): the storage keys of a row in its table's inverted indexes. They are derived for all these indexes
+ * together, because the limit on their sum is what lets one command delete any row.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { immutableContext } from '../../sql/expression/row-context.ts'
+import { encodeToken, tokensOf } from '../../sql/rows/gin-tokens.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { isIdentical } from '../../sql/types/compare.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
+import { COST } from './budget.ts'
+import { type IndexShape, isSelected } from './table-shape.ts'
+
+/** The value of every entry. */
+export const NO_VALUE = Buffer.alloc(0)
+
+/** This many bytes of an indexed value count as a token, and an entry counts once for this many bytes of its key. */
+const [VALUE_BYTES, ENTRY_BYTES] = [32, 64]
+/** The memory of an entry's key, apart from its bytes. */
+const ENTRY_MEMORY = 64
+
+export interface RowTokens {
+  readonly entries: readonly ByteString[]
+  /** What the row counts toward sqlRowTokens and sqlChangedTokens. */
+  readonly count: number
+}
+
+export const NO_TOKENS: RowTokens = { entries: [], count: 0 }
+
+/** For a row that is to be indexed. Throws SqlFailure. */
+export function checkedTokens(
+  keyspace: TableKeyspace,
+  indexes: readonly IndexShape[],
+  row: Tuple,
+  key: ByteString,
+  meter: Meter,
+): RowTokens {
+  const tokens = storedTokens(keyspace, indexes, row, key, meter)
+  if (tokens.count <= limits.sqlRowTokens) return tokens
+  throw new SqlFailure('ROW_TOO_LARGE_FOR_GIN', [`${limits.sqlRowTokens}`])
+}
+
+/**
+ * For a row whose entries are to be removed. It stops after the limit: `indexes` are in the order of their creation,
+ * so the row was never added to the one in which it exceeds the limit, nor to a later one.
+ */
+export function storedTokens(
+  keyspace: TableKeyspace,
+  indexes: readonly IndexShape[],
+  row: Tuple,
+  key: ByteString,
+  meter: Meter,
+): RowTokens {
+  const entries: ByteString[] = []
+  const exceeded = { entries, count: limits.sqlRowTokens + 1 }
+  let count = 0
+  for (const index of indexes) {
+    const { id, extractors = [] } = index.definition
+    const prefix = keyspace.index(id)
+    const held = meter.heldBytes
+    const values = indexedValues(index, row, meter)
+    for (const [at, extractor] of extractors.entries()) {
+      const value = values[at] ?? null
+      count += Math.floor(extentOf(value) / VALUE_BYTES)
+      if (count > limits.sqlRowTokens) return exceeded
+      for (const token of tokensOf(extractor, value, index.types[at] as SqlType, meter)) {
+        const entry = prefix + encodeToken(at, token) + key
+        const weight = Math.ceil(entry.length / ENTRY_BYTES)
+        count += weight
+        if (count > limits.sqlRowTokens) return exceeded
+        meter.charge(COST.ginEntry * weight)
+        entries.push(entry)
+      }
+    }
+    meter.release(meter.heldBytes - held)
+  }
+  return { entries, count }
+}
+
+/** Whether two versions of a row are known to have the same tokens, without extracting them. */
+export function hasSameTokens(indexes: readonly IndexShape[], a: Tuple, b: Tuple, meter: Meter): boolean {
+  return indexes.every((index) => {
+    const held = meter.heldBytes
+    const [first, second] = [indexedValues(index, a, meter), indexedValues(index, b, meter)]
+    meter.charge(COST.comparedByte * extentOf(first))
+    meter.release(meter.heldBytes - held)
+    return isIdentical(first, second)
+  })
+}
+
+/** The entries that only `own` has. They count as memory until the command ends. */
+export function entriesOnlyIn(own: RowTokens, other: RowTokens, meter: Meter): readonly ByteString[] {
+  const shared = own.count > 0 && other.count > 0 ? new Set(other.entries) : null
+  const entries = shared === null ? own.entries : own.entries.filter((entry) => !shared.has(entry))
+  for (const { length } of entries) meter.hold(ENTRY_MEMORY + length)
+  return entries
+}
+
+/** One for each key, or none if a partial index leaves the row out. */
+function indexedValues(index: IndexShape, row: Tuple, meter: Meter): readonly Value[] {
+  const { definition, expressions, predicate, pending } = index
+  const viewed = pending?.view(row) ?? row
+  meter.charge(COST.key + COST.keyColumn * definition.columns.length)
+  if (predicate !== null && !isSelected(predicate, viewed, meter)) return []
+  return definition.columns.map((column, at) => {
+    const key = expressions?.[at]
+    return key
+      ? key.evaluate(viewed, { values: key.values, context: immutableContext(meter) })
+      : viewed.at(column)
+  })
+}
