@@ -234,7 +234,7 @@ test('P26: what is not supported is refused by name', async () => {
   await rowsOf(session, 'CREATE TABLE t (id integer PRIMARY KEY, tags text[])')
   for (const [text, name] of [
     ['CREATE CONSTRAINT TRIGGER x AFTER INSERT ON t EXECUTE FUNCTION f()', /trigger/i],
-    ['CREATE INDEX ON t USING gin (tags)', /gin/i],
+    ['CREATE INDEX ON t USING spgist (tags)', /spgist/i],
     ["SELECT 'a'::tsvector", /tsvector/],
     ['CREATE TABLE r (during int4range)', /int4range/],
     ['CREATE TABLE p (id integer) PARTITION BY RANGE (id)', /partition/i],

@@ -18,6 +18,7 @@ import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
+import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
@@ -30,6 +31,7 @@ import {
   triggersOf,
 } from '../../sql/schema/definition.ts'
 import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
+import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { type DomainDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
 import {
   isVisible,
@@ -347,13 +349,14 @@ export class SchemaLookup implements CatalogLookup {
     if (key !== 0) return texts[key - 1] ?? ''
     const keys = texts.slice(0, index.columns.length).map((text, at) => {
       const { isDescending = false, isNullsFirst: nullsFirst = false } = index.keys?.[at] ?? {}
-      return `${text}${` ${index.operatorClasses?.[at] ?? ''}`.trimEnd()}${direction({ isDescending, nullsFirst })}`
+      const operatorClass = operatorClassClause(index, at, (extension) => this.#extensionQualifier(extension))
+      return `${text}${operatorClass}${direction({ isDescending, nullsFirst })}`
     })
     const { name, table, isUnique, predicate } = index
     const on = this.#qualified(table, !isPretty)
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${on}`
     const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
-    return `${head} USING ${index.isHash === true ? 'hash' : 'btree'} ${keyList(keys, texts)}${where}`
+    return `${head} USING ${declaredMethodOf(index)} ${keyList(keys, texts)}${storageClause(index)}${where}`
   }
 
   constraintText(oid: number, isPretty: boolean): string | null {

@@ -1,12 +1,15 @@
-/** Operator classes. They have no effect (P26), but clients read them for each index key. */
+/** The rows of pg_opclass. Those of B-trees have no effect (P26), but clients read them for each index key. */
 
+import { OPERATOR_CLASSES, operatorClassFor } from '../../sql/ddl/operator-classes.ts'
+import type { IndexDefinition } from '../../sql/schema/definition.ts'
+import { installedExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { builtinOf } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
-export const ACCESS_METHODS = { heap: 2, btree: 403, hash: 405 } as const
+export const ACCESS_METHODS = { heap: 2, btree: 403, hash: 405, gist: 783, gin: 2742, brin: 3580 } as const
 
 /** PostgreSQL's OIDs. */
 const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
@@ -43,13 +46,27 @@ const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
   }),
 )
 
-export function defaultOperatorClass(type: SqlType): string {
+/** The classes of the other methods are numbered from here. pg_dump takes such low OIDs for built-in objects. */
+const FIRST_METHOD_CLASS = 10_200
+/** The OIDs of the types that CLASSES lacks. */
+const OTHER_INPUTS: Readonly<Record<string, number>> = {
+  varchar: 1043,
+  cidr: 650,
+  tsvector: 3614,
+  bit: 1560,
+  varbit: 1562,
+}
+
+function defaultOperatorClass(type: SqlType): string {
   const name = builtinOf(type)?.name ?? type.kind
   return `${name === 'varchar' ? 'text' : type.kind === 'oid' ? 'oid' : name}_ops`
 }
 
-export function operatorClassOid(name: string, isHash: boolean): number {
-  return CLASSES.get(name)?.[isHash ? 2 : 1] ?? 0
+export function operatorClassOid(index: IndexDefinition, key: number, type: SqlType): number {
+  const name = index.operatorClasses?.[key] ?? ''
+  const found = index.declaredMethod && operatorClassFor(index.declaredMethod, name, type)
+  if (found !== undefined) return FIRST_METHOD_CLASS + OPERATOR_CLASSES.indexOf(found)
+  return CLASSES.get(name || defaultOperatorClass(type))?.[index.isHash ? 2 : 1] ?? 0
 }
 
 export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow> {
@@ -59,5 +76,19 @@ export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow
     const common = { opcname, opcnamespace, opcowner: ROOT_OID, opcintype, opcdefault }
     yield { ...common, oid: btree, opcmethod: ACCESS_METHODS.btree }
     yield { ...common, oid: hash, opcmethod: ACCESS_METHODS.hash }
+  }
+  const { definitions, environment } = objects.reader
+  for (const [at, { method, name, input, isDefault, extension }] of OPERATOR_CLASSES.entries()) {
+    const installed = installedExtension(definitions, environment.database, extension)
+    if (extension !== undefined && installed === null) continue
+    yield {
+      oid: FIRST_METHOD_CLASS + at,
+      opcmethod: ACCESS_METHODS[method],
+      opcname: name,
+      opcnamespace: installed === null ? opcnamespace : objects.namespaceOid(installed.namespace),
+      opcowner: ROOT_OID,
+      opcintype: OTHER_INPUTS[input] ?? CLASSES.get(`${input}_ops`)?.[0] ?? 0,
+      opcdefault: isDefault,
+    }
   }
 }

@@ -4,6 +4,7 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, ownChecks } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
+import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
@@ -29,12 +30,7 @@ import {
   indexesOf,
   ROOT_OID,
 } from './objects.ts'
-import {
-  ACCESS_METHODS,
-  defaultOperatorClass,
-  operatorClassOid,
-  operatorClassRows,
-} from './operator-classes.ts'
+import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
 import { checkSchemaName } from './portability.ts'
 import { languageRows, routineRows } from './routine-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
@@ -53,7 +49,6 @@ import {
 export type RowParts = SystemRow | SystemRow[]
 export type CatalogRows = (objects: CatalogObjects, context: StatementContext) => Iterable<RowParts>
 
-const { heap: HEAP, btree: BTREE, hash: HASH } = ACCESS_METHODS
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
 
@@ -76,11 +71,12 @@ export const pgCatalogRows: Readonly<
     CatalogRows
   >
 > = {
-  pg_am: () => [
-    { oid: HEAP, amname: 'heap', amtype: 't' },
-    { oid: BTREE, amname: 'btree', amtype: 'i' },
-    { oid: HASH, amname: 'hash', amtype: 'i' },
-  ],
+  pg_am: () =>
+    Object.entries(ACCESS_METHODS).map(([amname, oid]) => ({
+      oid,
+      amname,
+      amtype: amname === 'heap' ? 't' : 'i',
+    })),
   pg_attrdef: defaults,
   pg_attribute: attributes,
   pg_available_extensions: availableExtensionRows,
@@ -179,7 +175,13 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relnamespace: objects.namespaceOid(namespace),
       reltype: kind !== 'i' && isTypeOwner(member) ? typeIdentity(member).oid : 0,
       relowner: (member.kind === 'view' && member.author) || ROOT_OID,
-      relam: kind === 'r' ? HEAP : kind !== 'i' ? 0 : relation.index?.isHash === true ? HASH : BTREE,
+      relam:
+        kind === 'r'
+          ? ACCESS_METHODS.heap
+          : kind === 'i'
+            ? ACCESS_METHODS[declaredMethodOf(relation.index ?? {})]
+            : 0,
+      reloptions: relation.index?.storageParameters ?? null,
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
       relpersistence: 'p',
@@ -260,7 +262,7 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
     const { oid, index } = relation
     if (index === undefined) continue
-    const { columns, included = [], keys, state, isHash = false } = index
+    const { columns, included = [], keys, state } = index
     const types = columnsOf(relation)
       .slice(0, columns.length)
       .map(({ type }) => type)
@@ -278,9 +280,7 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indislive: true,
       indkey: [...columns, ...included],
       indcollation: types.map(collationOf),
-      indclass: types.map((type, at) =>
-        operatorClassOid(index.operatorClasses?.[at] || defaultOperatorClass(type), isHash),
-      ),
+      indclass: types.map((type, at) => operatorClassOid(index, at, type)),
       indoption: columns.map(
         (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),
       ),

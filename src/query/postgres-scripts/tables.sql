@@ -41,7 +41,7 @@ SELECT aid, bid, note FROM pgbench_accounts;
 ALTER TABLE pgbench_accounts ALTER note TYPE int;
 --> error 42804
 CREATE INDEX ON pgbench_accounts USING gin (note);
---> refused
+--> error 42704
 
 -- Modifiers, exact names and changes of an empty table.
 CREATE TABLE m ("Id" int PRIMARY KEY, id text, _seq int, n numeric(5, 2), x numeric, at timestamp(0), i interval);

@@ -6,6 +6,7 @@ import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alt
 import { withIndex } from '../../sql/ddl/constraints.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-methods.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { FILES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -200,9 +201,13 @@ export const createIndex: RunnerOf<'create index'> = (host, call, statement, don
     return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
   const ddl = ddlContext(host, call, table)
   const after = withIndex(nextVersion(table), statement, ddl, 'idx')
-  const made = after.indexes.at(-1)?.name ?? name
+  const made = after.indexes.at(-1) as IndexDefinition
+  const message = substitutionNotice(made)
+  const notice = message === null ? undefined : ({ severity: 'NOTICE', code: '00000', message } as const)
   replaceTable(host, call, { ...ddl, table, after }, done, () =>
-    done(messageResult(`Index ${made} on ${table.namespace}.${table.name} created successfully`)),
+    done(
+      messageResult(`Index ${made.name} on ${table.namespace}.${table.name} created successfully`, notice),
+    ),
   )
 }
 
@@ -232,9 +237,18 @@ export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
-  const after = renameIndex(nextVersion(table), index, to, ddlContext(host, call, table))
+  const next = nextVersion(table)
+  const after =
+    'parameters' in to
+      ? {
+          ...next,
+          indexes: next.indexes.map((each) =>
+            each === index ? withStorageParameters(each, to.parameters, to.isReset) : each,
+          ),
+        }
+      : renameIndex(next, index, to, ddlContext(host, call, table))
   changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
-    done(messageResult(`Index ${name.name} renamed`)),
+    done(messageResult(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)),
   )
 }
 

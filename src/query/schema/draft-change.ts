@@ -32,7 +32,7 @@ import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { keyValidation, validationSteps } from '../write-sets/existing-rows.ts'
-import { makeRoom, mayBeLarge } from '../write-sets/private-tables.ts'
+import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
@@ -258,7 +258,8 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
     }
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
     if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table))
-    else if (!isEmptied && !isEmpty) steps.push(...validationSteps(run, after, table))
+    else if (!isEmptied && !isEmpty)
+      steps.push(...validationSteps(run, after, table).map((step) => orInCopy(run, table, step)))
     const isConverted = (columns: readonly number[]): boolean =>
       own?.effects.isRewritten === true &&
       columns.some((column) => own.effects.newValues.has(column) || columnOf(table, column).generated)

@@ -28,7 +28,7 @@ export function failureOfJob(job: TableJob): SqlFailure {
 export function asPostgresFailure(failure: SqlFailure, table: TableDefinition): SqlFailure {
   const { code, values, cause } = failure
   if (code !== 'ROW_BREAKS_CHECK' && code !== 'ROW_BREAKS_INDEX') return failure
-  if (cause?.form.state.startsWith('22')) return cause
+  if (cause?.form.state.startsWith('22') || cause?.code === 'ROW_TOO_LARGE_FOR_GIN') return cause
   if (!cause?.form.state.startsWith('23')) return new SqlFailure('ROW_NOT_EVALUATED', values).causedBy(cause)
   const isCheck = cause.code === 'OLD_ROW_VIOLATION' || cause.code === 'CHECK_VIOLATION'
   const { copyOf } = table.checks.find(({ name }) => isCheck && name === cause.values[1]) ?? {}

@@ -32,6 +32,7 @@ import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { excessOf } from '../transactions/transaction.ts'
 import { keyValidation } from './existing-rows.ts'
+import { hasTooManyTokens } from './size-errors.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 import { waitForTable } from './table-wait.ts'
 import { TableWalk } from './table-walk.ts'
@@ -103,6 +104,20 @@ export function makeRoom(run: TransactionWork): WorkStep {
     done(failed((candidates[0] && copyRefusal(run, candidates[0])) ?? excess))
   }
   return step
+}
+
+/**
+ * F19: `build` may find that the transaction's own rows have too many tokens for one commit. The table then becomes
+ * private, and its copy fills the new index with all others.
+ */
+export function orInCopy(run: TransactionWork, table: TableDefinition, build: WorkStep): WorkStep {
+  return (done) =>
+    build((failure) => {
+      if (!hasTooManyTokens(failure?.error) || !mayBePrivate(run, table)) return done(failure)
+      const refusal = copyRefusal(run, table)
+      if (refusal === null) makePrivate(run, must(table.oid, 'OID of a table'))(done)
+      else done(failed(refusal))
+    })
 }
 
 /** Whether makeRoom() has anything to do. */

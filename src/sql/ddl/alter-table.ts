@@ -364,6 +364,10 @@ function withType(
   }
   const isKey = table.primaryKey.includes(id)
   const isIndexed = table.indexes.some(({ columns, state }) => state !== 'dropped' && columns.includes(id))
+  if (
+    table.indexes.some((index) => index.declaredMethod && index.name !== '' && indexedColumns(index).has(id))
+  )
+    refuse('a GIN, GiST or BRIN index uses the column, so the change requires the dialect postgres')
   if (hasRows && !isWidening(from, type)) refuse(SOME_LOST)
   // A key column is restricted even without rows, because tombstones keep their keys.
   if ((isKey || (isIndexed && hasRows)) && !isSameInKeys(from, type))

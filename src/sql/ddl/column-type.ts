@@ -29,6 +29,7 @@ import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
+import { withOperatorClasses } from './index-methods.ts'
 import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
@@ -95,7 +96,7 @@ export function withPostgresType(
   }
   if (
     table.primaryKey.includes(id) ||
-    table.indexes.some((index) => index.name !== '' && index.columns.includes(id))
+    table.indexes.some((index) => index.name !== '' && !index.declaredMethod && index.columns.includes(id))
   )
     checkOrdered({ name, type }, at, 'postgres')
   const converted = (stored: StoredExpression): StoredExpression => convertedTo(type, stored, column, at)
@@ -108,14 +109,18 @@ export function withPostgresType(
     ...(!keepsValues && { earlier: [], initial: null }),
   })
   alterIdentitySequence({ ...column, ...declared }, {}, ddl)
-  if (!isSameForm) return rebound(table, after, id, ddl)
+  const withClasses = (typed: TableDefinition): TableDefinition => ({
+    ...typed,
+    indexes: typed.indexes.map((index) => withOperatorClasses(typed, index, inputs)),
+  })
+  if (!isSameForm) return withClasses(rebound(table, after, id, ddl))
   const retyped = (part: Expression): Expression | null =>
     part.kind === 'column' && part.column === id && isSameType(part.type, from) ? { ...part, type } : null
   const checks = table.checks.map((check) => ({
     ...check,
     condition: { ...check.condition, expression: rewriteExpression(check.condition.expression, retyped) },
   }))
-  return { ...after, checks }
+  return withClasses({ ...after, checks })
 }
 
 /** USING sees the row as it was before the statement. Throws SqlFailure if the value cannot have the new type. */

@@ -16,11 +16,13 @@ import {
   ownChecks,
   type TableDefinition,
 } from '../schema/definition.ts'
+import type { IndexMethod } from '../schema/index-keys.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
 import { defaultName, isConstraintName, isIndexNameOf, isRelationName } from './default-names.ts'
 import { withForeignKey } from './foreign-keys.ts'
+import { withMethod } from './index-methods.ts'
 import { checkName } from './names.ts'
 import type { DdlSideEffects } from './side-effects.ts'
 import { type DdlContext, storedCheck, storedComputation } from './stored-expression.ts'
@@ -42,7 +44,7 @@ interface IndexSyntax {
   readonly columns: readonly IndexKeySyntax[]
   readonly included?: readonly Name[]
   readonly where?: WrittenExpression | null
-  readonly method?: 'btree' | 'hash'
+  readonly method?: IndexMethod
   readonly isUnique: boolean
   readonly at: number
 }
@@ -149,9 +151,15 @@ export function withIndex(
 ): TableDefinition {
   const { columns: keys, included = [], isUnique, at } = syntax
   const { dialect } = ddl.inputs.environment
+  const { method = 'btree' } = syntax
+  const isOrdered = method === 'btree' || method === 'hash'
   const ids = keys.map(({ expression }) => {
     if (expression.kind === 'column')
-      return keyColumn(table.columns, { text: expression.name, at: expression.at }, dialect).id
+      return (isOrdered ? keyColumn : columnNamed)(
+        table.columns,
+        { text: expression.name, at: expression.at },
+        dialect,
+      ).id
     if (dialect === 'postgres') return 0
     const hint = 'store the value in a column and index that column'
     throw new SqlFailure('NOT_SUPPORTED', ['an index on an expression', hint], expression.at)
@@ -166,7 +174,7 @@ export function withIndex(
     throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }
   const names = [...keys.map(({ expression }) => keyName(expression)), ...included.map(({ text }) => text)]
-  const index: IndexDefinition = {
+  const keyed: IndexDefinition = {
     id: Math.max(0, ...table.indexes.map(({ id }) => id)) + 1,
     ...(dialect === 'postgres' && postgresFields(table, syntax, ddl, ending)),
     name: indexName(table, syntax, numbered(names), ending, ddl),
@@ -175,16 +183,17 @@ export function withIndex(
     state: ddl.hasRows ? 'filling' : 'ready',
     problem: '',
   }
+  const index = isOrdered ? keyed : withMethod(table, keyed, method, syntax, ddl.inputs)
   return { ...table, indexes: [...table.indexes, index] }
 }
 
-/** The operator classes that are not the default of a type. */
+/** The B-tree operator classes that are not the default of a type. P26: they have no effect under the collation C. */
 const OPTIONAL_CLASSES = /^(varchar|(text|varchar|bpchar)_pattern)_ops$/
 
 /** `classic` ignores directions, and has none of the rest. */
 function postgresFields(
   table: TableDefinition,
-  { columns, included = [], where = null, method, isUnique, at }: IndexSyntax,
+  { columns, included = [], where = null, method = 'btree', isUnique, at }: IndexSyntax,
   ddl: TableDdlContext,
   ending: string,
 ): Partial<IndexDefinition> {
@@ -196,7 +205,8 @@ function postgresFields(
     const direction = { isDescending: key.isDescending, isNullsFirst: key.nullsFirst ?? key.isDescending }
     if (key.expression.kind === 'column') return direction
     const expression = storedComputation(key, table, ddl, 'index expression')
-    checkOrdered({ name: key.text, type: expression.expression.type }, key.expression.at, 'postgres')
+    if (method === 'btree' || method === 'hash')
+      checkOrdered({ name: key.text, type: expression.expression.type }, key.expression.at, 'postgres')
     return { ...direction, expression }
   })
   const isOrdinary = keys.every(
@@ -207,8 +217,8 @@ function postgresFields(
   // Expiry must remove index entries, and may neither fail nor take long.
   if (table.kind === 'stream' && (where !== null || keys.some(({ expression }) => expression)))
     refuse('a partial or expression index on a STREAM table')
-  const operatorClasses = columns.map(({ operatorClass = '' }) =>
-    OPTIONAL_CLASSES.test(operatorClass) ? operatorClass : '',
+  const operatorClasses = columns.map(({ operatorClass }) =>
+    operatorClass && OPTIONAL_CLASSES.test(operatorClass.name) ? operatorClass.name : '',
   )
   const hasClasses =
     operatorClasses.some(Boolean) && ddl.inputs.environment.clusterVersion >= TRANSACTIONS_LEVEL

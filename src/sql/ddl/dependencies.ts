@@ -234,7 +234,9 @@ class Cascade {
         ({ name, condition }) => !needs(condition) || blame(`constraint ${name}`, false),
       ),
     }
-    const indexes = current.indexes.filter((index) => expressionsOf(index).some(needs))
+    const indexes = current.indexes.filter(
+      (index) => oidsIn(index).includes(gone.oid) || expressionsOf(index).some(needs),
+    )
     for (const { name } of indexes) blame(`index ${name}`, null)
     const after = lost.reduce(
       (each, column) => withoutKeylessColumn(each, column),

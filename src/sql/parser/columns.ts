@@ -232,7 +232,7 @@ function parseKeyColumns(reader: TokenReader): {
     return { columns: [], included: [], index: reader.name('an index name') }
   if (reader.is('using')) reader.unsupported('a constraint USING INDEX', 'name the columns instead')
   refuseTemporal(reader)
-  return { columns: reader.names(), included: parseIndexOptions(reader) }
+  return { columns: reader.names(), included: parseIndexOptions(reader).included }
 }
 
 function parseConstraintBody(reader: TokenReader, name: string, at: number): ConstraintSyntax {

@@ -1,9 +1,10 @@
 /** Grammar of CREATE INDEX, and of the index clauses that constraints and ON CONFLICT share. */
 
+import { INDEX_METHODS, type IndexMethod } from '../schema/index-keys.ts'
 import { parseOptions } from './options.ts'
 import { parseOrderItem } from './queries.ts'
 import type { ExpressionSyntax, Name } from './query-syntax.ts'
-import type { IndexKeySyntax, StatementSyntax, WrittenExpression } from './syntax.ts'
+import type { IndexKeySyntax, OptionSyntax, StatementSyntax, WrittenExpression } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 export const EXACT_SEARCH = 'leave the index out: vector searches are exact, and need none'
@@ -29,9 +30,9 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
   reader.take('only')
   const table = reader.qualified()
   const method = reader.take('using') ? parseMethod(reader) : 'btree'
-  const columns = parseIndexKeys(reader)
+  const columns = parseIndexKeys(reader, method)
   const isPostgres = reader.dialect === 'postgres'
-  const included = parseIndexOptions(reader)
+  const { included, parameters } = parseIndexOptions(reader)
   const where = isPostgres && reader.take('where') ? parseWritten(reader) : null
   for (const word of ['include', 'nulls', 'with', 'tablespace', 'where']) {
     if (reader.word === word) reader.unsupported(`${word.toUpperCase()} in CREATE INDEX`)
@@ -44,6 +45,7 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
     included,
     where,
     method,
+    ...(parameters.length > 0 && { parameters }),
     isUnique,
     ifNotExists,
     ...concurrency,
@@ -51,39 +53,50 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
   }
 }
 
-function parseMethod(reader: TokenReader): 'btree' | 'hash' {
+function parseMethod(reader: TokenReader): IndexMethod {
   if (reader.take('btree')) return 'btree'
   const { at } = reader
   const isPostgres = reader.dialect === 'postgres'
   const method = isPostgres ? reader.name('an index method').text : reader.word
-  if (isPostgres && (method === 'btree' || method === 'hash')) return method
-  const hint = method === 'hnsw' || method === 'ivfflat' ? EXACT_SEARCH : ''
+  const known = INDEX_METHODS.find((each) => each === method)
+  if (isPostgres && known !== undefined) return known
+  const hint =
+    method === 'hnsw' || method === 'ivfflat' ? EXACT_SEARCH : known ? 'use the dialect postgres' : ''
   return reader.unsupported(`index method ${method.toUpperCase()}`, hint, at)
 }
 
-export function parseIndexKeys(reader: TokenReader): readonly IndexKeySyntax[] {
+export function parseIndexKeys(
+  reader: TokenReader,
+  method: IndexMethod = 'btree',
+): readonly IndexKeySyntax[] {
   const keys: IndexKeySyntax[] = []
   reader.expect('(')
   do {
     const { expression, text } = parseWritten(reader)
-    // P26: an operator class has no effect, because the only collation is C.
     const hasClass = reader.dialect === 'postgres' && reader.isName() && !reader.is('nulls')
-    const named = hasClass && { operatorClass: reader.qualified().name }
-    if (hasClass && reader.is('(')) reader.unsupported('an operator class with parameters')
+    const named = hasClass && { operatorClass: reader.qualified() }
+    if (hasClass && reader.is('(')) {
+      // F21: they tune structures that are never built.
+      if (method === 'gist' || method === 'brin') parseOptions(reader)
+      else reader.unsupported('an operator class with parameters')
+    }
     keys.push({ ...parseOrderItem(reader, expression), text, ...named })
   } while (reader.take(','))
   reader.expect(')')
   return keys
 }
 
-/** Parses what may follow the keys in `postgres`, and returns the columns of INCLUDE. */
-export function parseIndexOptions(reader: TokenReader): readonly Name[] {
-  if (reader.dialect !== 'postgres') return []
+/** Parses what may follow the keys in `postgres`. */
+export function parseIndexOptions(reader: TokenReader): {
+  readonly included: readonly Name[]
+  readonly parameters: readonly OptionSyntax[]
+} {
+  if (reader.dialect !== 'postgres') return { included: [], parameters: [] }
   const included = reader.take('include') ? reader.names() : []
   parseNulls(reader)
-  if (reader.take('with')) parseOptions(reader)
+  const parameters = reader.take('with') ? parseOptions(reader) : []
   if (reader.takeAll('using index tablespace')) reader.unsupported('a tablespace')
-  return included
+  return { included, parameters }
 }
 
 export function parseNulls(reader: TokenReader): void {

@@ -82,4 +82,14 @@ export type ObjectStatementSyntax =
   | (Named & { readonly kind: 'alter type'; readonly change: UserTypeChange })
   | (Dropping & { readonly kind: 'drop type' })
   | (Dropping & { readonly kind: 'drop domain' })
-  | (Named & { readonly kind: 'alter index'; readonly ifExists: boolean; readonly to: Name })
+  | (Named & {
+      readonly kind: 'alter index'
+      readonly ifExists: boolean
+      readonly to: Name | ParameterChange
+    })
+
+/** ALTER INDEX … SET (…) or RESET (…). */
+interface ParameterChange {
+  readonly parameters: readonly { readonly name: string; readonly value: string; readonly at: number }[]
+  readonly isReset: boolean
+}

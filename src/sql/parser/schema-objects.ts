@@ -1,7 +1,7 @@
 /** Grammar of the statements about sequences and index names, and of DROP TYPE and DROP DOMAIN. */
 
 import type { SequenceChange } from './object-syntax.ts'
-import { parseValue } from './options.ts'
+import { parseOptions, parseValue } from './options.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade, parseTables } from './tables.ts'
@@ -31,6 +31,9 @@ export function parseObjectStatement(reader: TokenReader): StatementSyntax | nul
       parseValue(reader)
       return withoutEffect('ALTER INDEX', at)
     }
+    const isReset = reader.is('reset')
+    if (reader.peek(1) === '(' && (reader.take('set') || reader.take('reset')))
+      return { kind: 'alter index', name, ifExists, to: { parameters: parseOptions(reader), isReset }, at }
     if (!reader.takeAll('rename to')) reader.unsupported(`ALTER INDEX … ${reader.word.toUpperCase()}`)
     return { kind: 'alter index', name, ifExists, to: reader.name(), at }
   }

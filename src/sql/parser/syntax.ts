@@ -5,6 +5,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import type { KeyTiming, TriggerEvent, TriggerMode, VectorMetric } from '../schema/definition-parts.ts'
+import type { IndexMethod } from '../schema/index-keys.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
@@ -30,7 +31,7 @@ export interface WrittenExpression {
 }
 
 export interface IndexKeySyntax extends OrderSyntax, WrittenExpression {
-  readonly operatorClass?: string
+  readonly operatorClass?: QualifiedName
 }
 
 /** An option of a table, namespace or storage: its name in lower case, and its value as text. */
@@ -320,7 +321,8 @@ export type StatementSyntax = Positioned &
         readonly columns: readonly IndexKeySyntax[]
         readonly included: readonly Name[]
         readonly where: WrittenExpression | null
-        readonly method: 'btree' | 'hash'
+        readonly method: IndexMethod
+        readonly parameters?: readonly OptionSyntax[]
         readonly isUnique: boolean
         readonly ifNotExists: boolean
       }

@@ -7,7 +7,7 @@ import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { printName } from '../names/print-name.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
-import { extensionOfType, installedExtension } from '../schema/extensions.ts'
+import { type ExtensionName, extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
 import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -32,6 +32,12 @@ export class DdlPrinter {
     this.#database = database
     this.#definitions = definitions
     this.dialect = dialect
+  }
+
+  /** The schema of an extension and a dot; empty if there is none. */
+  extensionQualifier(name: ExtensionName | undefined): string {
+    const extension = installedExtension(this.#definitions, this.#database, name)
+    return extension === null ? '' : this.qualified(extension).slice(0, -extension.name.length)
   }
 
   qualified({ namespace, name }: { readonly namespace: string; readonly name: string }): string {

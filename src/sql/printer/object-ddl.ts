@@ -169,14 +169,17 @@ export class SchemaDdl {
       { ...table, checks: table.checks.filter(({ state }) => state !== 'not valid') },
       sequences,
     )
-    const needed = expressions.flatMap(({ dependsOn = [] }) => dependsOn.map(({ oid }) => oid))
+    const needed = [...expressions, ...indexes].flatMap(({ dependsOn = [] }) =>
+      dependsOn.map(({ oid }) => oid),
+    )
     const dependsOn = [...types, ...needed, ...sequences.map(({ oid }) => oid)]
     const isExtended =
       dependsOn.length + ddl.comments().length > 0 ||
       table.primaryKeyName !== undefined ||
       columns.some(({ generated, metric }) => (generated ?? metric) !== undefined) ||
       indexes.some(
-        ({ keys, predicate, included, isHash }) => (keys ?? predicate ?? included ?? isHash) !== undefined,
+        ({ keys, predicate, included, isHash, declaredMethod }) =>
+          (keys ?? predicate ?? included ?? isHash ?? declaredMethod) !== undefined,
       )
     const isMixed = isPostgres && columns.some((column) => column.dialect !== 'postgres')
     return {

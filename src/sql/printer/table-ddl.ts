@@ -13,11 +13,13 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { declaredMethodOf } from '../schema/index-keys.ts'
 import { isIdentitySequence } from '../schema/object-users.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { columnTypeText, optionsText } from './describe.ts'
 import { printText } from './expression.ts'
 import type { DdlPrinter } from './expression-ddl.ts'
+import { operatorClassClause, storageClause } from './index-clauses.ts'
 
 export function commentOn(target: string, comment: string | undefined): string[] {
   return comment === undefined ? [] : [`COMMENT ON ${target} IS ${printText(comment)}`]
@@ -195,17 +197,21 @@ export class TableDdl {
   }
 
   #index(index: IndexDefinition): string {
-    const { name, columns, isUnique, keys, predicate, included, isHash, operatorClasses } = index
+    const { name, columns, isUnique, keys, predicate, included } = index
     const items = columns.map((id, at) => {
       const { expression, isDescending = false, isNullsFirst = false } = keys?.[at] ?? {}
       const key = expression === undefined ? this.#column(id) : `(${this.#expression(expression)})`
       const nulls = isNullsFirst === isDescending ? '' : isNullsFirst ? ' NULLS FIRST' : ' NULLS LAST'
-      const operatorClass = ` ${operatorClasses?.[at] ?? ''}`.trimEnd()
+      const operatorClass = operatorClassClause(index, at, (extension) =>
+        this.#printer.extensionQualifier(extension),
+      )
       return `${key}${operatorClass}${isDescending ? ' DESC' : ''}${nulls}`
     })
     const where = predicate === undefined ? '' : ` WHERE ${this.#expression(predicate)}`
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}`
-    return `${head}${isHash ? ' USING hash' : ''} (${items.join(', ')})${this.#include(included)}${where}`
+    const method = declaredMethodOf(index)
+    const using = method === 'btree' ? '' : ` USING ${method}`
+    return `${head}${using} (${items.join(', ')})${this.#include(included)}${storageClause(index)}${where}`
   }
 
   #include(ids: readonly number[] = []): string {

@@ -9,6 +9,7 @@ import { bigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { FNV_BASIS, fnv1a } from '../../lib/fnv.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { trigramsOf } from '../functions/trigrams.ts'
 import type { TokenExtractor } from '../schema/definition-parts.ts'
 import { endOfString } from '../types/json.ts'
 import { unquote, utf8Of } from '../types/json-tree.ts'
@@ -23,9 +24,9 @@ const TOKEN_BYTES = 128
 const TOKEN_END = '\0\x01'
 
 /** Charges to the cost meter. `token` includes its share of the sort. */
-const COST = { value: 500, byte: 20, token: 700, jsonbKeyByte: 300 } as const
+const COST = { value: 500, byte: 20, token: 700, jsonbKeyByte: 300, trigramByte: 150 } as const
 /** The memory of a token in a set, apart from its bytes, and what extraction may take for each byte of a value. */
-const [TOKEN_MEMORY, BYTE_MEMORY] = [64, 10]
+const [TOKEN_MEMORY, BYTE_MEMORY, TRIGRAM_MEMORY] = [64, 10, 20]
 
 type Extract = (value: Value, add: (token: ByteString) => void, type: SqlType, meter: Meter) => void
 
@@ -43,8 +44,10 @@ const EXTRACTORS: Readonly<Record<TokenExtractor, Extract>> = {
     const bytes = vector.bytes.toString('latin1')
     for (let at = 0; at < vector.count; at++) add(bytes.slice(vector.start(at), vector.end(at)))
   },
-  trigram: () => {
-    throw new Error('Trigrams cannot be indexed yet')
+  trigram: (value, add, _type, meter) => {
+    meter.charge(COST.trigramByte * extentOf(value))
+    meter.hold(TRIGRAM_MEMORY * extentOf(value))
+    for (const trigram of trigramsOf(String(value))) add(trigramToken(trigram))
   },
 }
 
@@ -80,6 +83,10 @@ export function encodeTokenPrefix(position: number, prefix: ByteString): ByteStr
 /** `start` is the length of the entry's index prefix. */
 export function primaryKeyOfEntry(entry: ByteString, start: number): ByteString {
   return entry.slice(entry.indexOf(TOKEN_END, start + 1) + TOKEN_END.length)
+}
+
+export function trigramToken(trigram: number): ByteString {
+  return String.fromCharCode(trigram >> 16, (trigram >> 8) & 0xff, trigram & 0xff)
 }
 
 /** The token that the extractor `jsonb` gives every document for which `document ? key` holds. */

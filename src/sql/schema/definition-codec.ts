@@ -166,6 +166,7 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   extractors: [20, listOf(oneOf(TOKEN_EXTRACTORS))],
   declaredMethod: [21, oneOf(['gin', 'gist', 'brin'])],
   storageParameters: [22, listOf(STRING), 'note'],
+  dependsOn: [23, listOf(DEPENDENCY), 'note'],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
   ...NUMBERED,

@@ -11,6 +11,7 @@ import type { Named } from '../names/name-match.ts'
 import type { SqlType, TypeIdentity } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type {
+  Dependency,
   GatewayExpression,
   KeyAction,
   KeyTiming,
@@ -111,6 +112,8 @@ export interface IndexDefinition extends Numbered {
   readonly declaredMethod?: 'gin' | 'gist' | 'brin'
   /** The same for the `name=value` pairs of WITH. Both exist from cluster version 17 on. */
   readonly storageParameters?: readonly string[]
+  /** The extensions of its operator classes. From cluster version 17 on. */
+  readonly dependsOn?: readonly Dependency[]
   /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
   readonly isHidden?: boolean
   /** P17: it is ready, and only a transaction's snapshot shows it as filling. This is never stored. */

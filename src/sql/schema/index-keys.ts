@@ -55,6 +55,6 @@ export function indexedColumns(index: IndexDefinition): ReadonlySet<number> {
 
 /** The name is free at once. The entries are removed later, and then the definition. */
 export function droppedIndex(index: IndexDefinition): IndexDefinition {
-  const { keys, predicate, included, isConstraint, isHidden, extractors, ...rest } = index
+  const { keys, predicate, included, isConstraint, isHidden, extractors, dependsOn, ...rest } = index
   return { ...rest, name: '', state: 'dropped', problem: '' }
 }

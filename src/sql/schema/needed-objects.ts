@@ -12,7 +12,7 @@ import {
 import type { Dependency } from './definition-parts.ts'
 import { EXTENSION_NAMES, EXTENSIONS } from './extensions.ts'
 
-export function oidsIn(stored: StoredExpression | null | undefined): readonly number[] {
+export function oidsIn(stored: Pick<StoredExpression, 'dependsOn'> | null | undefined): readonly number[] {
   return stored?.dependsOn?.map(({ oid }) => oid) ?? []
 }
 
@@ -51,6 +51,7 @@ export function neededBy(table: TableDefinition): ReadonlySet<number> {
     ]),
     ...table.checks.flatMap(({ condition }) => oidsIn(condition)),
     ...table.indexes.flatMap(expressionsOf).flatMap(oidsIn),
+    ...table.indexes.flatMap(oidsIn),
     ...triggersOf(table).flatMap((trigger) => triggerDependencies(trigger, table).map(({ oid }) => oid)),
     ...(table.pending === undefined ? [] : neededBy(table.pending)),
   ])

@@ -125,7 +125,7 @@ psql -q -h old -U postgres -v ON_ERROR_STOP=1 <<'END'
 CREATE DATABASE shop;
 \\connect shop
 CREATE TABLE orders (id serial PRIMARY KEY, details jsonb);
-CREATE INDEX orders_details ON orders USING gin (details);
+CREATE INDEX orders_details ON orders USING spgist ((details ->> 'gift'));
 INSERT INTO orders (details) VALUES ('{}'), ('{"gift": true}');
 END`
 }

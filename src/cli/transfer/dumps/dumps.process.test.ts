@@ -42,7 +42,7 @@ CREATE DOMAIN year AS int CHECK (VALUE > 1900);
 CREATE FUNCTION next(n int) RETURNS int LANGUAGE sql BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
 CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE c CURSOR FOR SELECT 1; BEGIN RETURN new; END; $$;
 CREATE TABLE film (id int PRIMARY KEY DEFAULT next(1), made year, words tsvector, title text CHECK (title ~ '^A'));
-CREATE INDEX ON film USING gin (words); CREATE VIEW sequels AS SELECT next(id) FROM film;
+CREATE INDEX film_words_idx ON film USING spgist (title); CREATE VIEW sequels AS SELECT next(id) FROM film;
 CREATE TRIGGER film BEFORE UPDATE ON film FOR EACH ROW EXECUTE FUNCTION touch();
 CREATE TABLE payment (id int PRIMARY KEY, film int REFERENCES film) PARTITION BY RANGE (id);
 CREATE TABLE early PARTITION OF payment FOR VALUES FROM (0) TO (10); CREATE TABLE late (film int, id int NOT NULL);

@@ -67,6 +67,23 @@ export const tableErrors = {
     state: '42704',
     text: 'data type {0} has no default operator class for access method "btree"',
   },
+  NO_DEFAULT_CLASS: {
+    number: 3702,
+    state: '42704',
+    text: 'data type {0} has no default operator class for access method "{1}"',
+    hint: '{2}',
+  },
+  UNKNOWN_OPERATOR_CLASS: {
+    number: 3703,
+    state: '42704',
+    text: 'operator class "{0}" does not exist for access method "{1}"',
+    hint: '{2}',
+  },
+  WRONG_OPERATOR_CLASS: {
+    number: 3704,
+    state: '42804',
+    text: 'operator class "{0}" does not accept data type {1}',
+  },
   COLUMN_IN_KEY: { number: 1019, state: '42P16', text: 'column "{0}" is in a primary key' },
   NO_AUTOMATIC_CAST: {
     number: 1022,

@@ -1,0 +1,171 @@
+/** Index methods (F18): validates a GIN, GiST or BRIN index, and chooses how it is built (F21). */
+
+import { GIN_LEVEL } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { seesExtension } from '../expression-binder/extension-calls.ts'
+import type { TypeScope } from '../expression-binder/named-type.ts'
+import type { IndexKeySyntax, OptionSyntax } from '../parser/syntax.ts'
+import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import { EXTENSIONS, installedExtension } from '../schema/extensions.ts'
+import { indexTypes, isGinIndex } from '../schema/index-keys.ts'
+import { databaseOf, PG_CATALOG } from '../schema/namespace-names.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { checkOrdered } from './columns.ts'
+import {
+  type DeclaredMethod,
+  type OperatorClass,
+  operatorClassFor,
+  operatorClassNamed,
+  UNBOUNDED_INPUTS,
+} from './operator-classes.ts'
+
+interface MethodSyntax {
+  readonly columns: readonly IndexKeySyntax[]
+  readonly parameters?: readonly OptionSyntax[]
+}
+
+/** `index` has its keys. Throws SqlFailure. */
+export function withMethod(
+  table: TableDefinition,
+  index: IndexDefinition,
+  method: DeclaredMethod,
+  { columns, parameters = [] }: MethodSyntax,
+  scope: TypeScope,
+): IndexDefinition {
+  const refuse = (what: string, hint = ''): never => {
+    throw new SqlFailure('NOT_SUPPORTED', [`a ${method} index ${what}`, hint])
+  }
+  if (scope.environment.clusterVersion < GIN_LEVEL)
+    refuse(`before cluster version ${GIN_LEVEL}`, 'finish upgrading the cluster')
+  if (index.isUnique) refuse('that is unique')
+  if (index.included !== undefined && method !== 'gist') refuse('with included columns')
+  if (columns.some(({ isDescending, nullsFirst }) => isDescending || nullsFirst !== null))
+    refuse('with a sort order')
+  const operatorClasses = columns.map((key) => writtenClass(method, key, scope))
+  const declared = withStorageParameters({ ...index, declaredMethod: method, operatorClasses }, parameters)
+  return withOperatorClasses(table, declared, scope)
+}
+
+/** Throws SqlFailure unless the name is found in its schema, or on the search path. */
+function writtenClass(
+  method: DeclaredMethod,
+  { operatorClass: written }: IndexKeySyntax,
+  scope: TypeScope,
+): string {
+  if (written === undefined) return ''
+  const { name, namespace, at } = written
+  const found = operatorClassNamed(method, name)
+  const extension = found?.extension
+  const isSeen =
+    extension === undefined
+      ? !namespace || namespace === PG_CATALOG
+      : seesExtension(scope, extension, namespace ?? '')
+  if (found !== undefined && isSeen) return name
+  const hint =
+    extension === undefined ? '' : `it requires CREATE EXTENSION ${extension} in a schema of the search path`
+  throw new SqlFailure(
+    'UNKNOWN_OPERATOR_CLASS',
+    [namespace ? `${namespace}.${name}` : name, method, hint],
+    at,
+  )
+}
+
+/** Derives all that depends on the types of the keys, so a change of type calls it again. Throws SqlFailure. */
+export function withOperatorClasses(
+  table: TableDefinition,
+  index: IndexDefinition,
+  { definitions }: TypeScope,
+): IndexDefinition {
+  const { extractors: _extractors, dependsOn: _dependsOn, operatorClasses, ...rest } = index
+  const { declaredMethod: method } = index
+  if (method === undefined || index.state === 'dropped') return index
+  const isInstalled = ({ extension }: OperatorClass): boolean =>
+    extension === undefined ||
+    (definitions !== null && installedExtension(definitions, databaseOf(table.namespace), extension) !== null)
+  const types = indexTypes(table, index)
+  const classes = types.map((type, at) => {
+    const name = operatorClasses?.[at] ?? ''
+    const found = operatorClassFor(method, name, type)
+    if (found === undefined || !isInstalled(found)) throw classFailure(method, name, type, found)
+    if (found.extractor === 'array') checkOrdered({ name: index.name, type }, -1, 'postgres')
+    return found
+  })
+  const isGin = method === 'gin' || classes.some(({ extractor }) => extractor !== 'scalar')
+  const unbounded = classes.find(({ input }) => UNBOUNDED_INPUTS.includes(input))
+  if (!isGin && unbounded !== undefined)
+    throw new SqlFailure('NOT_SUPPORTED', [
+      `a ${method} index on type ${unbounded.input}`,
+      'use a B-tree index',
+    ])
+  const extensions = new Set(classes.flatMap(({ extension }) => extension ?? []))
+  return {
+    ...rest,
+    operatorClasses: classes.map((each, at) =>
+      each === operatorClassFor(method, '', types[at] as SqlType) ? '' : each.name,
+    ),
+    ...(isGin && { extractors: classes.map(({ extractor }) => extractor) }),
+    ...(extensions.size > 0 && {
+      dependsOn: [...extensions].map((name) => ({ oid: EXTENSIONS[name].oid, column: 0 })),
+    }),
+  }
+}
+
+/** `missing` would serve if its extension were installed. */
+function classFailure(
+  method: DeclaredMethod,
+  name: string,
+  type: SqlType,
+  missing?: OperatorClass,
+): SqlFailure {
+  const typeName = postgresTypeText(type).replace(/\(.*\)/, '')
+  if (method === 'gist' && typeName === 'tsquery')
+    return new SqlFailure('NOT_SUPPORTED', ['a gist index on type tsquery', ''])
+  if (name !== '') return new SqlFailure('WRONG_OPERATOR_CLASS', [name, typeName])
+  const trigrams = type.kind === 'text' ? `, or name the class ${method}_trgm_ops of pg_trgm` : ''
+  const hint = missing === undefined ? '' : `run CREATE EXTENSION ${missing.extension}${trigrams}`
+  return new SqlFailure('NO_DEFAULT_CLASS', [typeName, method, hint])
+}
+
+const BOOLEAN = /^(on|off?|t(rue)?|f(alse)?|y(es)?|no?|[01])$/i
+const isBetween = (least: number, most: number) => (value: string) =>
+  Number(value) >= least && Number(value) <= most
+
+const STORAGE_PARAMETERS: Readonly<Record<string, (value: string) => boolean>> = {
+  'gin fastupdate': (value) => BOOLEAN.test(value),
+  'gin gin_pending_list_limit': isBetween(64, 2 ** 31 - 1),
+  'gist buffering': (value) => /^(on|off|auto)$/i.test(value),
+  'gist fillfactor': isBetween(10, 100),
+  'brin autosummarize': (value) => BOOLEAN.test(value),
+  'brin pages_per_range': isBetween(1, 131_072),
+}
+/** Leading zeros could make a valid number of any length. */
+const LONGEST_VALUE = 32
+
+/** P26: they have no effect. Those of a B-tree are not even kept. Throws SqlFailure. */
+export function withStorageParameters(
+  index: IndexDefinition,
+  given: readonly OptionSyntax[],
+  isReset = false,
+): IndexDefinition {
+  const { storageParameters: old = [], ...rest } = index
+  if (index.declaredMethod === undefined) return index
+  const pairs = old.filter((pair) => !given.some(({ name }) => pair.startsWith(`${name}=`)))
+  for (const { name, value } of isReset ? [] : given) {
+    const isValid = STORAGE_PARAMETERS[`${index.declaredMethod} ${name}`]
+    if (isValid === undefined) throw new SqlFailure('INVALID_OPTION', [`unrecognized parameter "${name}"`])
+    if (pairs.some((pair) => pair.startsWith(`${name}=`)))
+      throw new SqlFailure('INVALID_OPTION', [`parameter "${name}" specified more than once`])
+    if (value.length > LONGEST_VALUE || !isValid(value))
+      throw new SqlFailure('INVALID_OPTION', [`invalid value for option "${name}"`])
+    pairs.push(`${name}=${value.toLowerCase()}`)
+  }
+  return pairs.length === 0 ? rest : { ...rest, storageParameters: pairs }
+}
+
+/** F21: the notice for an index that is built with another method than it declares; otherwise null. */
+export function substitutionNotice(index: IndexDefinition): string | null {
+  const { declaredMethod = 'gin', name } = index
+  if (declaredMethod === 'gin') return null
+  return `access method "${declaredMethod}" is not implemented: index "${name}" is built as ${isGinIndex(index) ? 'a GIN index' : 'a B-tree'}`
+}

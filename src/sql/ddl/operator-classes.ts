@@ -1,0 +1,87 @@
+/** The operator classes of GIN, GiST and BRIN (F19, F21): the types that each method accepts, and their tokens. */
+
+import type { IndexDefinition } from '../schema/definition.ts'
+import type { TokenExtractor } from '../schema/definition-parts.ts'
+import type { ExtensionName } from '../schema/extensions.ts'
+import { builtinOf } from '../types/postgres/builtin-types.ts'
+import type { SqlType } from '../types/sql-type.ts'
+
+export type DeclaredMethod = NonNullable<IndexDefinition['declaredMethod']>
+
+export interface OperatorClass {
+  readonly method: DeclaredMethod
+  readonly name: string
+  /** As inputOf() names it. */
+  readonly input: string
+  readonly isDefault: boolean
+  /** It applies if the index is built as GIN. */
+  readonly extractor: TokenExtractor
+  readonly extension?: ExtensionName
+}
+
+const ORDERED =
+  'int2 int4 int8 float4 float8 numeric oid date time timestamp timestamptz interval uuid inet'.split(' ')
+/** A value of these types may be too long for a B-tree. */
+export const UNBOUNDED_INPUTS: readonly string[] = ['text', 'bpchar', 'bytea', 'bit', 'varbit']
+const SCALARS = [...ORDERED, ...UNBOUNDED_INPUTS]
+
+function operatorClass(
+  method: DeclaredMethod,
+  name: string,
+  input: string,
+  rest: Partial<OperatorClass> = {},
+): OperatorClass {
+  return { method, name, input, isDefault: true, extractor: 'scalar', ...rest }
+}
+
+const OPTIONAL = { isDefault: false }
+const TRIGRAMS = { ...OPTIONAL, extractor: 'trigram', extension: 'pg_trgm' } as const
+
+export const OPERATOR_CLASSES: readonly OperatorClass[] = [
+  operatorClass('gin', 'array_ops', 'array', { extractor: 'array' }),
+  operatorClass('gin', 'jsonb_ops', 'jsonb', { extractor: 'jsonb' }),
+  operatorClass('gin', 'jsonb_path_ops', 'jsonb', { ...OPTIONAL, extractor: 'jsonb path' }),
+  operatorClass('gin', 'tsvector_ops', 'tsvector', { extractor: 'tsvector' }),
+  operatorClass('gin', 'gin_trgm_ops', 'text', TRIGRAMS),
+  ...[...SCALARS, 'bool', 'enum', 'char', 'name', 'varchar', 'cidr'].map((input) =>
+    operatorClass('gin', `${input}_ops`, input, { extension: 'btree_gin' }),
+  ),
+  operatorClass('gist', 'tsvector_ops', 'tsvector', { extractor: 'tsvector' }),
+  operatorClass('gist', 'gist_trgm_ops', 'text', TRIGRAMS),
+  operatorClass('gist', 'inet_ops', 'inet', OPTIONAL),
+  ...[...SCALARS, 'bool', 'enum', 'cidr'].map((input) =>
+    operatorClass('gist', `gist_${input.replace('varbit', 'vbit')}_ops`, input, { extension: 'btree_gist' }),
+  ),
+  operatorClass('brin', 'inet_inclusion_ops', 'inet'),
+  ...[...SCALARS, 'char', 'name'].map((input) =>
+    operatorClass('brin', `${input}_minmax_ops`, input, { isDefault: input !== 'inet' }),
+  ),
+  ...ORDERED.map((input) => operatorClass('brin', `${input}_minmax_multi_ops`, input, OPTIONAL)),
+  ...[...ORDERED, 'text', 'bpchar', 'bytea', 'char', 'name'].map((input) =>
+    operatorClass('brin', `${input}_bloom_ops`, input, OPTIONAL),
+  ),
+]
+
+/** The types whose classes also serve another type. */
+const BASE_INPUTS: Readonly<Record<string, string>> = { varchar: 'text', citext: 'text', cidr: 'inet' }
+
+function inputOf(type: SqlType): string {
+  return type.kind === 'oid' ? 'oid' : (builtinOf(type)?.name ?? type.kind)
+}
+
+export function operatorClassNamed(method: string | undefined, name: string): OperatorClass | undefined {
+  return OPERATOR_CLASSES.find((each) => each.method === method && each.name === name)
+}
+
+/** The class of this name, or the default if `name` is empty. Undefined unless it accepts the type. */
+export function operatorClassFor(
+  method: DeclaredMethod,
+  name: string,
+  type: SqlType,
+): OperatorClass | undefined {
+  const named = OPERATOR_CLASSES.filter(
+    (each) => each.method === method && (name === '' ? each.isDefault : each.name === name),
+  )
+  const own = inputOf(type)
+  return named.find(({ input }) => input === own) ?? named.find(({ input }) => input === BASE_INPUTS[own])
+}

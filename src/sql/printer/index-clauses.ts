@@ -1,0 +1,21 @@
+/** The clauses of CREATE INDEX that the catalogs and dumps print alike. Each is empty, or starts with a space. */
+
+import { operatorClassNamed } from '../ddl/operator-classes.ts'
+import type { IndexDefinition } from '../schema/definition.ts'
+import type { ExtensionName } from '../schema/extensions.ts'
+
+/** `qualifier` returns what precedes the names of an extension. */
+export function operatorClassClause(
+  { declaredMethod, operatorClasses }: IndexDefinition,
+  key: number,
+  qualifier: (extension: ExtensionName | undefined) => string,
+): string {
+  const name = operatorClasses?.[key] ?? ''
+  return name === '' ? '' : ` ${qualifier(operatorClassNamed(declaredMethod, name)?.extension)}${name}`
+}
+
+/** PostgreSQL quotes the values that are numbers or reserved words. */
+export function storageClause({ storageParameters }: IndexDefinition): string {
+  const pairs = storageParameters?.map((pair) => pair.replace(/=(on|true|false|[^a-z].*)$/s, "='$1'"))
+  return pairs === undefined ? '' : ` WITH (${pairs.join(', ')})`
+}
