@@ -1,6 +1,7 @@
 -- GIN, GiST and BRIN indexes: their definitions, operator classes and catalogs.
 CREATE TABLE item (id int PRIMARY KEY, tags text[], body jsonb, title varchar(40), seen timestamp, host inet, raw json);
 INSERT INTO item VALUES (1, '{a,b,NULL}', '{"a": [1, {"b": 2}]}', 'First', '2020-01-01', '10.0.0.1'), (2, NULL, '[]', '', NULL, NULL);
+--> INSERT 0 2
 CREATE INDEX ON item USING gin (tags array_ops) WITH (fastupdate = off, gin_pending_list_limit = 128);
 CREATE INDEX ON item USING gin (body pg_catalog.jsonb_path_ops, tags) WITH (fastupdate) WHERE id > 0;
 CREATE INDEX ON item USING gin ((body -> 'a'));
@@ -9,17 +10,29 @@ CREATE INDEX ON item USING gist (host inet_ops) INCLUDE (id);
 
 -- Invalid definitions.
 CREATE UNIQUE INDEX ON item USING gin (tags);
+--> error 0A000
 CREATE INDEX ON item USING gin (tags DESC);
+--> error 0A000
 CREATE INDEX ON item USING gin (tags) INCLUDE (id);
+--> error 0A000
 CREATE INDEX ON item USING gin (raw);
+--> error 42704
 CREATE INDEX ON item USING gin (id);
+--> error 42704
 CREATE INDEX ON item USING gist (id);
+--> error 42704
 CREATE INDEX ON item USING brin (tags);
+--> error 42704
 CREATE INDEX ON item USING gin (tags jsonb_ops);
+--> error 42804
 CREATE INDEX ON item USING gin (body public.jsonb_ops);
+--> error 42704
 CREATE INDEX ON item USING gin (title gin_trgm_ops);
+--> error 42704
 CREATE INDEX ON item USING gin (tags) WITH (fillfactor = 50);
+--> error 22023
 CREATE INDEX ON item USING gin (tags) WITH (fastupdate = maybe);
+--> error 22023
 CREATE INDEX ON item USING brin (title);
 --> refused
 
@@ -29,22 +42,46 @@ CREATE EXTENSION pg_trgm SCHEMA tools;
 CREATE EXTENSION btree_gin SCHEMA tools;
 CREATE EXTENSION btree_gist;
 CREATE INDEX ON item USING gin (title gin_trgm_ops);
+--> error 42704
 CREATE INDEX ON item USING gin (id, title tools.gin_trgm_ops);
 CREATE INDEX ON item USING gist (seen, lower(title) tools.gist_trgm_ops);
 CREATE INDEX ON item USING gist (id);
 ALTER INDEX item_tags_idx SET (fastupdate = on);
 ALTER INDEX item_seen_id_idx RESET (pages_per_range);
 SELECT pg_get_indexdef(indexrelid), amname, opcname, reloptions FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_am a ON a.oid = relam JOIN pg_opclass o ON o.oid = indclass[0] WHERE indrelid = 'item'::regclass ORDER BY relname;
+--> pg_get_indexdef text | amname name | opcname name | reloptions text[]
+--> CREATE INDEX item_body_tags_idx ON public.item USING gin (body jsonb_path_ops, tags) WITH (fastupdate='true') WHERE (id > 0) | gin | jsonb_path_ops | {fastupdate=true}
+--> CREATE INDEX item_expr_idx ON public.item USING gin (((body -> 'a'::text))) | gin | jsonb_ops | NULL
+--> CREATE INDEX item_host_id_idx ON public.item USING gist (host inet_ops) INCLUDE (id) | gist | inet_ops | NULL
+--> CREATE INDEX item_id_idx ON public.item USING gist (id) | gist | gist_int4_ops | NULL
+--> CREATE INDEX item_id_title_idx ON public.item USING gin (id, title tools.gin_trgm_ops) | gin | int4_ops | NULL
+--> CREATE UNIQUE INDEX item_pkey ON public.item USING btree (id) | btree | int4_ops | NULL
+--> CREATE INDEX item_seen_id_idx ON public.item USING brin (seen, id int4_bloom_ops) | brin | timestamp_minmax_ops | NULL
+--> CREATE INDEX item_seen_lower_idx ON public.item USING gist (seen, lower((title)::text) tools.gist_trgm_ops) | gist | gist_timestamp_ops | NULL
+--> CREATE INDEX item_tags_idx ON public.item USING gin (tags) WITH (gin_pending_list_limit='128', fastupdate='on') | gin | array_ops | {gin_pending_list_limit=128,fastupdate=on}
 
 -- A change of type chooses the default classes again.
 ALTER TABLE item ALTER id TYPE bigint;
+--> error 42804
 ALTER TABLE item ALTER title TYPE text;
 ALTER TABLE item ALTER tags TYPE json USING to_json(tags);
+--> error 42704
 ALTER TABLE item ALTER tags TYPE jsonb USING to_jsonb(tags);
 SELECT id FROM item WHERE tags ? 'b';
+--> id integer
+--> 1
 
 -- An index depends on the extensions of its classes.
 DROP EXTENSION btree_gin;
+--> error 2BP01
 DROP EXTENSION pg_trgm CASCADE;
 DROP EXTENSION btree_gin;
 SELECT indexname FROM pg_indexes WHERE tablename = 'item' ORDER BY 1;
+--> indexname name
+--> item_body_tags_idx
+--> item_expr_idx
+--> item_host_id_idx
+--> item_id_idx
+--> item_pkey
+--> item_seen_id_idx
+--> item_tags_idx
