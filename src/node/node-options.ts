@@ -26,6 +26,8 @@ export interface NodeSeams {
   /** For the log's own jobs, which must never wait behind a compaction; default: `jobs`. */
   readonly logJobs?: Jobs
   readonly passwordWork: PasswordHasher
+  /** For crypt(), which must not delay a flush. Default: `jobs`. */
+  readonly cryptJobs?: Jobs
   /** For the slow jobs of the Parquet export, which only this runner knows. Default: `jobs`. */
   readonly fileJobs?: Jobs
   /** The part of an S3 bucket that the operator has set aside for the Parquet export. */

@@ -18,6 +18,7 @@ import { GroupHosts, type QueryHost } from '../query/host.ts'
 import { LiveService } from '../query/live/live-service.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import { QueryService } from '../query/query-service.ts'
+import { NodeCrypto } from '../query/runtime/node-crypto.ts'
 import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
 import type { PasswordRules } from '../services/accounts/password-rules.ts'
@@ -30,6 +31,7 @@ import { catalogJobs } from '../services/shards/catalog-jobs.ts'
 import { Relay } from '../services/shards/relay.ts'
 import { WatchHistory } from '../services/watches/watch-history.ts'
 import { WatchHub } from '../services/watches/watch-hub.ts'
+import type { Jobs } from '../storage/jobs.ts'
 import { TopicService } from '../topics/topic-service.ts'
 
 export interface NodeServicesOptions {
@@ -40,6 +42,7 @@ export interface NodeServicesOptions {
   /** For salts, token keys and the ids of files. */
   readonly random: Random
   readonly passwordWork: PasswordHasher
+  readonly cryptJobs: Jobs
   readonly watchHistoryBytes: number
   readonly clientBytes?: number | undefined
   readonly backends: Backends
@@ -85,6 +88,7 @@ export class NodeServices {
       checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
+      crypto: new NodeCrypto(random, options.cryptJobs),
       statementListings: new SerialQueue((run) => scheduler.enqueue(run)),
       status,
       files: () => files(meta.id),

@@ -137,6 +137,7 @@ export class Node implements Executor {
       scheduler,
       random: seams.random.fork('accounts'),
       passwordWork: seams.passwordWork,
+      cryptJobs: seams.cryptJobs ?? seams.jobs,
       watchHistoryBytes: settings.watchHistoryBytes,
       clientBytes: settings.clientBytes,
       backends: this.backends,

@@ -352,6 +352,8 @@ export const limits = {
   sqlSteps: 150_000_000,
   /** Steps that one function call may take on one string. Longer strings are rejected. */
   sqlCallSteps: 64 * MiB,
+  /** The highest cost of a bcrypt hash in `crypt()`. Each step doubles its time. */
+  sqlBcryptCost: 14,
   /**
    * Changes to a table between a write's search for rows and its execution. Above the limit, the search is refreshed.
    */

@@ -3,7 +3,7 @@
 import type { Slice } from '../lib/slice.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
-import type { StatementContext } from '../sql/expression/expression.ts'
+import type { CryptoAccess, StatementContext } from '../sql/expression/expression.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
@@ -97,6 +97,10 @@ export class GatewayContext implements StatementContext {
   get routines(): RoutineAccess | undefined {
     this.#routines ??= this.gateway?.executor.routinesOf(this.gateway, this.nowMs)
     return this.#routines
+  }
+
+  get crypto(): CryptoAccess | undefined {
+    return this.gateway && this.#host.crypto.accessOf(this.gateway.options.principal)
   }
 
   snowflakeId(): Integer {

@@ -18,6 +18,7 @@ import type { EstimateSource } from '../sql/planner/statistics.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
+import type { NodeCrypto } from './runtime/node-crypto.ts'
 import type { SqlMemoryPool } from './runtime/query-memory.ts'
 import { StatisticsCache } from './statistics/statistics-cache.ts'
 
@@ -33,6 +34,7 @@ export interface QueryHost extends TopicHost {
   readonly clientBytes: number
   readonly transactionMemory: SqlMemoryPool
   readonly backends: Backends
+  readonly crypto: NodeCrypto
   /** The queries that wait to gather pg_stat_statements. */
   readonly statementListings: SerialQueue
   readonly status: () => NodeStatus

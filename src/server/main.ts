@@ -137,6 +137,7 @@ class NodeProcess {
       network: new RealNetwork(tls?.peers ?? null, new RealResolver(config.dnsServers)),
       jobs: new RealJobs(jobCatalogModule),
       logJobs: new RealJobs(jobCatalogModule),
+      cryptJobs: new RealJobs(jobCatalogModule),
       fileJobs: new RealJobs(fileJobCatalogModule),
       passwordWork: realPasswordWork(),
       objects: exportStore(config.storageS3, new RealRandom()),

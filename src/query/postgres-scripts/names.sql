@@ -149,7 +149,7 @@ CREATE EXTENSION IF NOT EXISTS "uuid-ossp" WITH SCHEMA public;
 SELECT public.uuid_generate_v4() IS NULL AS missing;
 --> missing boolean
 --> f
-CREATE EXTENSION pg_trgm;
+CREATE EXTENSION ltree;
 --> refused
 
 -- Test suites reset a database like this.

@@ -5,6 +5,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
+import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
 import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
 import { IGNORED_SETTINGS } from './ignored-settings.ts'
@@ -15,6 +16,7 @@ import {
   integer,
   oneOf,
   only,
+  real,
   reported,
   type SettingKind,
   type SettingSpec,
@@ -99,6 +101,10 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],
   ['max_prepared_transactions', fixed('0', 'integer'), 'Two-phase commit is not supported.'],
   ['password_encryption', only(oneOf('scram-sha-256', 'md5')), 'How passwords are stored.'],
+  ...THRESHOLDS.map(
+    ({ name, initial, operators }) =>
+      [name, real(initial, 0, 1), `The least similarity for ${operators}.`] as const,
+  ),
   ['port', fixed('', 'integer'), 'The port of this connection on the server.'],
   ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
   ['role', only(text('none')), 'The current role, which can only be that of the user.'],

@@ -12,6 +12,7 @@ import { containerErrors } from './subjects/containers.ts'
 import { copyErrors } from './subjects/copy.ts'
 import { executionErrors } from './subjects/execution.ts'
 import { expressionErrors } from './subjects/expressions.ts'
+import { extensionErrors } from './subjects/extensions.ts'
 import { fileErrors } from './subjects/files.ts'
 import { foreignKeyErrors } from './subjects/foreign-keys.ts'
 import { jobErrors } from './subjects/jobs.ts'
@@ -49,6 +50,7 @@ const forms = {
   ...timeErrors,
   ...containerErrors,
   ...searchValueErrors,
+  ...extensionErrors,
   ...vectorErrors,
   ...expressionErrors,
   ...aggregateErrors,

@@ -210,6 +210,7 @@ function readsCatalogs(name: string): boolean {
 
 const PRIVILEGED_EFFECTS: ReadonlySet<string> = new Set([
   'set_config',
+  'set_limit',
   'pg_cancel_backend',
   'pg_terminate_backend',
   RESET_STATEMENTS,
@@ -228,7 +229,8 @@ function noteCall(name: string, uses: ExpressionUses): void {
     if (name.includes('_xact_')) uses.transactionLocks = true
   } else if (BACKEND_FUNCTIONS.has(name)) uses.backends = true
   else if (name === 'pg_notify') uses.notifications = true
-  else if (name === 'set_config') uses.changesSettings = true
+  else if (name === 'set_config' || name === 'set_limit') uses.changesSettings = true
+  else if (name === 'crypt') uses.routines ??= new Set()
   if (name === RESET_STATEMENTS) uses.statementStatistics = true
 }
 

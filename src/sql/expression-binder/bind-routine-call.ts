@@ -26,7 +26,7 @@ import { isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
-import { visibleExtensionFunctions } from './extension-calls.ts'
+import { refuseCipher, visibleExtensionFunctions } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
 import { checkTypeVersion } from './named-type.ts'
@@ -126,6 +126,7 @@ function refuseUnmatched(
     throw new SqlFailure('NOT_SUPPORTED', [`${what} in a call of ${name}()`, ''], at)
   }
   if (schema === '') refuseUnsupportedFunction(name, at, 'postgres')
+  refuseCipher({ definitions, environment }, name, schema, at)
   throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [shown], at)
 }
 

@@ -5,6 +5,7 @@ import type { Expression } from '../expression/expression.ts'
 import type { SqlFunction } from '../functions/function.ts'
 import { extensionFunctionsNamed, functionOf, functionsNamed } from '../functions/function-table.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import { CIPHER_FUNCTIONS } from '../functions/postgres/pgcrypto.ts'
 import { EXTENSIONS, type ExtensionName, installedExtension } from '../schema/extensions.ts'
 import { lookUpNamespace, pathNamespaces } from '../schema/resolver.ts'
 import type { TypeScope } from './named-type.ts'
@@ -54,6 +55,7 @@ export function visibleFunctions(
 
 /** Throws SqlFailure with a hint if only an extension that the call does not see has a function of this name. */
 export function refuseUnseenFunction(scope: TypeScope, name: string, shown: string, at: number): void {
+  refuseCipher(scope, name, '', at)
   const extension = extensionFunctionsNamed(name)[0]?.extension
   if (
     extension === undefined ||
@@ -63,6 +65,11 @@ export function refuseUnseenFunction(scope: TypeScope, name: string, shown: stri
     return
   const hint = `it requires the dialect postgres, and CREATE EXTENSION ${extension} in a schema of the search path`
   throw new SqlFailure('UNKNOWN_FUNCTION', [shown, hint], at)
+}
+
+export function refuseCipher(scope: TypeScope, name: string, schema: string, at: number): void {
+  if (CIPHER_FUNCTIONS.test(name) && seesExtension(scope, 'pgcrypto', schema))
+    throw new SqlFailure('NOT_SUPPORTED', [`${name}() of pgcrypto`, 'encrypt in the application'], at)
 }
 
 /** The OID that a definition depends on if the expression itself calls a function of an extension; otherwise 0. */

@@ -94,6 +94,7 @@ export interface ExpressionUses {
   sideEffects?: true
   /** F26: such a call is in the view of a service. */
   sideEffectsOfService?: true
+  /** It is empty if only a built-in function waits as a routine does, which needs the same kind of plan (F4). */
   routines?: Set<RoutineDefinition>
   volatileRoutines?: true
 }

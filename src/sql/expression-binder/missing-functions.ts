@@ -129,7 +129,7 @@ const NAMES =
   interval_combine interval_div interval_eq interval_ge interval_gt interval_hash interval_hash_extended interval_in
   interval_larger interval_le interval_lt interval_mi interval_mul interval_ne interval_out interval_pl
   interval_pl_date interval_pl_time interval_pl_timestamp interval_pl_timestamptz interval_pl_timetz interval_recv
-  interval_send interval_smaller interval_support interval_um intervaltypmodin intervaltypmodout is_normalized
+  interval_send interval_smaller interval_support interval_um intervaltypmodin intervaltypmodout
   isclosed isempty ishorizontal iso8859_1_to_utf8 iso8859_to_utf8 iso_to_koi8r iso_to_mic iso_to_win1251
   iso_to_win866 isopen isparallel isperp isvertical johab_to_utf8 json_agg_finalfn json_agg_transfn
   json_array_element json_array_element_text json_in json_object_agg_finalfn json_object_agg_transfn
@@ -158,7 +158,7 @@ const NAMES =
   namerecv nameregexeq nameregexne namesend neqjoinsel neqsel network network_cmp network_eq network_ge network_gt
   network_larger network_le network_lt network_ne network_overlap network_smaller network_sortsupport network_sub
   network_subeq network_subset_support network_sup network_supeq networkjoinsel networksel nlikejoinsel nlikesel
-  normalize notlike npoints numeric_abs numeric_accum numeric_accum_inv numeric_add numeric_avg numeric_avg_accum
+  notlike npoints numeric_abs numeric_accum numeric_accum_inv numeric_add numeric_avg numeric_avg_accum
   numeric_avg_combine numeric_avg_deserialize numeric_avg_serialize numeric_cmp numeric_combine numeric_deserialize
   numeric_div numeric_div_trunc numeric_eq numeric_exp numeric_ge numeric_gt numeric_in numeric_inc numeric_larger
   numeric_le numeric_ln numeric_log numeric_lt numeric_mod numeric_mul numeric_ne numeric_out numeric_pl_pg_lsn

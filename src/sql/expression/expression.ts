@@ -84,6 +84,8 @@ export interface StatementContext {
   readonly catalogs?: CatalogLookup | undefined
   /** Likewise. Read it with routinesOf(). */
   readonly routines?: object | undefined
+  /** Likewise. */
+  readonly crypto?: CryptoAccess | undefined
   /** Present only while a query that calls their functions runs. */
   advisoryLocks?: AdvisoryAccess | undefined
   waitingSequences?: WaitingSequences | undefined
@@ -105,6 +107,14 @@ export interface StatementContext {
   beginRow?(): void
   /** Sets the time slice in which rows are now processed, so that it is charged for function calls. */
   beginSlice?(slice: Slice): void
+}
+
+/** What pgcrypto needs of its node. */
+export interface CryptoAccess {
+  /** They are unguessable, unlike those of uniqueBytes(). */
+  randomBytes(count: number): Buffer
+  /** `salt` must be valid. */
+  bcrypt(waiter: Pick<Waiter, 'ready'>, password: string, salt: string): Pauses<string>
 }
 
 export interface EvalFrame {

@@ -22,11 +22,14 @@ import type { FunctionSet } from './postgres/function-set.ts'
 import { jsonSet } from './postgres/json.ts'
 import { advisorySet, backendSet } from './postgres/locks.ts'
 import { numberSet } from './postgres/numbers.ts'
+import { pgcryptoSet } from './postgres/pgcrypto.ts'
 import { sequenceSet } from './postgres/sequences.ts'
 import { serverSet } from './postgres/server.ts'
 import { sessionSet } from './postgres/session.ts'
+import { trigramSet } from './postgres/similarity.ts'
 import { stringSet } from './postgres/strings.ts'
 import { timeSet } from './postgres/times.ts'
+import { unaccentSet } from './postgres/unaccent.ts'
 import { vectorSet } from './postgres/vectors.ts'
 import { quoteFunctions } from './quotes.ts'
 import { regexFunctions } from './regex-functions.ts'
@@ -72,6 +75,9 @@ export const postgresSets: readonly FunctionSet[] = [
   catalogSet,
   citextSet,
   vectorSet,
+  trigramSet,
+  pgcryptoSet,
+  unaccentSet,
 ]
 
 export const postgresFunctions = postgresSets.flatMap(({ functions }) => functions)

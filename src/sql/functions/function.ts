@@ -1,7 +1,7 @@
 /** Function definitions: the entries of the function table, and helpers for declaring them. */
 
 import { must } from '../../lib/assert.ts'
-import type { CallExpression, Evaluate, Expression } from '../expression/expression.ts'
+import type { CallExpression, Evaluate, Expression, StatementContext } from '../expression/expression.ts'
 import type { ExtensionName } from '../schema/extensions.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
@@ -231,6 +231,16 @@ export function strict(evaluate: (...args: never[]) => Value): CompileCall {
       }
       return call(...values)
     }
+  }
+}
+
+/** Like strict(), for a function that also needs the context of its statement. */
+export function strictInContext(
+  evaluate: (context: StatementContext, ...args: never[]) => Value,
+): CompileCall {
+  return (_call, args) => (row, frame) => {
+    const values = args.map((arg) => arg(row, frame))
+    return values.includes(null) ? null : evaluate(frame.context, ...(values as never[]))
   }
 }
 

@@ -51,17 +51,10 @@ const SPECIAL: Readonly<Record<string, (reader: TokenReader, at: number) => Expr
   substring: parseSubstring,
   trim: parseTrim,
   overlay: parseOverlay,
+  normalize: parseNormalize,
 }
 /** Keywords that cannot normally name a function, but do here. */
-const CALLED_TYPE_WORDS = new Set([
-  'coalesce',
-  'greatest',
-  'least',
-  'nullif',
-  'normalize',
-  'grouping',
-  'treat',
-])
+const CALLED_TYPE_WORDS = new Set(['coalesce', 'greatest', 'least', 'nullif', 'grouping', 'treat'])
 
 export function isSpecialCall(reader: TokenReader): boolean {
   return BARE_CALLS.has(reader.word) || (Object.hasOwn(SPECIAL, reader.word) && reader.peek() === '(')
@@ -354,6 +347,22 @@ function parseTrim(reader: TokenReader, at: number): ExpressionSyntax {
   const args = [first]
   while (reader.take(',')) args.push(reader.expression())
   return plainCall(name, args, at)
+}
+
+/** Returns the keyword as a string constant. */
+export function parseNormalForm(reader: TokenReader): ExpressionSyntax {
+  const { at } = reader
+  return reader.constant(
+    { kind: 'text', text: reader.expectOne(['nfc', 'nfd', 'nfkc', 'nfkd']).toUpperCase() },
+    at,
+  )
+}
+
+function parseNormalize(reader: TokenReader, at: number): ExpressionSyntax {
+  // With its schema, it is an ordinary function.
+  if (at > 0 && reader.text(at - 1) === '.') return plainCall('normalize', reader.expressions(), at)
+  const text = reader.expression()
+  return plainCall('normalize', reader.take(',') ? [text, parseNormalForm(reader)] : [text], at)
 }
 
 function parseOverlay(reader: TokenReader, at: number): ExpressionSyntax {

@@ -2,7 +2,7 @@
 
 import { extensionFunctionsNamed, isNameOfExtensionType } from '../functions/function-table.ts'
 import { isBareAlias, STANDARD_FUNCTIONS } from '../names/keywords.ts'
-import { plainCall } from './calls.ts'
+import { parseNormalForm, plainCall } from './calls.ts'
 import { SYMBOL } from './lexer.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
@@ -295,7 +295,16 @@ function parseIs(reader: TokenReader, operand: ExpressionSyntax, isRestricted: b
     return { kind: 'distinct', left: operand, right, isNegated, at }
   }
   const { word } = reader
-  if (/^(?:document|json|normalized|nfk?[cd])$/.test(word)) reader.unsupported(`IS ${word.toUpperCase()}`)
+  if (/^(?:normalized|nfk?[cd])$/.test(word)) {
+    const test = plainCall(
+      'is_normalized',
+      word === 'normalized' ? [operand] : [operand, parseNormalForm(reader)],
+      at,
+    )
+    reader.expect('normalized')
+    return isNegated ? { kind: 'unary', operator: 'not', operand: test, at } : test
+  }
+  if (word === 'document' || word === 'json') reader.unsupported(`IS ${word.toUpperCase()}`)
   const what = reader.expectOne(['null', 'true', 'false', 'unknown', 'distinct'])
   return { kind: 'is', operand, what: what as 'null' | 'true' | 'false' | 'unknown', isNegated, at }
 }

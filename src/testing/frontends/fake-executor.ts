@@ -50,7 +50,7 @@ import type { BlockedClients } from '../../services/blocking/blocked-clients.ts'
 import type { Listings } from '../../services/listings.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
-import { quickPasswords } from '../sim/password-work.ts'
+import { inlineCryptJobs, quickPasswords } from '../sim/password-work.ts'
 import { MapStore } from '../storage/map-store.ts'
 import { realClock } from './real-clock.ts'
 
@@ -131,6 +131,7 @@ export class FakeExecutor implements Executor {
       scheduler: this.scheduler,
       random: new SeededRandom(1),
       passwordWork: quickPasswords(clock),
+      cryptJobs: inlineCryptJobs(clock),
       passwordRules: options.passwordRules,
       watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
       backends: this.backends,

@@ -19,6 +19,7 @@ import { concat } from '../strings.ts'
 import { byteFunctions } from './bytes.ts'
 import type { FunctionSet } from './function-set.ts'
 import { hashFunctions } from './hash-text.ts'
+import { normalizationFunctions } from './normalization.ts'
 import { defineZoned } from './zoned.ts'
 
 type OfTexts = (texts: readonly (string | null)[]) => Value
@@ -237,7 +238,14 @@ const functions: readonly SqlFunction[] = [
 
 export const stringSet: FunctionSet = {
   title: 'Strings',
-  functions: [...functions, ...byteFunctions, ...hashFunctions, ...regexFunctions, ...postgresRegexFunctions],
+  functions: [
+    ...functions,
+    ...byteFunctions,
+    ...normalizationFunctions,
+    ...hashFunctions,
+    ...regexFunctions,
+    ...postgresRegexFunctions,
+  ],
   hides: [50, 116, 117, 127, 133, 134, 137],
   aggregates: [stringAggregate],
   setFunctions: regexSetFunctions,

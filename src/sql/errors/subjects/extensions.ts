@@ -1,0 +1,24 @@
+/** SQL errors of the functions of extensions. */
+
+import type { SqlErrorSpecs } from '../error-spec.ts'
+
+export const extensionErrors = {
+  RANDOM_LENGTH: {
+    number: 3140,
+    state: '39000',
+    text: 'Length not in range',
+    hint: 'ask for 1 to {0} bytes',
+  },
+  BCRYPT_FAILED: { number: 3141, state: '39000', text: 'crypt() failed: {0}' },
+  BCRYPT_COST: {
+    number: 3142,
+    state: '54000',
+    text: 'the bcrypt cost is {0}; the limit is {1} (sqlBcryptCost)',
+  },
+  CALL_TOO_SLOW: {
+    number: 3143,
+    state: '54000',
+    text: '{0}() would take too long for this text (sqlCallSteps)',
+    hint: 'pass a shorter text',
+  },
+} as const satisfies SqlErrorSpecs
