@@ -191,6 +191,8 @@ export const limits = {
   sqlTsqueryNodes: 10_000,
   /** Nesting depth of a `tsquery`. Each operator of a chain such as `a & b & c` is one level. */
   sqlTsqueryDepth: 1_000,
+  /** Length of a bit string. */
+  sqlBits: 1_048_576,
   /** Encoded size of a row's primary key, or of its indexed columns. */
   sqlKeyBytes: 4 * KiB,
   /** Characters in the names and values of the settings of one SQL session. */

@@ -107,6 +107,9 @@ export const ROUTINES_LEVEL = 17
 /** The cluster version that adds GIN indexes (F19), and accepts GiST and BRIN (F21). */
 export const GIN_LEVEL = 17
 
+/** The cluster version that adds the types tsvector, tsquery, bit and varbit. */
+export const SEARCH_TYPES_LEVEL = 17
+
 /** The cluster version that adds topics. */
 export const TOPICS_LEVEL = 16
 

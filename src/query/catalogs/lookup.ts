@@ -209,8 +209,10 @@ export class SchemaLookup implements CatalogLookup {
         const extension = this.#typeOwner(oid)
         return extension && text.replace(extension.name, () => this.#qualified(extension))
       }
-      // Without a length, `character` would be read as character(1).
-      return modifier === -1 ? text.replace(/^character(?! varying)/, 'bpchar') : text
+      // Without a length, `character` would be read as character(1), and `bit` as bit(1).
+      return modifier === -1
+        ? text.replace(/^character(?! varying)/, 'bpchar').replace(/^bit(?! varying)/, '"bit"')
+        : text
     }
     const owner = this.#typeOwner(oid)
     if (owner === null) return missingTypeText(oid)

@@ -188,6 +188,8 @@ function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = false): st
     case 'subscript':
       return nameOf(syntax.operand, dialect, isInner)
     case 'cast': {
+      // A bit string literal has no name.
+      if (syntax.type.name === 'bit' && syntax.type.at === syntax.operand.at) return null
       const type = dialect === 'postgres' ? catalogName(syntax.type) : syntax.type.name
       return nameOf(syntax.operand, dialect, true) ?? (isIgnored ? null : type)
     }

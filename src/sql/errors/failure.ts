@@ -7,6 +7,7 @@ import { assert, must } from '../../lib/assert.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { accountErrors } from './subjects/accounts.ts'
 import { aggregateErrors } from './subjects/aggregates.ts'
+import { bitErrors } from './subjects/bits.ts'
 import { constraintErrors } from './subjects/constraints.ts'
 import { containerErrors } from './subjects/containers.ts'
 import { copyErrors } from './subjects/copy.ts'
@@ -47,6 +48,7 @@ const forms = {
   ...typeErrors,
   ...numberErrors,
   ...stringErrors,
+  ...bitErrors,
   ...timeErrors,
   ...containerErrors,
   ...searchValueErrors,

@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
-import type { Dialect } from '../environment.ts'
+import { type Dialect, SEARCH_TYPES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import {
@@ -20,7 +20,7 @@ import {
   functionsNamed,
   windowFunctionsNamed,
 } from '../functions/function-table.ts'
-import { targetTypes } from '../functions/postgres/resolve.ts'
+import { isLaterKind, targetTypes } from '../functions/postgres/resolve.ts'
 import { noWalPositions, WAL_POSITIONS } from '../functions/postgres/server.ts'
 import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
@@ -46,6 +46,7 @@ import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { PRINTING, styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
 import { isMissingOverload } from './missing-functions.ts'
+import { checkTypeVersion } from './named-type.ts'
 import { isExactly, resolve } from './overloads.ts'
 import { comparedOperands } from './postgres-comparison.ts'
 import { asElapsedTime, withZone } from './session-zone.ts'
@@ -207,6 +208,11 @@ export function resultOf(
     args.map(({ type }) => type),
     (argument) => constantOf(args[argument], inputs),
   )
+  // A call can make a value of a type that the statement does not name.
+  if (inputs.environment.clusterVersion < SEARCH_TYPES_LEVEL) {
+    for (const type of [result, ...args.map((arg) => arg.type)])
+      if (isLaterKind(type.kind)) checkTypeVersion(type, inputs.environment)
+  }
   // A computed value need not satisfy the domain of its operand.
   const isComputed =
     result.domain !== undefined &&

@@ -33,12 +33,12 @@ const calls: ReadonlyMap<string, string> = new Map([
     .flatMap((name) => [name, `${name}_shared`])
     .map((name) => [name, 'use the dialect postgres, or a lock of the TypeScript client'] as const),
   ['pg_notify', 'use Redis pub/sub channels, or a live query'],
-  ...'bit_count convert is_normalized normalize parse_ident timeofday to_ascii unistr'
+  ...'convert is_normalized normalize parse_ident timeofday to_ascii unistr'
     .split(' ')
     .map((name) => [name, ''] as const),
   ['network', 'it returns a cidr; use address & netmask(address)'],
   ...['binary_quantize', 'hamming_distance', 'jaccard_distance'].map(
-    (name) => [name, 'there is no type bit'] as const,
+    (name) => [name, 'use bit_count(a # b) for the Hamming distance'] as const,
   ),
   ['setseed', 'random() cannot be seeded'],
   ['vector_search', 'call it in FROM in the classic dialect, or use ORDER BY with a distance and LIMIT'],

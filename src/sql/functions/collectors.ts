@@ -4,6 +4,7 @@ import { retainValue } from '../executor/pipeline/retained-values.ts'
 import { compareValues } from '../types/compare.ts'
 import { checkPrecision, divideRounded, MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
 import { addIntegers } from '../types/integer.ts'
+import { isObjectValue } from '../types/object-value.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
@@ -276,13 +277,16 @@ export function jsonObject(type: SqlType): JoinFormat {
 }
 
 /** Folds all values with one operator: logical or bitwise. */
-export class Folded<Kind extends boolean | Integer> implements Collector {
-  readonly heldBytes = 0
+export class Folded<Kind extends NonNullable<Value>> implements Collector {
   readonly #join: (a: Kind, b: Kind) => Kind
   #result: Kind | null = null
 
   constructor(join: (a: Kind, b: Kind) => Kind) {
     this.#join = join
+  }
+
+  get heldBytes(): number {
+    return isObjectValue(this.#result) ? this.#result.memory : 0
   }
 
   add(value: Value): void {

@@ -56,6 +56,9 @@ export const FUNCTION = {
   nameToOid: 1950,
   oidToName: 1951,
   nameByte: 3020,
+  /** tsvector @@ tsquery, and the reverse. */
+  vectorMatches: 4100,
+  queryMatches: 4101,
 } as const
 
 /** The casts of both dialects that fail on invalid input. The first argument is the operand. */

@@ -15,6 +15,7 @@ import { likeFunctions } from './like.ts'
 import { logicFunctions } from './logic.ts'
 import { mathematicalFunctions } from './mathematics.ts'
 import { arraySet } from './postgres/arrays.ts'
+import { bitSet } from './postgres/bits.ts'
 import { catalogSet } from './postgres/catalog.ts'
 import { citextSet } from './postgres/citext.ts'
 import { connectionSet } from './postgres/connection.ts'
@@ -28,6 +29,7 @@ import { serverSet } from './postgres/server.ts'
 import { sessionSet } from './postgres/session.ts'
 import { trigramSet } from './postgres/similarity.ts'
 import { stringSet } from './postgres/strings.ts'
+import { searchValueSet } from './postgres/text-search/value-functions.ts'
 import { timeSet } from './postgres/times.ts'
 import { unaccentSet } from './postgres/unaccent.ts'
 import { vectorSet } from './postgres/vectors.ts'
@@ -74,6 +76,8 @@ export const postgresSets: readonly FunctionSet[] = [
   sequenceSet,
   catalogSet,
   citextSet,
+  bitSet,
+  searchValueSet,
   vectorSet,
   trigramSet,
   pgcryptoSet,

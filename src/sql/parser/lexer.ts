@@ -217,7 +217,8 @@ export class SqlTokens {
       // E'…', N'…', X'…', B'…'
       if (letter === 101) return this.#add(TEXT, this.#quoted(end, true))
       if (letter === 110) return this.#add(TEXT, this.#quoted(end, false))
-      if (letter === 120) return this.#add(BYTES, this.#quoted(end, false))
+      if (letter === 120 || (letter === 98 && this.dialect === 'postgres'))
+        return this.#add(BYTES, this.#quoted(end, false))
       if (letter === 98) throw new SqlFailure('NOT_SUPPORTED', ['BIT', "write bytes as X'DEAD'"], this.count)
     }
     // U&'…' and U&"…". In `classic`, that is a column u and an operator.

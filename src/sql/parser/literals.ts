@@ -16,8 +16,9 @@ export function literalOf(tokens: SqlTokens, token: number): Literal {
   const text = tokens.slice(token)
   if (kind === INTEGER) return { kind: 'integer', text: digitsOf(text) }
   if (kind === NUMBER) return { kind: 'number', text: text.replaceAll('_', '') }
+  // It is the input of the type bit, in which the first letter gives the base.
   if (kind === BYTES && tokens.dialect === 'postgres')
-    throw new SqlFailure('NOT_SUPPORTED', ['a bit string literal', "write a bytea as '\\x1f'"], token)
+    return { kind: 'text', text: text.charAt(0) + piecesOf(text, 1) }
   if (kind === BYTES) return { kind: 'bytes', value: bytesOf(text, token) }
   return { kind: 'text', text: unquote(text, token, tokens.dialect) }
 }

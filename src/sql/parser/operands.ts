@@ -73,6 +73,7 @@ export function parseGroup(reader: TokenReader): readonly ExpressionSyntax[] | Q
 function parsePrimary(reader: TokenReader): ExpressionSyntax {
   const { kind } = reader
   if (kind === WORD) return parseWord(reader)
+  if (kind === BYTES && reader.dialect === 'postgres') return parseBitString(reader)
   if (kind >= INTEGER && kind <= BYTES) return reader.input()
   if (kind === PARAMETER) return reader.parameter()
   if (kind === QUOTED_NAME) return parseNamed(reader)
@@ -80,6 +81,13 @@ function parsePrimary(reader: TokenReader): ExpressionSyntax {
   if (reader.word === '?') return reader.fail('write parameters as $1, $2 …')
   if (reader.word === '[') return reader.fail('write an array as ARRAY[…]')
   return reader.fail()
+}
+
+/** B'101' and X'5' are casts whose type and operand are the same token. */
+function parseBitString(reader: TokenReader): ExpressionSyntax {
+  const { at } = reader
+  const type = { name: 'bit', isExact: true, parameters: [], isArray: false, at } as const
+  return { kind: 'cast', operand: reader.input(), type, isTry: false, at }
 }
 
 function parseParentheses(reader: TokenReader): ExpressionSyntax {
@@ -178,7 +186,9 @@ function isTypeNext(reader: TokenReader, next: string): boolean {
 
 function parseTyped(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
-  const type = parseType(reader)
+  const written = parseType(reader)
+  // BIT '101' has the length of its value.
+  const type = written.name === 'bit' ? { ...written, isExact: true as const } : written
   if (reader.kind !== TEXT)
     reader.fail(`a string in single quotes is expected after ${type.name.toUpperCase()}`)
   return { kind: 'cast', operand: reader.input(), type, isTry: false, at }

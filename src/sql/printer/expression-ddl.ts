@@ -52,7 +52,8 @@ export class DdlPrinter {
     const extension = installedExtension(this.#definitions, this.#database, extensionOfType(type))
     if (extension !== null)
       return postgresTypeText(type).replace(extension.name, () => this.qualified(extension))
-    // CHARACTER without a length would mean CHARACTER(1).
+    // CHARACTER without a length would mean CHARACTER(1), and BIT would mean BIT(1).
+    if (type.kind === 'bit' && type.modifiers === undefined) return '"bit"'
     if (type.kind === 'text' && type.variant === 'bpchar' && type.modifiers === undefined) return 'bpchar'
     const isClassic = this.dialect === 'classic' || type.kind === 'embedding' || type.kind === 'file'
     return isClassic ? columnTypeText({ type, maxLength: 0 }) : postgresTypeText(type)

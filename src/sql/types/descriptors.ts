@@ -1,6 +1,7 @@
 /** The table of type descriptors (F17). The build fails until every kind has its row. */
 
 import type { TypeDescriptor, TypeTraits } from './descriptor.ts'
+import { bit, varbit } from './kinds/bits.ts'
 import { citext } from './kinds/citext.ts'
 import { enumType, inet, uuid } from './kinds/identifiers.ts'
 import {
@@ -16,6 +17,7 @@ import {
   smallint,
 } from './kinds/numbers.ts'
 import { bytes, file, json, jsonb, text, unknown, voidType } from './kinds/strings.ts'
+import { tsquery, tsvector } from './kinds/text-search.ts'
 import { date, datetime, interval, time, timestamp } from './kinds/times.ts'
 import { embedding, vector } from './kinds/vectors.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
@@ -31,6 +33,7 @@ export const descriptors: {
 } = {
   array: { ...CONTAINER, number: 26 },
   bigint,
+  bit,
   boolean,
   bytes,
   citext,
@@ -55,8 +58,11 @@ export const descriptors: {
   text,
   time,
   timestamp,
+  tsquery,
+  tsvector,
   unknown,
   uuid,
+  varbit,
   vector,
   void: voidType,
 }

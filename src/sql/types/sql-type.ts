@@ -30,6 +30,10 @@ export type PlainKind =
   | 'vector'
   // From cluster version 17 on.
   | 'citext'
+  | 'tsvector'
+  | 'tsquery'
+  | 'bit'
+  | 'varbit'
 
 /** PostgreSQL types whose values are those of another kind: the first six are text, and the others are OIDs. */
 export type TypeVariant =

@@ -230,11 +230,23 @@ export interface ResolvedCall<Kind> {
   readonly signature: FunctionSignature
 }
 
+const LATER_KINDS: ReadonlySet<string | undefined> = new Set(['tsvector', 'tsquery', 'bit', 'varbit'])
+
+/** The overloads for these types must not make a call ambiguous that an earlier release accepted. */
+export function isLaterKind(kind: ParameterType | undefined): boolean {
+  return LATER_KINDS.has(kind)
+}
+
 export function resolveInPostgres<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
   inputs?: CallSite,
 ): ResolvedCall<Kind> | null {
+  const earlier = callees.filter(({ signatures }) => !isLaterKind(signatures[0]?.parameters[0]))
+  if (earlier.length < callees.length && !types.some(({ kind }) => isLaterKind(kind))) {
+    const found = resolveInPostgres(earlier, types, inputs)
+    if (found !== null) return found
+  }
   const all = callees.flatMap((callee) => callee.signatures.map((signature) => ({ callee, signature })))
   const others = all.filter(({ signature }) => signature.parameters[0] !== 'vector')
   // The extension must not change what a call without a vector means, such as || or l2_distance() of embeddings.

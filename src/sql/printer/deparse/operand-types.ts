@@ -54,9 +54,10 @@ export function operatorTypes(
       return [CITEXT, types[1]?.kind === 'text' ? TEXT : CITEXT]
     return [['bpchar', 'name'].includes(nameOf(first)) ? first : TEXT, TEXT]
   }
-  if (symbol === '@?' || symbol === '@@') return [{ kind: 'jsonb' }, JSON_PATH]
   const operands = types.map((type) => ({ kind: 'column', type, column: 0 }) as const)
   const call = callOperator(symbol, operands, -1, inputs)
+  if (/^@[?@]$/.test(symbol) && call.kind === 'call' && call.args[0]?.type.kind === 'jsonb')
+    return [{ kind: 'jsonb' }, JSON_PATH]
   if (types.every(isIntegerType) && /^[%&|#]$/.test(symbol)) return types.map(() => call.type)
   return types.map((type, at) => {
     const taken = (call.kind === 'call' && call.args.map(unstyled)[at]?.type) || type

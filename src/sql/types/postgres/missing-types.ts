@@ -1,15 +1,15 @@
 /** The types of PostgreSQL 15 that no value can have here. They are refused by name (P26), but `regtype` knows them. */
 
 /** Each has its name, its OID, and that of its array type if it has one. */
-const DATA_TYPES = `aclitem 1033 1034, bit 1560 1561, box 603 1020, cid 29 1012, cidr 650 651, circle 718 719,
+const DATA_TYPES = `aclitem 1033 1034, box 603 1020, cid 29 1012, cidr 650 651, circle 718 719,
   datemultirange 4535 6155, daterange 3912 3913, gtsvector 3642 3644, int4multirange 4451 6150, int4range 3904 3905,
   int8multirange 4536 6157, int8range 3926 3927, line 628 629, lseg 601 1018, macaddr 829 1040,
   macaddr8 774 775, money 790 791, nummultirange 4532 6151, numrange 3906 3907, path 602 1019,
   pg_brin_bloom_summary 4600, pg_brin_minmax_multi_summary 4601, pg_dependencies 3402, pg_lsn 3220 3221,
   pg_mcv_list 5017, pg_ndistinct 3361, pg_snapshot 5038 5039, point 600 1017, polygon 604 1027, refcursor 1790 2201,
   regcollation 4191 4192, regconfig 3734 3735, regdictionary 3769 3770, regoper 2203 2208, regoperator 2204 2209,
-  tid 27 1010, timetz 1266 1270, tsmultirange 4533 6152, tsquery 3615 3645, tsrange 3908 3909,
-  tstzmultirange 4534 6153, tstzrange 3910 3911, tsvector 3614 3643, txid_snapshot 2970 2949, varbit 1562 1563,
+  tid 27 1010, timetz 1266 1270, tsmultirange 4533 6152, tsrange 3908 3909,
+  tstzmultirange 4534 6153, tstzrange 3910 3911, txid_snapshot 2970 2949,
   xid 28 1011, xid8 5069 271, xml 142 143`
 const PSEUDO_TYPES = `any 2276, anyarray 2277, anycompatible 5077, anycompatiblearray 5078,
   anycompatiblemultirange 4538, anycompatiblenonarray 5079, anycompatiblerange 5080, anyelement 2283, anyenum 3500,
@@ -19,7 +19,6 @@ const PSEUDO_TYPES = `any 2276, anyarray 2277, anycompatible 5077, anycompatible
 const SQL_NAMES: Readonly<Record<string, string>> = {
   any: '"any"',
   timetz: 'time with time zone',
-  varbit: 'bit varying',
 }
 
 export interface MissingType {
@@ -51,10 +50,10 @@ export function missingTypeText(oid: number): string | null {
   return found === undefined ? null : `${found.sqlName}${found.oid === oid ? '' : '[]'}`
 }
 
-/** Drivers probe for the types that they may use. But pgvector's adapter for psycopg fails without `bit`. */
+/** Drivers probe for the types that they may use. */
 export function isHiddenFromProbes(oid: number): boolean {
   const found = missingTypeOf(oid)
-  return found !== undefined && !found.isPseudo && found.name !== 'bit'
+  return found !== undefined && !found.isPseudo
 }
 
 function missingTypeOf(oid: number): MissingType | undefined {

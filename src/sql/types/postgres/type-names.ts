@@ -65,8 +65,8 @@ export function builtinNamed(syntax: TypeSyntax): SqlType | null {
     checkParameter('precision for type float', parameters[0] ?? 1, 1, DOUBLE_DIGITS, at)
     return type
   }
-  // CHARACTER means CHARACTER(1), unlike bpchar.
-  if (parameters.length === 0 && isKeyWord && name === 'bpchar')
+  // CHARACTER means CHARACTER(1), unlike bpchar, and BIT means BIT(1), unlike "bit".
+  if (parameters.length === 0 && (name === 'bit' ? isExact !== true : isKeyWord && name === 'bpchar'))
     return { ...(type as PlainType), modifiers: [1] }
   return withParameters(type, syntax)
 }
