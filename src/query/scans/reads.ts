@@ -214,12 +214,12 @@ export class SqlReads {
     const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
     const conjuncts = condition === null ? [] : conjunctsOf(condition)
-    const filters = conjuncts.map((one) => compileRowList(one) ?? compile(one))
+    const filters = conjuncts.map((one) => ({ expression: one, holds: compileRowList(one) ?? compile(one) }))
     const row = new StoredRow(frame.context.meter)
     const visitRecord: VisitBorrowedRow = (record) => {
       frame.context.beginRow?.()
       row.read(table, record)
-      for (const holds of filters) if (holds(row, frame) !== true) return true
+      for (const { holds } of filters) if (holds(row, frame) !== true) return true
       return visit(record.key, row)
     }
     let state: SearchedState = { seq: 0, changes: 0 }
@@ -235,7 +235,7 @@ export class SqlReads {
           ...estimatesFor(host, call),
           rowsOf: () => tableRows,
         })
-        const entries = entryFilter(table, access, conjuncts, frame)
+        const entries = entryFilter(table, access, filters, frame)
         visitRecord.span = spanSkipper(table, conjuncts, frame)
         const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
         const read = {

@@ -5,13 +5,11 @@
 
 import type { RowSpan } from '../../../lib/row-span.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { compile } from '../../expression/compile.ts'
-import { columnsOf, type EvalFrame, type Expression } from '../../expression/expression.ts'
+import type { EvalFrame, Expression } from '../../expression/expression.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
-import { entryColumns } from '../entry-row.ts'
 import { SpanReader } from '../span-reader.ts'
-import { compileRowList } from './row-lists.ts'
+import { planEntries, type ScanConjunct } from './entry-scan.ts'
 import type { EntryVisitor } from './row-source.ts'
 import { MAX_SPAN_BYTES, MAX_SPAN_FILTERS } from './scan.ts'
 import { spanFilterOf } from './span-filters.ts'
@@ -36,20 +34,16 @@ export function spanSkipper(
 /** O6: spares the fetch of a row that fails a condition on the columns of its index entry. */
 export function entryFilter(
   table: TableDefinition,
-  { index, enforced }: AccessPath,
-  conjuncts: readonly Expression[],
+  access: AccessPath,
+  conjuncts: readonly ScanConjunct[],
   frame: EvalFrame,
 ): EntryVisitor | undefined {
-  if (index === null || enforced === null) return undefined
-  const available = entryColumns(table, index)
-  const filters = conjuncts
-    .filter((one) => !enforced.has(one) && [...columnsOf(one)].every((id) => available.has(id)))
-    .map((one) => compileRowList(one) ?? compile(one))
+  const filters = planEntries(table, access, [], conjuncts)?.filters ?? []
   if (filters.length === 0) return undefined
   const mayMatch: EntryVisitor['mayMatch'] = (entry) => {
     frame.context.beginRow?.()
     try {
-      return filters.every((holds) => holds(entry, frame) === true)
+      return filters.every(({ holds }) => holds(entry, frame) === true)
     } catch (error) {
       // A condition on another column may guard this one, so the row decides.
       if (error instanceof SqlFailure) return true
