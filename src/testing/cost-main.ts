@@ -70,16 +70,16 @@ const cases: Case[] = [
     setup: async () => {},
     request: (node: NodeProcess) => send(node, [['EVAL', script, 0]]),
   })),
-  ...SQL_CASES.map(({ name, setup, request }) => ({
+  ...SQL_CASES.map(({ name, setup, request, ...choice }) => ({
     name: () => name,
     size: 1,
     setup: async (node: NodeProcess) => {
       for (const sql of setup) {
-        const { error } = await askSql(node, sql)
+        const { error } = await askSql(node, sql, choice)
         if (error !== null) throw new Error(error.message)
       }
     },
-    request: async (node: NodeProcess) => (await askSql(node, request)).error?.message ?? null,
+    request: async (node: NodeProcess) => (await askSql(node, request, choice)).error?.message ?? null,
   })),
 ]
 

@@ -7,7 +7,8 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
-import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
+import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
@@ -19,7 +20,7 @@ import {
 } from '../../sql/rows/storage-keys.ts'
 import { foreignKeysOf, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
-import { failedReply, PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
+import { failedReply, PLAN_AGAIN, readOutcome } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
@@ -106,6 +107,27 @@ export function backfillRows(context: CommandContext, [head, ...args]: readonly 
     if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, 0))
     throw error
   }
+}
+
+/**
+ * Reads the reply to a batch of `count` keys, for the leader's job and for a build in a transaction. Returns how many
+ * were processed, 0 if the batch must be split, and null if it has failed for another reason.
+ */
+export function processedKeys(reply: Buffer, count: number): number | null {
+  if (!isErrorReply(reply)) return reply.equals(OK_REPLY) ? count : Number(reply.toString('latin1', 1))
+  return count > 1 && batchFailureOf(reply)?.isOfBatch ? 0 : null
+}
+
+/** Why a batch failed, and whether a smaller one may succeed; null if the same batch can be retried. */
+export function batchFailureOf(
+  reply: Buffer,
+): { readonly problem: string; readonly isOfBatch: boolean } | null {
+  const outcome = readOutcome(reply)
+  if (outcome?.kind === 'failed') {
+    return { problem: outcome.failure.message, isOfBatch: outcome.failure.form.isStatementLevel === true }
+  }
+  if (errorCodeOf(reply.toString('utf8', 1)) !== 'TOO_LARGE') return null
+  return { problem: 'validating one row exceeds the cost limit of a command', isOfBatch: true }
 }
 
 /** Returns how many of `keys` were processed. Throws SqlFailure. */

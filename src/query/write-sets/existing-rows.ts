@@ -4,6 +4,7 @@
  */
 
 import { errorOfAnyResult } from '../../api/command-error.ts'
+import { processedKeys } from '../../engine/write-plans/backfill.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
@@ -130,13 +131,10 @@ function storeEntries(
     const command = { spec: writePlanCommands.buildIndex, database: 0, args: encodeBuild(table, index, keys) }
     holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
       const error = 'kind' in result ? result : errorOfAnyResult(result)
-      if (error === null) {
-        const count = 'reply' in result ? Number(result.reply.toString('latin1', 1)) : 0
-        return count < keys.length ? part(count)(done) : done(null)
-      }
-      const isTooLarge =
-        error.kind === 'sql' ? error.failure.form.state.startsWith('54') : error.code === 'TOO_LARGE'
-      if (!isTooLarge || keys.length <= 1) return done({ kind: 'error', error: { ...error, effect: 'none' } })
+      const count = 'reply' in result ? processedKeys(result.reply, keys.length) : null
+      if (count === null)
+        return done({ kind: 'error', error: { ...must(error, 'error of a build'), effect: 'none' } })
+      if (error === null) return count < keys.length ? part(count)(done) : done(null)
       inSequence([part(0, keys.length >> 1), part(keys.length >> 1)])(done)
     })
   }

@@ -16,11 +16,15 @@ import { taskResult } from '../../engine/shards/task-messages.ts'
 import { resultCommand } from '../../engine/shards/task-results.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
-import { encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
+import {
+  batchFailureOf,
+  encodeBackfill,
+  processedKeys,
+  type TableWork,
+  workOf,
+} from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { errorCodeOf } from '../../protocol/kv-reply.ts'
-import { isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import {
   indexAt,
@@ -34,7 +38,6 @@ import {
 } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
-import { readOutcome } from '../../sql/write-format/outcome.ts'
 
 /** Each row takes a few microseconds on every replica. */
 const BATCH_ROWS = 1_000
@@ -144,16 +147,16 @@ export class IndexBackfill implements LeaderJob {
     if (keys.length === 0) return continueAfter(scanned.at(-1))
     const args = encodeBackfill(backfill.table, scan.work, keys.map(scan.nameOf))
     const reply = yield* pass.submit({ code: internalCommands.backfillIndexes.code, args })
-    if (reply.equals(OK_REPLY)) return continueAfter(scanned.at(-1))
-    if (!isErrorReply(reply)) {
-      // The command stopped early and replied with the number of rows that it processed.
-      const last = keys[Number(reply.toString('latin1', 1)) - 1]
+    const count = processedKeys(reply, keys.length)
+    if (count === keys.length) return continueAfter(scanned.at(-1))
+    if (count !== null && count > 0) {
+      const last = keys[count - 1]
       backfill.batchRows = scanned.indexOf(last as ByteString) + 1
       return continueAfter(last)
     }
-    const failure = failureOf(reply)
-    if (failure === null) yield* pass.sleep(RETRY_MS)
-    else if (failure.isOfBatch && keys.length > 1) backfill.batchRows = scanned.length >> 1
+    const failure = batchFailureOf(reply)
+    if (count === 0) backfill.batchRows = scanned.length >> 1
+    else if (failure === null) yield* pass.sleep(RETRY_MS)
     else
       yield* this.#end(
         pass,
@@ -186,16 +189,6 @@ export class IndexBackfill implements LeaderJob {
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
-}
-
-/** Why a batch failed, and whether a smaller one may succeed; null if the same batch can be retried. */
-function failureOf(reply: Buffer): { readonly problem: string; readonly isOfBatch: boolean } | null {
-  const outcome = readOutcome(reply)
-  if (outcome?.kind === 'failed') {
-    return { problem: outcome.failure.message, isOfBatch: outcome.failure.form.isStatementLevel === true }
-  }
-  if (errorCodeOf(reply.toString('utf8', 1)) !== 'TOO_LARGE') return null
-  return { problem: 'validating one row exceeds the cost limit of a command', isOfBatch: true }
 }
 
 function scanOf(table: TableDefinition, work: TableWork): Scan {

@@ -40,7 +40,7 @@ const EXTRACTORS: Readonly<Record<TokenExtractor, Extract>> = {
   jsonb: (value, add) => extractJsonb(value as Jsonb, add, true),
   'jsonb path': (value, add) => extractJsonb(value as Jsonb, add, false),
   tsvector: (value, add) => {
-    const vector = value as unknown as TsVector
+    const vector = value as TsVector
     const bytes = vector.bytes.toString('latin1')
     for (let at = 0; at < vector.count; at++) add(bytes.slice(vector.start(at), vector.end(at)))
   },

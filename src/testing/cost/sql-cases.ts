@@ -5,13 +5,42 @@ export interface SqlCase {
   /** Requests that run first, one after the other. */
   readonly setup: readonly string[]
   readonly request: string
+  readonly dialect?: 'postgres'
 }
 
 function list(length: number, item: (at: number) => string, separator = ', '): string {
   return Array.from({ length }, (_none, at) => item(at)).join(separator)
 }
 
+/** Three rows that each have nearly the most tokens fill a command. */
+function ginCase(what: string, type: string, value: string, operatorClass = ''): SqlCase {
+  return {
+    name: `UPDATE that adds 3 rows to a GIN index, each with ${what}`,
+    dialect: 'postgres',
+    setup: [
+      'CREATE EXTENSION pg_trgm',
+      `CREATE TABLE searched (id int PRIMARY KEY, value ${type}, is_shown boolean)`,
+      `CREATE INDEX ON searched USING gin (value ${operatorClass}) WHERE is_shown`,
+      ...[1, 2, 3].map((id) => `INSERT INTO searched SELECT ${id}, ${value}`),
+    ],
+    request: 'UPDATE searched SET is_shown = true',
+  }
+}
+
 export const SQL_CASES: readonly SqlCase[] = [
+  ginCase(
+    '75 000 lexemes',
+    'tsvector',
+    "string_agg(n::text, ' ')::tsvector FROM generate_series(1, 75000) n",
+  ),
+  ginCase('600 000 equal JSON numbers', 'jsonb', "('[' || repeat('-1,', 600000) || '1]')::jsonb"),
+  ginCase(
+    '90 000 trigrams',
+    'text',
+    "string_agg(chr(20000 + n * n % 19997) || chr(20000 + n % 19993), '') FROM generate_series(1, 45000) n",
+    'gin_trgm_ops',
+  ),
+  ginCase('3 million characters', 'text', "repeat('Äb cd', 630000)", 'gin_trgm_ops'),
   {
     name: 'UPDATE that matches 25 LIKE patterns of 200 000 pieces',
     setup: [
@@ -29,11 +58,11 @@ export const SQL_CASES: readonly SqlCase[] = [
     request: `UPDATE documents SET n = ${list(35, () => '(body::JSON IS NULL)::INT', ' + ')} WHERE id = 1`,
   },
   {
-    name: 'UPDATE of 5 000 rows with 64 indexes of 3 columns each',
+    name: 'UPDATE of 5 000 rows with 128 indexes of 3 columns each',
     setup: [
       `CREATE TABLE indexed (id INT PRIMARY KEY, n INT, ${list(30, (at) => `c${at} INT DEFAULT ${at}`)})`,
       ...Array.from(
-        { length: 64 },
+        { length: 128 },
         (_none, at) => `CREATE INDEX ON indexed (c${at % 30}, c${(at + 1 + Math.floor(at / 30)) % 30}, id)`,
       ),
       ...[0, 2_500].map((from) => `INSERT INTO indexed (id) VALUES ${list(2_500, (at) => `(${from + at})`)}`),

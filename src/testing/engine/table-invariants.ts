@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict'
 import type { TablesView } from '../../engine/tables/tables.ts'
+import { entriesOf } from '../../engine/write-plans/index-entries.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import { CostMeter } from '../../protocol/cost-meter.ts'
 import { readChange, readTombstone } from '../../sql/rows/changes.ts'
 import { encodeIndexColumns } from '../../sql/rows/key-codec.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -37,7 +39,10 @@ export function checkTable(store: Pick<MapStore, 'range'>, table: TableDefinitio
   for (const { key, value } of liveRows) {
     row.set(table, key, value)
     expected.set(row.seq, `lives ${keySuffix(key)}`)
-    for (const { definition, types } of shapeOf(table).indexes) {
+    for (const index of shapeOf(table).gins)
+      for (const entry of entriesOf(keyspace, index, row, keySuffix(key), new CostMeter()))
+        indexed.set(entry.key, '')
+    for (const { definition, types } of shapeOf(table).btrees) {
       const values = definition.columns.map((column) => row.at(column))
       const indexKey = keyspace.index(definition.id) + encodeIndexColumns(types, values)
       assert.ok(!indexed.has(indexKey), `A value occurs twice in index ${definition.name}`)

@@ -26,6 +26,7 @@ export const CREATE_TABLES = `
   CREATE TABLE shifts (id int PRIMARY KEY, is_on boolean NOT NULL);
   CREATE TABLE bookings (id serial PRIMARY KEY, room int NOT NULL);
   CREATE INDEX ON bookings (room);
+  CREATE INDEX ON children USING gin ((ARRAY[parent, code]));
   INSERT INTO lists VALUES ${series(LISTS + GUARDED_LISTS, (id) => `${id}, ${teamOf(id)}, 0, ''`)};
   INSERT INTO parents VALUES ${series(3, (id) => `${id}, ${id}`)};
   INSERT INTO shifts VALUES ${series(SHIFTS, (id) => `${id}, true`)}`
@@ -107,6 +108,7 @@ function harmlessChange(choices: SeededChoices): string {
   return choices.pick([
     `CREATE INDEX IF NOT EXISTS ${table}_n ON ${table} (n)`,
     `CREATE UNIQUE INDEX IF NOT EXISTS ${table}_n ON ${table} (n, id)`,
+    `CREATE INDEX IF NOT EXISTS ${table}_n ON ${table} USING gin ((ARRAY[id, n, n + 1]))`,
     `DROP INDEX IF EXISTS ${table}_n`,
     `ALTER TABLE ${table} ALTER n TYPE ${choices.pick(['int', 'bigint'])} USING n + 1`,
     `ALTER TABLE ${table} ADD COLUMN IF NOT EXISTS extra int NOT NULL DEFAULT 7`,

@@ -1,0 +1,159 @@
+/** GIN indexes (F19): their entries on every write path, and their limits, which are lowered here. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { indexAt, tableRange } from '../../sql/rows/storage-keys.ts'
+import { checkTable } from '../../testing/engine/table-invariants.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
+import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
+
+Object.assign(limits, { sqlRowTokens: 100, sqlChangedTokens: 300 })
+
+/** Each element counts as two tokens, because of its size. */
+const tags = (count: number, from = 0): string =>
+  `'{${Array.from({ length: count }, (_none, at) => from + at)}}'`
+const INDEX = 'CREATE INDEX i ON t USING gin (a)'
+const load = (from: number, to: number): string =>
+  `INSERT INTO t SELECT n, ${tags(20)} FROM generate_series(${from}, ${to}) n`
+
+class Database extends LocalSession {
+  readonly store = this.node.executor.store
+
+  static with(...statements: readonly string[]): Promise<Database> {
+    return new Database().run('CREATE TABLE t (id int PRIMARY KEY, a int[], b int[], n int)', ...statements)
+  }
+
+  async run(...statements: readonly string[]): Promise<this> {
+    for (const text of statements) assert.equal(await this.error(text), '', text)
+    return this
+  }
+
+  async error(text: string): Promise<string> {
+    const answer = await this.query(text)
+    return 'error' in answer ? `${answer.error.C} ${answer.error.M}` : ''
+  }
+
+  /** Also verifies that they match the rows. */
+  get entries(): string[] {
+    const table = this.node.table('t')
+    const { from, to } = tableRange(table.id)
+    checkTable(this.store, table)
+    return this.store.range(from, to, Infinity).flatMap(({ key }) => (indexAt(key) === null ? [] : key))
+  }
+}
+
+test('F19: entries follow their rows, with and without a transaction', async () => {
+  const changes = [
+    ["INSERT INTO t VALUES (1, '{1,2,2,NULL}', '{1}'), (2, '{2,3}', NULL), (3, '{}', '{7}')", 6],
+    ['UPDATE t SET id = 3 - id WHERE id < 3', 6],
+    ["INSERT INTO t VALUES (3) ON CONFLICT (id) DO UPDATE SET a = '{8,9}'", 8],
+    ['UPDATE t SET n = 1 WHERE id = 2', 5],
+    ['UPDATE t SET n = NULL, a = a || 4', 11],
+    ['ALTER TABLE t ALTER a TYPE numeric[]', 11],
+    ['DELETE FROM t WHERE id > 1', 3],
+  ] as const
+  for (const inTransaction of [false, true]) {
+    const db = await Database.with('CREATE INDEX ON t USING gin (a, b) WHERE n IS NULL')
+    for (const [text, count] of changes) {
+      await db.run(...(inTransaction ? ['BEGIN', text, 'COMMIT'] : [text]))
+      assert.equal(db.entries.length, count, text)
+    }
+  }
+})
+
+test('F19: an update writes only the difference', async (t) => {
+  const db = await Database.with(INDEX, load(1, 1))
+  const put = t.mock.method(db.store, 'put')
+  await db.run(`UPDATE t SET a = ${tags(20, 1)}`)
+  assert.equal(put.mock.calls.filter(({ arguments: [key] }) => indexAt(key) === 1).length, 2)
+})
+
+test('F19: the limit on a row covers all indexes, also one that is being built', async () => {
+  const db = await Database.with(INDEX, `INSERT INTO t VALUES (1, ${tags(30)}, ${tags(21)})`)
+  const [second, refusal] = ['CREATE INDEX ON t USING gin (b)', /^54000 .*sqlRowTokens/]
+  assert.match(await db.error(`INSERT INTO t VALUES (2, ${tags(51)})`), refusal)
+  assert.match(await db.error(second), refusal)
+  await db.run('BEGIN')
+  assert.match(await db.error(second), refusal)
+  await db.run('ROLLBACK', 'BEGIN', `UPDATE t SET b = ${tags(20)}`, second, 'COMMIT')
+  assert.equal(db.entries.length, 50)
+  assert.match(await db.error('UPDATE t SET b = b || 99'), refusal)
+  assert.deepEqual((await db.run('DELETE FROM t')).entries, [])
+})
+
+const LARGE_WRITES = {
+  'one statement': [INDEX, load(1, 20)],
+  'a list of values': [
+    INDEX,
+    `INSERT INTO t VALUES ${Array.from({ length: 20 }, (_none, id) => `(${id}, ${tags(20)})`)}`,
+  ],
+  'small statements': [INDEX, 'BEGIN', load(1, 7), load(8, 14), load(15, 20), 'COMMIT'],
+  'an update': [
+    load(1, 20),
+    'ALTER TABLE t ADD c int[]',
+    'CREATE INDEX ON t USING gin (c)',
+    'UPDATE t SET c = a',
+  ],
+  'a delete': [load(1, 40), INDEX, 'DELETE FROM t WHERE id > 20'],
+  'a build on uncommitted rows': [load(1, 10), 'BEGIN', load(11, 20), INDEX, 'COMMIT'],
+  'writes after such a build': ['BEGIN', load(1, 7), INDEX, load(8, 14), 'COMMIT', load(15, 20)],
+  'a rewrite': [load(1, 20), INDEX, 'ALTER TABLE t ALTER a TYPE numeric[]'],
+}
+
+for (const [name, statements] of Object.entries(LARGE_WRITES)) {
+  test(`F19, P23: too many tokens in ${name} make a transaction large`, async () => {
+    const db = await Database.with()
+    const { id } = db.node.table('t')
+    assert.equal((await db.run(...statements)).entries.length, 400)
+    assert.notEqual(db.node.table('t').id, id)
+  })
+}
+
+test('F19: a row counts once in a transaction, and not at all if its indexed values stay', async () => {
+  const db = await Database.with(load(1, 20))
+  const { id } = db.node.table('t')
+  await db.run('BEGIN', INDEX, 'COMMIT', 'BEGIN', 'UPDATE t SET n = 1')
+  for (let from = 1; from < 10; from++) await db.run(`UPDATE t SET a = ${tags(20, from)} WHERE id = 1`)
+  assert.equal((await db.run('COMMIT')).entries.length, 400)
+  assert.equal(db.node.table('t').id, id)
+  assert.match(await db.node.message('DELETE FROM t WHERE n = 1'), /sqlChangedTokens/)
+})
+
+test('F19: the database check finds missing and extra entries', async () => {
+  const db = await Database.with(INDEX, load(1, 1))
+  assert.deepEqual(await db.node.rows('CHECK DATABASE'), [])
+  const { entries } = db
+  for (const key of entries.slice(0, 3)) db.store.put(key, null)
+  db.store.put(`${entries[0]}x`, Buffer.alloc(0))
+  assert.deepEqual(
+    (await db.node.rows('CHECK DATABASE')).map((row) => row[2]),
+    ['Rows are missing from the index i: 1, such as (id)=(1)', 'Entries of the index i match no row: 1'],
+  )
+})
+
+test('F19: shards fill an index, and expiry and a purge remove its entries', () => {
+  const cluster = new TaskCluster({ names: ['n1'] })
+  const { nodes, gateway } = cluster
+  const connection = new SimSqlConnection(nodes, gateway)
+  const entries = (name: string): number[] => {
+    const range = tableRange(must(gateway.node?.engine.tables.definitions.table('default', name), name).id)
+    return [1, 2].map((shard) =>
+      nodes.ask(gateway, ({ groups }, done) =>
+        groups.all[shard]?.readRange(range, 1_000, (_error, rows) =>
+          done(rows.filter(({ key }) => indexAt(key) !== null).length),
+        ),
+      ),
+    )
+  }
+  cluster.rows('CREATE STREAM TABLE events (id INT PRIMARY KEY, text TEXT) WITH (TTL_SECONDS = 20)')
+  connection.run('CREATE EXTENSION pg_trgm')
+  for (const name of ['notes', 'events'])
+    assert.equal(connection.run(`CREATE INDEX ON ${name} USING gin (text gin_trgm_ops)`), 'CREATE INDEX')
+  cluster.sendAs(ANN, "INSERT INTO events VALUES (1, 'ab')")
+  assert.deepEqual([...entries('notes'), ...entries('events')], [6, 6, 3, 0])
+  cluster.rows(`DROP USER ${BOB} PURGE`)
+  nodes.pass(130_000)
+  assert.deepEqual([...entries('notes'), ...entries('events')], [6, 0, 0, 0])
+})
