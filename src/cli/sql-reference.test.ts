@@ -33,6 +33,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   'lock table': 'LOCK t',
   'create index': 'CREATE INDEX ON t (a)',
   'drop index': 'DROP INDEX i',
+  reindex: 'REINDEX TABLE t',
   'alter index': 'ALTER INDEX i RENAME TO j',
   'create sequence': 'CREATE SEQUENCE s',
   'alter sequence': 'ALTER SEQUENCE s restart',

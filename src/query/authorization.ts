@@ -13,6 +13,7 @@ import { foldViews } from '../sql/binder/view-inputs.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import { columnsOf } from '../sql/expression/expression.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { sequencesIn } from '../sql/expression-binder/bind-sequence-call.ts'
 import { lookUpType } from '../sql/expression-binder/named-type.ts'
@@ -33,6 +34,7 @@ import {
   type TableDefinition,
   type TableKind,
 } from '../sql/schema/definition.ts'
+import { gatewayExpressionsOf, routinesUsedBy } from '../sql/schema/gateway-expressions.ts'
 import {
   ROOT_AUTHOR,
   type RoutineDefinition,
@@ -309,6 +311,7 @@ export function authorizeSchemaChange(
   for (const { id, after } of tables) {
     const table = definitions.tableById(id)
     if (after !== null) authorizeDefaults(role, definitions, table, after, at)
+    if (after !== null && isOwned(after)) authorizeOwnedExpressions(definitions, table, after, at)
     if (table === null) continue
     if (after !== null) authorizeTriggers(role, definitions, table, after, at)
     // CASCADE drops the foreign keys of tables that the statement does not name.
@@ -356,6 +359,24 @@ function authorizeTriggers(
     if (routine !== null && !mayExecute(role, routine))
       throw new SqlFailure('NOT_PERMITTED', [`execute function '${routine.name}'`], at)
   }
+}
+
+/** F26: a routine could pass on the rows of all users, so only an administrator may attach one. */
+function authorizeOwnedExpressions(
+  definitions: Definitions,
+  before: TableDefinition | null,
+  after: TableDefinition,
+  at: number,
+): void {
+  const callsOf = (table: TableDefinition): string[] =>
+    gatewayExpressionsOf(table.pending ?? table).flatMap((stored) =>
+      routinesUsedBy(stored, definitions).map(({ oid }) =>
+        [oid, stored.gateway.author, ...columnsOf(stored.expression), stored.source].join(),
+      ),
+    )
+  const known = new Set(before && callsOf(before))
+  if (callsOf(after).some((call) => !known.has(call)))
+    throw new SqlFailure('ADMIN_ONLY', ['stored functions in the definitions of USER and STREAM tables'], at)
 }
 
 /** P6: a default draws values without a privilege, so a new one must not open a sequence to the role. */

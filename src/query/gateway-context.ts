@@ -1,12 +1,15 @@
 /** GatewayContext (Q7): the StatementContext, with time and ids, of expressions that the gateway evaluates. */
 
+import { must } from '../lib/assert.ts'
 import type { Slice } from '../lib/slice.ts'
+import { bindStored } from '../sql/binder/gateway-expression.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
-import type { CryptoAccess, StatementContext } from '../sql/expression/expression.ts'
+import type { CryptoAccess, Evaluate, StatementContext } from '../sql/expression/expression.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
+import type { StoredExpression } from '../sql/schema/definition-parts.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
 import type { Integer } from '../sql/types/value.ts'
 import type { StatementCall } from './call.ts'
@@ -26,6 +29,7 @@ export class GatewayContext implements StatementContext {
   #ids: NodeIds | null
   #catalogs: CatalogLookup | undefined
   #routines: RoutineAccess | undefined
+  #compiled: Map<StoredExpression, Evaluate> | undefined
   /** Whether statement_timestamp() or 'now' has been evaluated here. */
   hasShownTime = false
 
@@ -101,6 +105,16 @@ export class GatewayContext implements StatementContext {
 
   get crypto(): CryptoAccess | undefined {
     return this.gateway && this.#host.crypto.accessOf(this.gateway.options.principal)
+  }
+
+  compileStored(stored: StoredExpression): Evaluate {
+    this.#compiled ??= new Map()
+    const known = this.#compiled.get(stored)
+    if (known !== undefined) return known
+    const { evaluate, values } = bindStored(stored, must(this.gateway, 'statement of an expression'))
+    const compiled: Evaluate = (row, { context }) => evaluate(row, { values, context })
+    this.#compiled.set(stored, compiled)
+    return compiled
   }
 
   snowflakeId(): Integer {

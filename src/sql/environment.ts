@@ -133,3 +133,6 @@ export const CONSTRAINT_FORMS_LEVEL = 17
 
 /** The cluster version that adds composite types, row types and domains (F10). */
 export const USER_TYPES_LEVEL = 17
+
+/** The cluster version that adds gateway expressions to tables and domains (F15). */
+export const GATEWAY_EXPRESSIONS_LEVEL = 17

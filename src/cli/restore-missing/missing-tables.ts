@@ -117,10 +117,7 @@ export class MissingTables {
   async #addConstraints(recreated: ReadonlySet<number | undefined>): Promise<void> {
     const { sql, node } = this.#task
     const lost = node.definitions.tables.flatMap((table) =>
-      [
-        ...foreignKeysOf(table).map((key) => this.#ddl.foreignKey(table, key)),
-        ...this.#ddl.notValidChecks(table),
-      ]
+      [...foreignKeysOf(table).map((key) => this.#ddl.foreignKey(table, key)), ...this.#ddl.lateChecks(table)]
         .filter(({ dependsOn }) => dependsOn.some((oid) => recreated.has(oid)))
         .map((ddl) => ({ table, ddl })),
     )

@@ -141,7 +141,7 @@ class UniqueKeys {
 
 function duplicateFailure(
   { meter }: PrivateContext,
-  { table, columns, keyTypes }: TableShape,
+  { table, stored: columns, keyTypes }: TableShape,
   index: IndexShape | null,
   row: Tuple,
 ): SqlFailure {

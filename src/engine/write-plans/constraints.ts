@@ -30,15 +30,22 @@ export function checkRow(
     checkTextLength(value, column)
   }
   context.meter?.charge(COST.column * shape.checks.length)
-  for (const check of shape.checks) {
-    if (passesCheck(row, check, context)) continue
-    if (check.domain !== undefined) {
-      const { name, constraint } = check.domain
-      throw new SqlFailure(constraint === '' ? 'DOMAIN_NOT_NULL' : 'DOMAIN_CHECK', [name, constraint])
-    }
-    if (isPostgres) throw rowViolation('ROW_FAILS_CHECK', shape, check.name, row)
-    throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
+  for (const check of shape.checks)
+    if (!passesCheck(row, check, context)) throw checkViolation(row, check, shape, isPostgres)
+}
+
+export function checkViolation(
+  row: Tuple,
+  check: CheckShape,
+  shape: TableShape,
+  isPostgres: boolean,
+): SqlFailure {
+  if (check.domain !== undefined) {
+    const { name, constraint } = check.domain
+    return new SqlFailure(constraint === '' ? 'DOMAIN_NOT_NULL' : 'DOMAIN_CHECK', [name, constraint])
   }
+  if (isPostgres) return rowViolation('ROW_FAILS_CHECK', shape, check.name, row)
+  return new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
 }
 
 /** A condition that evaluates to NULL passes too. */

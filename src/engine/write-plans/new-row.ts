@@ -36,7 +36,7 @@ export class NewRow implements Tuple {
       given++
     }
     const row = new NewRow(shape, values)
-    if (given < shape.columns.length) row.#fill(assignments, frame.context)
+    if (given < shape.stored.length) row.#fill(assignments, frame.context)
     return row.#withGenerated(frame.context)
   }
 
@@ -49,7 +49,7 @@ export class NewRow implements Tuple {
     frame: EvalFrame,
   ): NewRow {
     const values = emptyValues(shape, frame.context)
-    for (const { id } of shape.columns) values[id] = before.at(id)
+    for (const { id } of shape.stored) values[id] = before.at(id)
     const row = new NewRow(shape, values)
     for (const { column, value } of assignments) {
       values[column] = value === null ? row.#defaultOf(column, frame.context) : value(source, frame)

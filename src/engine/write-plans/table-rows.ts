@@ -529,7 +529,7 @@ export class TableRows {
   valuesIn(
     ids: readonly number[],
     row: Tuple,
-    all = this.shape.columns,
+    all = this.shape.stored,
   ): readonly [names: string, values: string] {
     const columns = ids.map((id) =>
       must(
@@ -549,7 +549,7 @@ export class TableRows {
     const viewed = pending?.view(row) ?? row
     if (!this.isPostgres && expressions === null)
       return new SqlFailure('DUPLICATE_VALUE', this.valuesIn(definition.columns, viewed, pending?.columns))
-    const names = keyNames(definition, pending?.columns ?? this.shape.columns)
+    const names = keyNames(definition, pending?.columns ?? this.shape.stored)
     return uniqueViolation(
       this.shape.table,
       definition.name,

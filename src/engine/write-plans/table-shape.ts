@@ -5,14 +5,17 @@ import type { Evaluate } from '../../sql/expression/expression.ts'
 import { immutableContext } from '../../sql/expression/row-context.ts'
 import { columnOf, keyTypesOf } from '../../sql/rows/layout.ts'
 import {
+  type CheckDefinition,
   type ColumnDefinition,
   type DomainConstraint,
   type IndexDefinition,
   liveColumns,
   type StoredExpression,
+  storedColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { indexTypes, isGinIndex } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -45,8 +48,10 @@ export interface IndexShape {
 
 export interface TableShape {
   readonly table: TableDefinition
-  /** The columns that are not dropped. */
+  /** The columns that are neither dropped nor hidden. */
   readonly columns: readonly ColumnDefinition[]
+  /** Those and the hidden ones. */
+  readonly stored: readonly ColumnDefinition[]
   /** The NOT NULL columns. */
   readonly required: readonly ColumnDefinition[]
   /** The columns with a maximum text length. */
@@ -61,6 +66,7 @@ export interface TableShape {
   readonly floatKeys: readonly number[]
   /** By column id; null: NULL. */
   readonly defaults: readonly (BoundExpression | null)[]
+  /** F15: neither these nor the checks include gateway expressions. */
   readonly generated: readonly (BoundExpression & { readonly column: number })[]
   readonly checks: readonly CheckShape[]
   /** The indexes that writes maintain. */
@@ -115,6 +121,7 @@ function makeShape(table: TableDefinition): TableShape {
   return {
     table,
     columns,
+    stored: storedColumns(table),
     required: columns.filter(({ isNullable }) => !isNullable),
     bounded: columns.filter(({ maxLength }) => maxLength > 0),
     hasFiles: fileColumnsOf(table).length > 0,
@@ -126,21 +133,11 @@ function makeShape(table: TableDefinition): TableShape {
     ),
     defaults,
     generated: columns.flatMap(({ id, generated }) =>
-      generated ? [{ column: id, ...boundOf(generated) }] : [],
+      generated && !isGateway(generated) ? [{ column: id, ...boundOf(generated) }] : [],
     ),
-    checks: table.checks
-      .filter(({ state }) => state !== 'failed')
-      .map(({ name, state, condition, copyOf }) => ({
-        name,
-        domain: copyOf && domainOf(columnOf(table, copyOf.column), copyOf),
-        isNotValid: state === 'not valid',
-        ...boundOf(condition),
-      }))
-      // PostgreSQL tests domains first, and then the table's checks in the order of their names.
-      .sort((a, b) => {
-        if (a.domain || b.domain) return Number(!a.domain) - Number(!b.domain)
-        return table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0
-      }),
+    checks: orderedChecks(table)
+      .filter(({ condition }) => !isGateway(condition))
+      .map((check) => checkShapeOf(table, check)),
     ...byMethod(table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition))),
   }
 }
@@ -150,6 +147,28 @@ function byMethod(indexes: readonly IndexShape[]): Pick<TableShape, 'indexes' | 
     indexes,
     btrees: indexes.filter(({ definition }) => !isGinIndex(definition)),
     gins: indexes.filter(({ definition }) => isGinIndex(definition)),
+  }
+}
+
+/** PostgreSQL tests domains first, and then the table's checks in the order of their names. */
+export function orderedChecks({ checks, dialect }: TableDefinition): CheckDefinition[] {
+  return checks
+    .filter(({ state }) => state !== 'failed')
+    .sort((a, b) => {
+      if (a.copyOf || b.copyOf) return Number(!a.copyOf) - Number(!b.copyOf)
+      return dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0
+    })
+}
+
+export function checkShapeOf(
+  table: TableDefinition,
+  { name, state, condition, copyOf }: CheckDefinition,
+): CheckShape {
+  return {
+    name,
+    domain: copyOf && domainOf(columnOf(table, copyOf.column), copyOf),
+    isNotValid: state === 'not valid',
+    ...boundOf(condition),
   }
 }
 

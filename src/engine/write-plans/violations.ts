@@ -18,7 +18,10 @@ export function keyNames(
   { columns: ids, keys }: Pick<IndexDefinition, 'columns' | 'keys'>,
   columns: readonly ColumnDefinition[],
 ): readonly string[] {
-  const nameOf = (id: number): string => printName(columns.find((column) => column.id === id)?.name ?? '')
+  const nameOf = (id: number): string => {
+    const column = columns.find((each) => each.id === id)
+    return column?.isHidden ? column.name : printName(column?.name ?? '')
+  }
   return ids.map((id, at) => keys?.[at]?.expression?.source ?? nameOf(id))
 }
 

@@ -13,6 +13,7 @@ import {
   triggersOf,
 } from '../../sql/schema/definition.ts'
 import { extensionOfOid, typeOfExtension } from '../../sql/schema/extensions.ts'
+import { indexExpressions } from '../../sql/schema/index-keys.ts'
 import { triggerDependencies, typeDependency } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import {
@@ -152,6 +153,7 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     const from: Address = ['pg_attrdef', objects.defaultOid(table, column.id)]
     yield dependency(from, ['pg_class', oid, column.id], column.generated === undefined ? 'a' : 'i')
     if (column.default && column.generated === undefined) yield* ofExpression(from, column.default)
+    yield* onObjects(objects, from, column.generated?.dependsOn)
   }
   for (const trigger of triggersOf(table)) {
     const from: Address = ['pg_trigger', trigger.oid ?? 0]
@@ -159,8 +161,11 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     yield* onObjects(objects, from, triggerDependencies(trigger, table))
   }
   for (const index of indexesOf(table))
-    if (!index.isPrimary && index.isConstraint !== true)
+    if (!index.isPrimary && index.isConstraint !== true) {
       yield* onColumns(['pg_class', index.oid], index.columns)
+      for (const { dependsOn } of indexExpressions(index))
+        yield* onObjects(objects, ['pg_class', index.oid], dependsOn)
+    }
   for (const constraint of objects.constraintsOf(table)) {
     const from: Address = ['pg_constraint', constraint.oid]
     yield* onColumns(from, constrainedColumns(constraint))
@@ -182,7 +187,7 @@ function* onObjects(
   for (const { oid, column } of used) {
     if (objects.routine(oid) !== null) yield dependency(from, ['pg_proc', oid])
     const kind = objects.owner(oid)?.kind
-    if (kind !== undefined)
+    if (kind !== undefined && kind !== 'extension')
       yield dependency(from, [isUserType({ kind }) ? 'pg_type' : 'pg_class', oid, column])
   }
 }

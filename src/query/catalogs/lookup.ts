@@ -277,7 +277,7 @@ export class SchemaLookup implements CatalogLookup {
     if (table === null || !isTable(table)) return null
     const trigger = triggersOf(table).find((each) => each.oid === Number(oid))
     if (trigger !== undefined) return this.triggerParts(trigger, table, isPretty).condition
-    const index = table.indexes.find((each) => each.oid === Number(oid))
+    const index = indexesOf(table).find((each) => each.oid === Number(oid))
     const defaulted = table.columns.find(({ id }) => id === Number(column))
     const stored = {
       default: [defaulted?.generated ?? defaulted?.default],

@@ -26,6 +26,7 @@ import {
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { declaredIndex } from '../../sql/schema/gateway-expressions.ts'
 import {
   canonicalDatabase,
   databaseOf,
@@ -298,7 +299,7 @@ export const indexesOf = cached((member): readonly CatalogIndex[] => {
   const table = member
   const declared = table.indexes
     .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
-    .map((index) => ({ ...index, oid: index.oid ?? 0, table, isPrimary: false }))
+    .map((index) => ({ ...declaredIndex(table, index), oid: index.oid ?? 0, table, isPrimary: false }))
   if (table.primaryKey.length === 0) return declared
   const { primaryKeyIndexComment: comment, primaryKey: columns, primaryKeyIncluded: included = [] } = table
   const oid = (table.oid ?? 0) + TABLE_OIDS.primaryKeyIndex

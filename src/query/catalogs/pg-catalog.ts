@@ -2,7 +2,7 @@
 
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
-import { isTable, ownChecks } from '../../sql/schema/definition.ts'
+import { isLiveColumn, isTable, ownChecks } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
@@ -196,14 +196,19 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-/** pg_dump requires the numbers of the columns to have no gaps. */
+/** pg_dump requires the numbers of the columns to have no gaps, so a hidden column appears as a dropped one. */
 function withDropped(relation: CatalogRelation): readonly CatalogColumn[] {
   const { kind, member } = relation
   const live = columnsOf(relation)
   if (kind !== 'r' || !isTable(member) || member.columns.length === live.length) return live
   const dropped = member.columns
-    .filter(({ droppedIn }) => droppedIn !== 0)
-    .map(({ id, type, droppedIn }) => ({ id, name: `........pg.dropped.${id}........`, type, droppedIn }))
+    .filter((column) => !isLiveColumn(column))
+    .map(({ id, type, addedIn, droppedIn }) => ({
+      id,
+      name: `........pg.dropped.${id}........`,
+      type,
+      droppedIn: droppedIn || addedIn,
+    }))
   return [...live, ...dropped].sort((a, b) => a.id - b.id)
 }
 

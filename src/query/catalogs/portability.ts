@@ -50,7 +50,7 @@ export function isPortable(stored: StoredExpression): boolean {
   return !callsOwnFunction(stored.source) && !hasTextPath(stored.expression)
 }
 
-function isDump(session: SessionState): boolean {
+export function isDump(session: SessionState): boolean {
   return session.applicationName === 'pg_dump'
 }
 

@@ -1,7 +1,8 @@
 /** The text of a default, a check, an index expression or a trigger's condition, as PostgreSQL prints it. */
 
-import { conditionEnvironment, triggerScope } from '../../sql/binder/trigger-condition.ts'
-import { currentSource, withCurrentNames } from '../../sql/ddl/source-text.ts'
+import { storedEnvironment } from '../../sql/binder/gateway-expression.ts'
+import { triggerScope } from '../../sql/binder/trigger-condition.ts'
+import { currentSource } from '../../sql/ddl/source-text.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { bind } from '../../sql/expression-binder/bind.ts'
@@ -11,6 +12,7 @@ import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
+import { withAuthorMark, withCurrentNames } from '../../sql/printer/current-names.ts'
 import { BoundText, unprintable } from '../../sql/printer/deparse/bound-text.ts'
 import { ExpressionPrinter } from '../../sql/printer/deparse/expression-printer.ts'
 import { render } from '../../sql/printer/deparse/layout.ts'
@@ -18,9 +20,11 @@ import type { TermKind } from '../../sql/printer/deparse/term.ts'
 import type { PrintStyle } from '../../sql/printer/deparse/term-builder.ts'
 import type { StoredExpression, TableDefinition } from '../../sql/schema/definition.ts'
 import type { GatewayExpression } from '../../sql/schema/definition-parts.ts'
+import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import { BOOLEAN } from '../../sql/types/sql-type.ts'
 import type { CatalogObjects, CatalogReader } from './objects.ts'
+import { isDump } from './portability.ts'
 
 interface PrintedExpression {
   readonly text: string
@@ -41,8 +45,19 @@ let printed:
     })
   | null = null
 
-/** Tools ask for all defaults of a schema in several queries, and printing one parses and binds it. */
 export function printStored(
+  stored: StoredExpression,
+  table: TableDefinition,
+  objects: CatalogObjects,
+  style: PrintStyle,
+): PrintedExpression {
+  const { session, definitions } = objects.reader
+  const plain = printCached(stored, table, objects, style)
+  return isDump(session) ? { ...plain, text: withAuthorMark(plain.text, stored, definitions) } : plain
+}
+
+/** Tools ask for all defaults of a schema in several queries, and printing one parses and binds it. */
+function printCached(
   stored: StoredExpression,
   table: TableDefinition,
   objects: CatalogObjects,
@@ -78,7 +93,13 @@ function print(
     const { expression, literals } = parseExpressionText(text)
     const source = new BoundText(
       text,
-      inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, definitions),
+      inputsOf(
+        literals,
+        [],
+        meter,
+        { ...environment, dialect: 'postgres', ...(isGateway(stored) && { dependsOn: stored.dependsOn }) },
+        definitions,
+      ),
     )
     bind(expression, tableScope(table, '', source.inputs))
     const printer = new ExpressionPrinter(source, style, {
@@ -117,7 +138,7 @@ export function printTriggerCondition(
   const text = withCurrentNames(condition, table, definitions)
   try {
     const { expression, literals } = parseExpressionText(text)
-    const own = conditionEnvironment(condition, table, environment)
+    const own = storedEnvironment(condition, table.namespace, environment)
     const source = new BoundText(text, inputsOf(literals, [], meter, own, definitions))
     bind(expression, triggerScope(table, source.inputs))
     const printer = new ExpressionPrinter(source, style, {

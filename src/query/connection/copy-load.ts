@@ -8,7 +8,7 @@ import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { hasInsertTriggers } from '../../sql/binder/fired-triggers.ts'
+import { insertRunsCode } from '../../sql/binder/fired-triggers.ts'
 import { writableTable } from '../../sql/binder/written-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
@@ -127,7 +127,7 @@ export class CopyLoad {
     let excess: SqlFailure | null = null
     const insert: LoadStep = (call, table, done) => {
       const plan = this.#planOf(call, table, rows)
-      const hasTriggers = hasInsertTriggers(table)
+      const hasTriggers = insertRunsCode(table)
       if (!hasTriggers && rows.length === 0) return done(null)
       const deps = this.#workOf(call)
       const holder = holderOf(deps.host, call.session)
@@ -169,7 +169,7 @@ export class CopyLoad {
     })
     const { call } = this.#workOf(this.#run.callOf(this.#statement))
     const table = this.#tableOf(call)
-    if (hasInsertTriggers(table)) return yield* this.#writeWithTriggers(call, table)
+    if (insertRunsCode(table)) return yield* this.#writeWithTriggers(call, table)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
     yield* this.#perform((call, _table, done) => endLargeWrite(this.#workOf(call))(done))
   }

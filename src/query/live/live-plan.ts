@@ -168,7 +168,13 @@ export class LivePlans {
       throw new LiveFailure('INVALID_SQL', `${feature.name} in a live query is not supported: ${SYNTAX_HINT}`)
     const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
-    const plan = planStatement(simpleQuery(statement.query), { definitions, namespace, inputs, rowsOf })
+    const plan = planStatement(simpleQuery(statement.query), {
+      definitions,
+      namespace,
+      inputs,
+      rowsOf,
+      isLive: true,
+    })
     const { tableQuery: query, taken } = plan
     if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')

@@ -1,9 +1,9 @@
-/** ALTER TABLE, and CREATE, ALTER and DROP INDEX. */
+/** ALTER TABLE, REINDEX, and CREATE, ALTER and DROP INDEX. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
 import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
-import { withIndex } from '../../sql/ddl/constraints.ts'
+import { type TableDdlContext, withIndex } from '../../sql/ddl/constraints.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-methods.ts'
@@ -20,6 +20,7 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { authorizeTableUse } from '../authorization.ts'
@@ -184,7 +185,7 @@ function checkRestrictedDrops(
   viewsLosingKey(call, table, after, false)
 }
 
-export const createIndex: RunnerOf<'create index'> = (host, call, statement, done) => {
+export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { name, table: wanted, ifNotExists } = statement
   const { definitions, environment } = call
   const table = tableOf(call, wanted)
@@ -204,9 +205,20 @@ export const createIndex: RunnerOf<'create index'> = (host, call, statement, don
   const made = after.indexes.at(-1) as IndexDefinition
   const message = substitutionNotice(made)
   const notice = message === null ? undefined : ({ severity: 'NOTICE', code: '00000', message } as const)
-  replaceTable(host, call, { ...ddl, table, after }, done, () =>
+  const inTransaction = (): void =>
+    inSchemaTransaction(
+      host,
+      reads,
+      call,
+      (own, end) => createIndex(host, own, statement, end, { host, reads }),
+      done,
+    )
+  replaceTable(host, call, { ...ddl, table, after, inTransaction }, done, () =>
     done(
-      messageResult(`Index ${made.name} on ${table.namespace}.${table.name} created successfully`, notice),
+      messageResult(
+        `Index ${made.name} on ${table.namespace}.${table.name} created successfully`,
+        rewriteWarning(call, ddl) ?? notice,
+      ),
     ),
   )
 }
@@ -250,6 +262,44 @@ export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists
   changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
     done(messageResult(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)),
   )
+}
+
+/** F16: only hidden columns can be outdated, so no other index needs any work. */
+export const reindex: RunnerOf<'reindex', ReadDeps> = (
+  host,
+  given,
+  { target, name, at },
+  done,
+  { reads },
+) => {
+  const run = (call: StatementCall, end: StatementCallback): void => {
+    const found = target === 'table' ? { table: tableOf(call, name), index: null } : findIndex(call, name)
+    if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
+    const { table } = found
+    authorizeTableUse(call.actor.role, table, 'alter', name.at)
+    if (isBeingChanged(table)) return waitForTable(host, call, table, end)
+    const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
+    if (indexes.every((index) => hiddenColumnsOf(table, index).length === 0))
+      return confirmUnchanged(host, call, `${name.name} is up to date`, end)
+    const ddl = ddlContext(host, call, table)
+    ddl.effects.rewrite('REINDEX', at)
+    replaceTable(host, call, { ...ddl, table, after: nextVersion(table) }, end, () =>
+      end(messageResult(`${name.name} reindexed`, rewriteWarning(call, ddl))),
+    )
+  }
+  inSchemaTransaction(host, reads, given, run, done)
+}
+
+function rewriteWarning(
+  { parsed }: StatementCall,
+  { effects }: TableDdlContext,
+): Parameters<typeof messageResult>[1] {
+  if (!effects.isRewritten || !('isConcurrent' in parsed.statement)) return undefined
+  return {
+    severity: 'WARNING',
+    code: '01000',
+    message: 'the table was rewritten to store the index expression, so its writers had to wait',
+  }
 }
 
 export const dropIndex: RunnerOf<'drop index'> = (host, call, { indexes, ifExists, isCascade }, done) => {

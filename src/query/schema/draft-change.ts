@@ -31,10 +31,11 @@ import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
-import { keyValidation, validationSteps } from '../write-sets/existing-rows.ts'
+import { keyValidation } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
+import { validationSteps } from './row-validation.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
 export interface PlannedChange extends SchemaChange {
@@ -257,7 +258,7 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
       if (refusal !== null) throw refusal
     }
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
-    if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table))
+    if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table, after))
     else if (!isEmptied && !isEmpty)
       steps.push(...validationSteps(run, after, table).map((step) => orInCopy(run, table, step)))
     const isConverted = (columns: readonly number[]): boolean =>

@@ -7,15 +7,20 @@ import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeForOldRows, shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { dueExpressions } from '../../sql/binder/due-expressions.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import type { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { compileOutput } from '../../sql/expression/compile.ts'
-import type { Evaluate } from '../../sql/expression/expression.ts'
+import { columnsOf, type Evaluate } from '../../sql/expression/expression.ts'
 import { inSessionZone } from '../../sql/expression-binder/session-zone.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { pendingView } from '../../sql/schema/pending-change.ts'
+import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
+import { isGateway } from '../../sql/schema/gateway-expressions.ts'
+import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
 import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
@@ -26,11 +31,18 @@ import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/p
 import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
 import { TableWalk } from '../write-sets/table-walk.ts'
 import { currentTable, inSequence, locally, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
+import { proposalShape, rowTuple } from '../writes/row-completer.ts'
+import { withCompleter } from './row-validation.ts'
 
 export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'> {
   /** The definition before the change. */
   readonly table: TableDefinition
 }
+
+type Batch = readonly (readonly Value[])[]
+
+/** The size of the completed rows that are inserted together. An expression can make much of a short row. */
+const COMPLETED_BYTES = 2 * 1024 * 1024
 
 /** For a transaction that cannot be large. Throws SqlFailure if one commit cannot hold that many rows. */
 export function checkRewritable({ table, effects }: TableRewrite, rows: number): void {
@@ -60,11 +72,15 @@ export function checkNarrowings(run: TransactionWork, { table, effects, inputs }
   })
 }
 
-/** Reads the old rows with the write set as it is now, and inserts them into `after` once the transaction sees that. */
+/**
+ * Reads the old rows with the write set as it is now, and inserts them into `after` once the transaction sees that.
+ * `planned` is the same definition, but still marks its new checks.
+ */
 export function rewriteRows(
   run: TransactionWork,
   { table, effects, inputs }: TableRewrite,
   after: TableDefinition,
+  planned: TableDefinition,
 ): WorkStep {
   const { host, reads, call } = run
   const context = new GatewayContext(host, call, reads.ids)
@@ -97,28 +113,92 @@ export function rewriteRows(
     return NewRow.inserted(shape, assignments, source, { values: [], context: statement })
   }
   const appender = new TableAppender(false)
-  const insert = (batch: readonly (readonly Value[])[]): WorkStep => {
+  const insert = (batch: Batch, make: MakeRow<readonly Value[]>): WorkStep => {
     const shape = shapeForOldRows(shapeOf(currentTable(run, after)))
     if (call.transaction.state.writeSet.isPrivate(shape.table.id))
-      return appender.append(run, shape.table, batch, makeRow)
+      return appender.append(run, shape.table, batch, make)
     return locally(run, (local, statement) => {
       const rows = new TableRows(local, shape, TableKeyspace.of(shape.table, ''), new WriteBudget(), true)
       const changes = batch.map((values) => {
-        const row = makeRow(shape, values, statement)
+        const row = make(shape, values, statement)
         checkRow(row, rows, statement)
         return { before: null, after: row }
       })
       rows.change(changes)
     })
   }
+  const store = completing(run, { after, planned, effects }, makeRow, insert)
   const prepareIds: WorkStep = (done) =>
     reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
   const batches = new TableWalk(run, table).eachBatchOf(context, convert, sizeOf, (batch) =>
-    inSequence([insert(batch), makeRoom(run), prepareIds]),
+    inSequence([store(batch), makeRoom(run), prepareIds]),
   )
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
   const begin =
     isLarge && mayBePrivate(run, after) ? [makePrivate(run, must(after.oid, 'OID of a table'))] : []
   return blamingRows(after, inSequence([...begin, prepareIds, batches]))
+}
+
+interface RewrittenTable extends Pick<TableRewrite, 'effects'> {
+  readonly after: TableDefinition
+  readonly planned: TableDefinition
+}
+
+/** Returns the step that stores a batch. Gateway expressions can pause, so they run between two local runs. */
+function completing(
+  run: TransactionWork,
+  { after, planned, effects }: RewrittenTable,
+  makeRow: MakeRow<readonly Value[]>,
+  insert: (batch: Batch, make: typeof makeRow) => WorkStep,
+): (batch: Batch) => WorkStep {
+  const due = dueInRewrite(after, planned, effects)
+  if (due.length === 0) return (batch) => insert(batch, makeRow)
+  const validated = { ...after, checks: after.checks.filter(({ state }) => state !== 'not valid') }
+  const complete = (proposed: Tuple[]): WorkStep => {
+    const rows: Value[][] = []
+    return inSequence([
+      withCompleter(run, validated, due, function* (completer) {
+        for (let size = 0; proposed.length > 0 && size < COMPLETED_BYTES; ) {
+          const values = yield* completer.withDefaults(
+            proposed.shift() as Tuple,
+            (id) => effects.newValues.get(id) === null,
+          )
+          yield* completer.complete(values)
+          size += sizeOfValues(values)
+          rows.push(values)
+        }
+      }),
+      (done) => insert(rows, (_shape, values) => rowTuple(values))(done),
+      (done) => (proposed.length === 0 ? done(null) : inSequence([makeRoom(run), complete(proposed)])(done)),
+    ])
+  }
+  return (batch) => {
+    let proposed: Tuple[] = []
+    const shape = proposalShape(shapeOf(after))
+    const propose = locally(run, (_local, statement) => {
+      proposed = batch.map((values) => makeRow(shape, values, statement))
+    })
+    return inSequence([propose, (done) => complete(proposed)(done)])
+  }
+}
+
+/** F16: every hidden column is computed again. Other gateway expressions are due if they or their inputs are new. */
+function dueInRewrite(
+  after: TableDefinition,
+  planned: TableDefinition,
+  { newValues }: DdlSideEffects,
+): readonly StoredExpression[] {
+  const added = after.columns.filter(({ addedIn, generated }) => generated && addedIn === after.version)
+  const assigned = [...newValues.keys(), ...added.map(({ id }) => id)]
+  const checks = after.checks.filter(
+    ({ name, condition }) =>
+      planned.checks.some((check) => check.name === name && isUnvalidated(check)) ||
+      assigned.some((id) => columnsOf(condition.expression).has(id)),
+  )
+  return [
+    ...dueExpressions({ table: { ...after, checks: [] }, event: 'update', assigned }),
+    ...checks.map(({ condition }) => condition),
+    ...after.columns.map(({ isHidden, generated }) => (isHidden ? generated : null)),
+  ].filter(isGateway)
 }

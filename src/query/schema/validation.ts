@@ -14,6 +14,7 @@ import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
 import { ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { changedTriggers, emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import {
   type Constraint,
   isBeingChanged,
@@ -120,7 +121,11 @@ function mustWaitForWriters(table: TableDefinition, after: TableDefinition): boo
   const addsNotValidCheck = after.checks.some(({ oid, state }) => oid === undefined && state === 'not valid')
   // F2: a commit relies on the triggers of its tables having stayed the same.
   const changesTriggers = changedTriggers(table, after).length > 0 || table.defersKeys !== after.defersKeys
-  return changesTiming || addsNotValidCheck || changesTriggers
+  // F16: the job runs on replicas, which cannot validate a gateway check. A default decides the route of a cascade.
+  const needsGateway =
+    after.checks.some((check) => isUnvalidated(check) && isGateway(check.condition)) ||
+    after.columns.some((column, at) => isGateway(column.default) && !isGateway(table.columns[at]?.default))
+  return changesTiming || addsNotValidCheck || changesTriggers || needsGateway
 }
 
 /**

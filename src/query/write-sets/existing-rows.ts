@@ -1,6 +1,6 @@
 /**
  * Existing rows in a transaction's schema change (P22): the steps that give committed and uncommitted rows their
- * entries in new indexes, and validate them against new constraints. The transaction already sees the new definition.
+ * entries in new indexes, and validate them against new foreign keys. The transaction already sees the new definition.
  */
 
 import { errorOfAnyResult } from '../../api/command-error.ts'
@@ -8,7 +8,6 @@ import { processedKeys } from '../../engine/write-plans/backfill.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import { passesCheck } from '../../engine/write-plans/constraints.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
@@ -17,7 +16,6 @@ import { schemaOf } from '../../engine/write-plans/violations.ts'
 import { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { domainViolation } from '../../sql/ddl/domain-columns.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
@@ -32,11 +30,8 @@ import {
   type ForeignKeyDefinition,
   type IndexDefinition,
   isOwned,
-  liveColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
-import { GatewayContext } from '../gateway-context.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { stageIfDue } from './staging.ts'
@@ -61,41 +56,15 @@ export function blamingRows(table: TableDefinition, step: WorkStep, index = ''):
     return new SqlFailure(code === 'ROW_FAILS_CHECK' ? 'SOME_ROW_FAILS_CHECK' : code, values)
   }
   return (done) =>
-    step((outcome) =>
-      done(outcome?.error.kind === 'sql' ? failed(translated(outcome.error.failure)) : outcome),
-    )
-}
-
-/** `planned` still marks what is new, and `table` is the same definition as the transaction sees it. */
-export function validationSteps(
-  run: TransactionWork,
-  planned: TableDefinition,
-  table: TableDefinition,
-): WorkStep[] {
-  const indexes = table.indexes.filter((_index, at) => planned.indexes[at]?.state === 'filling')
-  return [
-    ...(planned.checks.some(isUnvalidated) ? [blamingRows(table, checkRows(run, planned))] : []),
-    ...indexes.map((index) => blamingRows(table, buildIndex(run, table, index), index.name)),
-  ]
-}
-
-function checkRows(run: TransactionWork, table: TableDefinition): WorkStep {
-  const { checks } = shapeOf({ ...table, checks: table.checks.filter(isUnvalidated) })
-  const context = new GatewayContext(run.host, run.call)
-  return new TableWalk(run, table).eachRow(context, (row) => {
-    const broken = checks.find((check) => !passesCheck(row, check, context))
-    if (broken === undefined) return
-    if (broken.domain !== undefined)
-      throw domainViolation(table, broken.domain.column, broken.domain.constraint)
-    const column = liveColumns(table).find(({ name }) => notNullName(name) === broken.name)
-    throw column === undefined
-      ? new SqlFailure('SOME_ROW_FAILS_CHECK', [schemaOf(table.namespace), table.name, broken.name])
-      : new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name])
-  })
+    step((outcome) => {
+      // The error of a routine has a report, which can quote the row.
+      if (outcome?.error.kind !== 'sql' || (outcome.error.report && !isOwned(table))) done(outcome)
+      else done(failed(translated(outcome.error.failure)))
+    })
 }
 
 /** The committed rows come first, because only the transaction's own rows can be compared with both kinds. */
-function buildIndex(run: TransactionWork, table: TableDefinition, index: IndexDefinition): WorkStep {
+export function buildIndex(run: TransactionWork, table: TableDefinition, index: IndexDefinition): WorkStep {
   const { writeSet } = run.call.transaction.state
   if (writeSet.isPrivate(table.id))
     return new TableWalk(run, table).eachBatch((rows) =>

@@ -4,7 +4,7 @@
  */
 
 import { effectOfError } from '../../api/sql.ts'
-import { hasInsertTriggers } from '../../sql/binder/fired-triggers.ts'
+import { insertRunsCode } from '../../sql/binder/fired-triggers.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementCall } from '../call.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
@@ -34,7 +34,7 @@ export class CommittedBatches {
     const { table, template, nowMs } = plan
     const { rows } = plan.inputs
     const { host } = home
-    const hasTriggers = hasInsertTriggers(table)
+    const hasTriggers = insertRunsCode(table)
     if (
       !hasTriggers &&
       host.group.state.sharding.isShard &&

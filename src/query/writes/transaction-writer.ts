@@ -19,11 +19,7 @@ import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
-import {
-  actionsFireTriggers,
-  eventsOfOperation,
-  withTriggerAssignments,
-} from '../../sql/binder/fired-triggers.ts'
+import { actionsRunCode, eventsOfOperation, withTriggerAssignments } from '../../sql/binder/fired-triggers.ts'
 import type { RowOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowConflict, TargetRow, Waits } from '../../sql/executor/operators/row-writer.ts'
@@ -53,6 +49,7 @@ import { stageIfDue } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
 import { endLargeWrite } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
+import { proposalShape } from './row-completer.ts'
 
 const OPERATOR = 'The locked and written rows'
 /** The memory of a row that is kept, apart from its key and bytes. */
@@ -74,7 +71,7 @@ interface RowVersions {
 }
 
 export function cascadesToTriggers(definitions: Definitions, write: RowOperation): boolean {
-  return actionsFireTriggers(definitions, eventsOfOperation(write).map(withTriggerAssignments))
+  return actionsRunCode(definitions, eventsOfOperation(write).map(withTriggerAssignments))
 }
 
 /** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
@@ -330,7 +327,7 @@ export class TransactionWriter {
         )
     const { proposed, bytes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
-      const shape = { ...rows.shape, generated: [] }
+      const shape = proposalShape(rows.shape)
       rows.lockTable()
       rows.needSome(keys.filter((key) => key !== null))
       const held = rows.meter.heldBytes

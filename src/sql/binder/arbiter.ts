@@ -12,6 +12,7 @@ import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts
 import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
 import { ANY_CONSTRAINT, PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { namedColumns } from './assigned-columns.ts'
+import { boundIndex } from './gateway-expression.ts'
 
 /** Throws SqlFailure if there is none. */
 export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope: NameScope): number {
@@ -49,7 +50,9 @@ export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope:
     )
   }
   if (table.primaryKey.length > 0 && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
-  const matching = unique.filter((index) => hasKeys(index) && coversRows(index, conditions, holds))
+  const matching = unique
+    .map((index) => boundIndex(table, index, inputs))
+    .filter((index) => hasKeys(index) && coversRows(index, conditions, holds))
   // An index of all rows finds every conflict that a partial one on the same keys does.
   const index = matching.find(({ predicate }) => predicate === undefined) ?? matching[0]
   if (index === undefined) throw new SqlFailure('NO_CONSTRAINT', [], at)

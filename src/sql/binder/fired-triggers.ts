@@ -12,24 +12,22 @@ import {
   type TriggerDefinition,
   triggersOf,
 } from '../schema/definition.ts'
-import type { TriggerEvent } from '../schema/definition-parts.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../schema/objects.ts'
 import { routineOf } from '../schema/routines.ts'
 import type { BoundWrite } from './bound-write.ts'
+import { dueExpressions, type TableEvent } from './due-expressions.ts'
 import type { RowOperation } from './write-operation.ts'
 
-/** One kind of change to a table. An upsert has two. */
-export interface TableEvent {
-  readonly table: TableDefinition
-  readonly event: TriggerEvent
-  /** The ids of the columns that an update assigns. */
-  readonly assigned: readonly number[]
-}
+export type { TableEvent }
 
-type TriggerTest = (trigger: TriggerDefinition) => boolean
+type Cells = readonly { readonly column: number; readonly value?: unknown; readonly index?: number | null }[]
 
 export function eventsOfWrite(write: BoundWrite): readonly TableEvent[] {
-  return eventsOf(write, write.verb === 'insert' ? write.conflict?.update?.assignments : write.assignments)
+  if (write.verb !== 'insert') return eventsOf(write, write.assignments)
+  const { source, conflict } = write
+  const isComplete =
+    source.kind === 'query' || source.rows.every(({ cells }) => cells.length === source.columns.length)
+  return eventsOf(write, conflict?.update?.assignments, isComplete ? source.columns.map(({ id }) => id) : [])
 }
 
 export function eventsOfOperation(write: RowOperation): readonly TableEvent[] {
@@ -38,10 +36,15 @@ export function eventsOfOperation(write: RowOperation): readonly TableEvent[] {
 
 function eventsOf(
   { table, verb }: Pick<RowOperation, 'table' | 'verb'>,
-  cells: readonly { readonly column: number }[] | undefined,
+  cells: Cells | undefined,
+  inserted: readonly number[] = [],
 ): readonly TableEvent[] {
-  const own = { table, event: verb, assigned: cells?.map(({ column }) => column) ?? [] }
-  return verb === 'insert' && cells !== undefined ? [own, { ...own, event: 'update' }] : [own]
+  const given =
+    cells?.filter(({ value, index }) => value !== null && index !== null).map(({ column }) => column) ?? []
+  const own = { table, event: verb, assigned: cells?.map(({ column }) => column) ?? [], given }
+  if (verb !== 'insert') return [own]
+  const insert = { ...own, given: inserted }
+  return cells === undefined ? [insert] : [insert, { ...own, event: 'update' }]
 }
 
 /** In the order in which they fire. Their WHEN conditions are not considered. */
@@ -55,8 +58,13 @@ export function firedTriggers(change: TableEvent): readonly TriggerDefinition[] 
   )
 }
 
-export function hasInsertTriggers(table: TableDefinition): boolean {
-  return firedTriggers({ table, event: 'insert', assigned: [] }).length > 0
+/** F15: a gateway expression needs the same route as a BEFORE trigger. */
+function runsCode(change: TableEvent): boolean {
+  return firedTriggers(change).length > 0 || dueExpressions(change).size > 0
+}
+
+export function insertRunsCode(table: TableDefinition): boolean {
+  return runsCode({ table, event: 'insert', assigned: [] })
 }
 
 export function isBeforeRow({ timing, level }: TriggerDefinition): boolean {
@@ -78,26 +86,25 @@ function updatesAny({ table, assigned }: TableEvent, columns: readonly number[])
 /** Records the triggers that the write can fire. */
 export function noteTriggers(definitions: Definitions, write: BoundWrite, uses: ExpressionUses): void {
   const changes = eventsOfWrite(write)
-  const fires = (holds: TriggerTest): boolean =>
-    changes.flatMap(firedTriggers).some(holds) || actionsFireTriggers(definitions, changes, holds)
-  if (!fires(() => true)) return
+  const reaches = (holds: (change: TableEvent) => boolean): boolean =>
+    changes.some(holds) || actionsRunCode(definitions, changes, holds)
+  if (!reaches(runsCode)) return
   uses.triggers = true
-  const isStable = (oid: number): boolean =>
+  const isStable = ({ oid }: { readonly oid: number }): boolean =>
     (routineOf(definitions, oid)?.volatility ?? 'volatile') !== 'volatile'
-  if (
-    fires(
-      ({ routine, condition }) =>
-        isStable(routine) || (condition?.dependsOn ?? []).some(({ oid }) => isStable(oid)),
-    )
-  )
-    uses.stableTriggers = true
+  const callsStable = (change: TableEvent): boolean =>
+    firedTriggers(change).some(
+      ({ routine, condition }) => isStable({ oid: routine }) || condition?.dependsOn.some(isStable),
+    ) ||
+    [...dueExpressions(withTriggerAssignments(change))].some(({ dependsOn }) => dependsOn?.some(isStable))
+  if (reaches(callsStable)) uses.stableTriggers = true
 }
 
 /** Follows the foreign key actions that the changes can cause, including those of pending keys. */
-export function actionsFireTriggers(
+export function actionsRunCode(
   definitions: Definitions,
   changes: readonly TableEvent[],
-  holds: TriggerTest = () => true,
+  holds = runsCode,
 ): boolean {
   const reached = changes.filter(({ event }) => event !== 'insert')
   const followed = new Set<string>()
@@ -107,7 +114,7 @@ export function actionsFireTriggers(
       for (const key of [...foreignKeysOf(table), ...(table.pending?.foreignKeys ?? [])]) {
         const change = key.parent === parent.table.oid ? actionOf(parent, table, key) : null
         if (change === null || followed.has(`${key.oid} ${parent.event}`)) continue
-        if (firedTriggers(change).some(holds)) return true
+        if (holds(change)) return true
         followed.add(`${key.oid} ${parent.event}`)
         reached.push(change)
       }
@@ -122,7 +129,8 @@ function actionOf(parent: TableEvent, table: TableDefinition, key: ForeignKeyDef
   if (action === 'no action' || action === 'restrict') return null
   if (!isDelete && !updatesAny(parent, key.parentColumns)) return null
   const event = isDelete && action === 'cascade' ? 'delete' : 'update'
-  return { table, event, assigned: (isDelete && key.deleteColumns) || key.columns }
+  const assigned = (isDelete && key.deleteColumns) || key.columns
+  return { table, event, assigned, given: action === 'set default' ? [] : assigned }
 }
 
 /** A BEFORE trigger can assign any column, and so cause actions that the statement does not show. */

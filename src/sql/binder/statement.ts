@@ -31,6 +31,8 @@ import type { RelationUse, StatementUses } from './uses.ts'
 import type { ViewInput } from './view-inputs.ts'
 
 export interface PlanContext extends EstimateSource {
+  /** It is a live query. */
+  readonly isLive?: boolean
   readonly definitions: Definitions
   /** The default namespace for unqualified names. */
   readonly namespace: string

@@ -4,21 +4,19 @@
  */
 
 import type { Meter } from '../../protocol/cost-meter.ts'
-import { sourceOf, withCurrentNames } from '../ddl/source-text.ts'
 import { type DdlContext, rowScope } from '../ddl/stored-expression.ts'
-import type { SqlEnvironment } from '../environment.ts'
+import { WrittenNames } from '../ddl/written-names.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { bindCondition } from '../expression-binder/bind.ts'
-import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
 import { matchName } from '../names/name-match.ts'
-import { parseExpressionText } from '../parser/name-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { CreateTriggerSyntax, WrittenExpression } from '../parser/syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
-import { CHARACTER_COST } from '../printer/deparse/bound-text.ts'
+import { withCurrentNames } from '../printer/current-names.ts'
 import {
   type Definitions,
   liveColumns,
@@ -26,14 +24,9 @@ import {
   type TriggerDefinition,
 } from '../schema/definition.ts'
 import type { GatewayExpression, SourceReference } from '../schema/definition-parts.ts'
-import { databaseOf } from '../schema/namespace-names.ts'
-import { typeDependency } from '../schema/needed-objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
-import { withoutModifiers } from '../types/postgres/cast-rules.ts'
-import { readPostgresText } from '../types/postgres/text-form.ts'
-import { elementOf, hasKind } from '../types/sql-type.ts'
 import { EXCLUDED_COLUMNS } from '../write-format/write-plan.ts'
-import { relationInLiteral } from './relation-literals.ts'
+import { parseStoredText, storedEnvironment } from './gateway-expression.ts'
 import { TABLE_OID_COLUMN } from './table-columns.ts'
 
 /** It stands for tableoid, which is bound as a constant. No column has this id. */
@@ -53,27 +46,14 @@ export function bindTriggerCondition(
   meter?: Meter,
 ): BoundTriggerCondition | null {
   if (condition === undefined) return null
-  meter?.charge(CHARACTER_COST * condition.source.length)
-  const { expression, literals } = parseExpressionText(withCurrentNames(condition, table, definitions))
-  const inputs: StatementInputs = {
-    ...inputsOf(literals, [], meter, conditionEnvironment(condition, table, environment), definitions),
-    // A schema change must fail for an invalid constant, which would otherwise fail every write.
-    onLiteral: ({ index }, type) => {
-      const literal = literals[index]
-      if (literal?.kind === 'text' && !hasKind(type, 'oid'))
-        readPostgresText(literal.text, withoutModifiers(type), 'UTC')
-    },
-  }
-  return { expression: bindCondition(expression, triggerScope(table, inputs), 'WHEN'), inputs }
-}
-
-/** Its names are qualified, so that the session that fires the trigger cannot change their meaning. */
-export function conditionEnvironment(
-  { dependsOn }: GatewayExpression,
-  { namespace }: TableDefinition,
-  session: SqlEnvironment,
-): SqlEnvironment {
-  return { ...session, dialect: 'postgres', database: databaseOf(namespace), searchPath: [], dependsOn }
+  const own = storedEnvironment(condition, table.namespace, environment)
+  const { syntax, inputs } = parseStoredText(
+    withCurrentNames(condition, table, definitions),
+    definitions,
+    own,
+    meter,
+  )
+  return { expression: bindCondition(syntax, triggerScope(table, inputs), 'WHEN'), inputs }
 }
 
 export function triggerScope(table: TableDefinition, inputs: StatementInputs): NameScope {
@@ -85,8 +65,6 @@ export function triggerScope(table: TableDefinition, inputs: StatementInputs): N
       : expression
   return {
     ...own,
-    // Unlike the expressions that replicas evaluate, it may call routines.
-    inputs,
     column: (row, name, at) => {
       const found = own.column('', name) ?? (name === TABLE_OID_COLUMN.name ? tableOid : null)
       if (found !== null && row === '') throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
@@ -116,58 +94,31 @@ export function defineTriggerCondition(
   definitions: Definitions,
   { inputs: given, context }: DdlContext,
 ): GatewayExpression {
-  const { expression: syntax, text } = written
-  const resolution = { definitions, environment: given.environment, namespace: table.namespace }
+  const { expression: syntax } = written
   const found = columnReferences(syntax, table)
-  const types = new Set<number>()
   const systemColumns: number[] = []
-  const inputs: StatementInputs = {
+  const names = new WrittenNames({
     ...given,
-    onBound: (part, { kind, type }) => {
+    onBound: (part, { kind }) => {
       if (part.kind === 'column' && part.name === TABLE_OID_COLUMN.name && kind === 'constant')
         systemColumns.push(SYSTEM_COLUMN + (part.table === 'new' ? EXCLUDED_COLUMNS : 0))
-      types.add(typeDependency(type))
-      // sourceOf() knows only the types that a column can have.
-      const named = type.domain === undefined ? elementOf(type) : null
-      if (part.kind === 'cast' && named?.kind === 'record' && named.named?.name === part.type.name)
-        found.push({ at: part.type.at, oid: named.named.owner })
     },
-    onRoutine: ({ at }, { definition }) => found.push({ at, oid: definition.oid }),
-    onLiteral: ({ index, at = -1 }, type) => {
-      const literal = given.values[index]
-      if (typeof literal !== 'string') return
-      if (type.kind !== 'oid' || type.variant !== 'regclass') return
-      const relation = relationInLiteral(resolution, literal)
-      if (relation?.oid !== undefined && relation.kind !== 'system') found.push({ at, oid: relation.oid })
-    },
-  }
-  const bound = bindCondition(syntax, triggerScope(table, inputs), 'WHEN')
+  })
+  const bound = bindCondition(syntax, triggerScope(table, names.inputs), 'WHEN')
   const problem = rowProblem(trigger, [...columnsOf(bound), ...systemColumns], table)
   if (problem !== null) throw new SqlFailure('INVALID_DEFINITION', [problem], syntax.at)
-  const isTemporary = ({ oid }: SourceReference): boolean =>
-    oid !== undefined && (definitions.objectByOid(oid) ?? definitions.tableByOid(oid)) === null
-  const { sequences, advisoryLocks, notifications, changesSettings, backends } = inputs.uses
-  if (sequences || advisoryLocks || notifications || changesSettings || backends || found.some(isTemporary))
+  if (names.needsSession || names.inputs.uses.sequences)
     throw new SqlFailure(
       'NOT_SUPPORTED',
       ['this function in a trigger WHEN condition', 'call it in the trigger function'],
       syntax.at,
     )
-  const { source = text, references = [] } = sourceOf(written, bound, null, given, context.clock)
-  const first = syntax.at - parseExpressionText(text).expression.at
-  const columns = new Set(found.flatMap(({ column }) => column ?? []))
-  const objects = new Set([...types, ...found.map(({ oid = 0 }) => oid)])
-  for (const oid of [0, table.oid ?? 0]) objects.delete(oid)
-  const condition = {
-    source,
-    references: [...references, ...found.map((each) => ({ ...each, at: each.at - first }))],
-    dependsOn: [
-      ...[...columns].map((column) => ({ oid: table.oid ?? 0, column })),
-      ...[...objects].map((oid) => ({ oid, column: 0 })),
-    ],
-  }
+  const stored = names.stored(written, bound, table, context.clock, found)
+  const columns = [...new Set(found.flatMap(({ column }) => column ?? []))]
+  const dependsOn = [...columns.map((column) => ({ oid: table.oid ?? 0, column })), ...stored.dependsOn]
+  const condition = { ...stored, dependsOn }
   // A condition that needs this session must fail now, rather than in every write.
-  bindTriggerCondition({ condition }, table, resolution)
+  bindTriggerCondition({ condition }, table, { definitions, environment: given.environment })
   return condition
 }
 

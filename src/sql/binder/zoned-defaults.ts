@@ -19,7 +19,7 @@ export function zonedDefault(
   inputs: StatementInputs,
 ): Expression | null {
   const { timeZone, intervalStyle } = inputs.environment
-  if ((timeZone === 'UTC' && intervalStyle === 'postgres') || stored === null) return null
+  if ((timeZone === 'UTC' && intervalStyle === 'postgres') || stored === null || stored.gateway) return null
   const printing = inIntervalStyle(withPrintedTimes(stored.expression, inputs), intervalStyle)
   if (isFrozen(printing) && (timeZone === 'UTC' || !usesSessionZone(printing))) return null
   const complete = rewriteExpression(printing, (part) =>

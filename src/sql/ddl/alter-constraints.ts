@@ -13,11 +13,13 @@ import {
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
+import { declaredIndex } from '../schema/gateway-expressions.ts'
 import { droppedIndex, isPlainIndex } from '../schema/index-keys.ts'
 import { renamed } from './columns.ts'
 import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
 import { isConstraintName, isRelationName } from './default-names.ts'
 import { withAlteredKey } from './foreign-keys.ts'
+import { withoutHiddenColumns } from './hidden-columns.ts'
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(
@@ -47,7 +49,10 @@ export function dropConstraint(
     )
   const index = uniqueConstraint(table, name.text, ddl)
   if (index !== null)
-    return { ...table, indexes: table.indexes.map((each) => (each === index ? droppedIndex(each) : each)) }
+    return {
+      ...withoutHiddenColumns(table, index),
+      indexes: table.indexes.map((each) => (each === index ? droppedIndex(each) : each)),
+    }
   if (dialect === 'postgres' && isPrimaryKeyName(table, name.text))
     return withoutPrimaryKey(table, ddl, name.at)
   if (ifExists) return table
@@ -172,7 +177,7 @@ function indexForConstraint(
   }
   if (index.state !== 'ready') throw new SqlFailure('INDEX_STATE', [text, 'is not valid'], at)
   if (!index.isUnique) refuse('a unique index')
-  if (!isPlainIndex(index)) refuse('an index without expressions and WHERE')
+  if (!isPlainIndex(declaredIndex(table, index))) refuse('an index without expressions and WHERE')
   if ((index.keys ?? index.operatorClasses) !== undefined) refuse('an index with the default sort order')
   // No dump could declare such a constraint.
   if (new Set(index.columns).size < index.columns.length)

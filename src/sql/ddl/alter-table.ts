@@ -5,7 +5,7 @@ import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import { isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { foldName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
@@ -23,6 +23,7 @@ import {
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
+import { declaredIndex } from '../schema/gateway-expressions.ts'
 import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { notNullName } from '../schema/pending-change.ts'
@@ -58,6 +59,7 @@ import { isRelationName } from './default-names.ts'
 import { withDomainCopies, withoutDomainCopies } from './domain-columns.ts'
 import { withAlteredKey } from './foreign-keys.ts'
 import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
+import { withHiddenNames, withoutHiddenColumns } from './hidden-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { valueForExistingRows } from './stored-expression.ts'
@@ -205,9 +207,9 @@ function addColumn(
     throw new SqlFailure('NOT_NULL_WITHOUT_DEFAULT', [made.name], at)
   }
   // As in PostgreSQL, a default that does not fit is refused even if no row needs it yet.
-  const isConstant = made.default !== null && !isVolatile(made.default.expression)
-  const value = isConstant ? valueForExistingRows(made.default, ddl) : null
-  if (ddl.hasRows && !isConstant && (made.default !== null || column.isGenerated)) {
+  const constant = made.default === null ? undefined : valueForExistingRows(made.default, ddl)
+  const value = constant ?? null
+  if (ddl.hasRows && constant === undefined && (made.default !== null || column.isGenerated)) {
     ddl.effects.rewrite('adding a column whose DEFAULT differs from row to row', at)
     ddl.effects.newValues.set(made.id, null)
   }
@@ -244,10 +246,13 @@ function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: Tabl
 
 /** Its indexes and constraints go with it, and with `isCascade` also the columns that are generated from it. */
 export function withoutColumn(
-  table: TableDefinition,
+  given: TableDefinition,
   { id, name }: ColumnDefinition,
   isCascade: boolean,
 ): TableDefinition {
+  const table = given.indexes
+    .filter((index) => indexedColumns(declaredIndex(given, index)).has(id))
+    .reduce(withoutIndex, given)
   const gone = { droppedIn: table.version, default: null, initial: null }
   const rest: TableDefinition = {
     ...withForeignKeys(
@@ -257,7 +262,6 @@ export function withoutColumn(
     columns: table.columns.map((column) =>
       column.id === id ? { ...withoutField(column, 'generated'), ...gone } : column,
     ),
-    indexes: table.indexes.map((index) => (indexedColumns(index).has(id) ? droppedIndex(index) : index)),
     checks: table.checks.filter(
       ({ condition, copyOf }) => copyOf?.column !== id && !columnsOf(condition.expression).has(id),
     ),
@@ -281,7 +285,10 @@ function renameColumn(
     throw new SqlFailure('COLUMN_EXISTS', [other.name], to.at)
   const columns = table.columns.map((each) => (each === column ? renamed(column, to.text, dialect) : each))
   const indexes = table.indexes.map((index) => withRenamedSources(index, column.name, to.text))
-  return { table: { ...table, columns, indexes }, said: `RENAME COLUMN ${column.name} TO ${to.text}` }
+  return {
+    table: { ...table, columns: withHiddenNames(columns), indexes },
+    said: `RENAME COLUMN ${column.name} TO ${to.text}`,
+  }
 }
 
 /** A string, or a name that no parenthesis follows. */
@@ -470,7 +477,8 @@ function refuseGenerated(table: TableDefinition, { name, identity }: ColumnDefin
 }
 
 export function withoutIndex(table: TableDefinition, index: IndexDefinition): TableDefinition {
-  return { ...table, indexes: table.indexes.map((each) => (each === index ? droppedIndex(each) : each)) }
+  const indexes = table.indexes.map((each) => (each === index ? droppedIndex(each) : each))
+  return { ...withoutHiddenColumns(table, index), indexes }
 }
 
 function changeOptions(table: TableDefinition, { options }: Of<'options'>): Step {

@@ -1,5 +1,7 @@
 /** ALTER COLUMN … TYPE by PostgreSQL's rules. Anything but widening rewrites the table (P22). */
 
+import { type ColumnExpression, columnAt } from '../binder/column-numbers.ts'
+import { bindGateway } from '../binder/gateway-expression.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { bind } from '../expression-binder/bind.ts'
@@ -14,23 +16,31 @@ import type { TableChange } from '../parser/syntax.ts'
 import { qualifyCalls } from '../printer/built-in-calls.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import { storedScale } from '../rows/layout.ts'
-import type {
-  ColumnDefinition,
-  IndexKeyDefinition,
-  StoredExpression,
-  TableDefinition,
+import {
+  type ColumnDefinition,
+  type IndexKeyDefinition,
+  liveColumns,
+  type StoredExpression,
+  type TableDefinition,
 } from '../schema/definition.ts'
+import { gatewayExpressionsOf, isGateway } from '../schema/gateway-expressions.ts'
 import { indexExpressions } from '../schema/index-keys.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isPostgresOnly } from '../types/postgres/cast-rules.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { elementOf, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
 import { withOperatorClasses } from './index-methods.ts'
-import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
+import {
+  rowScope,
+  storedCheck,
+  storedComputation,
+  storedDefault,
+  withoutRoutines,
+} from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
@@ -46,6 +56,7 @@ export function isClassicColumn(table: TableDefinition, column: ColumnDefinition
     'modifiers' in type
   )
     return false
+  if (gatewayExpressionsOf(table).some(({ expression }) => columnsOf(expression).has(id))) return false
   return (generated ?? identity ?? stored?.dependsOn) === undefined && !isComputedFrom(table, id)
 }
 
@@ -66,7 +77,9 @@ export function withPostgresType(
   const { type } = declared
   const { at } = change
   const { effects, inputs } = ddl
-  const isSource = table.columns.some(({ generated }) => generated && columnsOf(generated.expression).has(id))
+  const isSource = liveColumns(table).some(
+    ({ generated }) => generated && columnsOf(generated.expression).has(id),
+  )
   if (isSource && !isSameType(from, type))
     throw new SqlFailure(
       'NOT_SUPPORTED',
@@ -99,15 +112,16 @@ export function withPostgresType(
     table.indexes.some((index) => index.name !== '' && !index.declaredMethod && index.columns.includes(id))
   )
     checkOrdered({ name, type }, at, 'postgres')
-  const converted = (stored: StoredExpression): StoredExpression => convertedTo(type, stored, column, at)
+  const converted = (stored: StoredExpression): StoredExpression => convertedTo(type, stored, column, ddl, at)
   const isConverted = keepsValues && (from.kind !== type.kind || storedScale(from) !== storedScale(type))
-  const after = withColumn(table, id, {
+  const changed = withColumn(table, id, {
     ...declared,
     earlier: isConverted ? [...column.earlier, { type: from, before: table.version }] : column.earlier,
     default: column.default && converted(unrounded(column.default, ddl)),
     ...(column.generated && { generated: converted(column.generated) }),
     ...(!keepsValues && { earlier: [], initial: null }),
   })
+  const after = withGatewayInput(changed, columnAt(type, id), ddl, at)
   alterIdentitySequence({ ...column, ...declared }, {}, ddl)
   const withClasses = (typed: TableDefinition): TableDefinition => ({
     ...typed,
@@ -116,11 +130,46 @@ export function withPostgresType(
   if (!isSameForm) return withClasses(rebound(table, after, id, ddl))
   const retyped = (part: Expression): Expression | null =>
     part.kind === 'column' && part.column === id && isSameType(part.type, from) ? { ...part, type } : null
-  const checks = table.checks.map((check) => ({
+  const checks = after.checks.map((check) => ({
     ...check,
     condition: { ...check.condition, expression: rewriteExpression(check.condition.expression, retyped) },
   }))
   return withClasses({ ...after, checks })
+}
+
+/** F15: gives the column its new type in the gateway expressions that use it. Throws SqlFailure. */
+function withGatewayInput(
+  table: TableDefinition,
+  input: ColumnExpression,
+  { inputs, effects }: TableDdlContext,
+  at: number,
+): TableDefinition {
+  const follow = (stored: StoredExpression, isKey: boolean): StoredExpression => {
+    if (!isGateway(stored) || !columnsOf(stored.expression).has(input.column)) return stored
+    const args = stored.expression.args.map((arg) => (columnsOf(arg).has(input.column) ? input : arg))
+    const expression = { ...stored.expression, args }
+    const { type } = bindGateway(
+      { ...stored, expression },
+      inputs,
+      isKey ? undefined : expression.type,
+    ).expression
+    return { ...stored, expression: { ...expression, type: withoutDomain(type) } }
+  }
+  const columns = table.columns.map((column) => {
+    if (!column.isHidden || column.generated === undefined) return column
+    const generated = follow(column.generated, true)
+    const { type } = generated.expression
+    if (elementOf(type).kind !== elementOf(column.type).kind)
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        [`changing the type of the index expression ${column.name}`, 'drop the index first'],
+        at,
+      )
+    if (!isSameType(type, column.type)) effects.rewrite('changing the type of an index expression', at)
+    return { ...column, type, generated }
+  })
+  const checks = table.checks.map((check) => ({ ...check, condition: follow(check.condition, false) }))
+  return { ...table, columns, checks }
 }
 
 /** USING sees the row as it was before the statement. Throws SqlFailure if the value cannot have the new type. */
@@ -134,7 +183,7 @@ function newValue(
   const value: Expression =
     using === undefined
       ? { kind: 'column', type: from, column: id }
-      : bind(using, rowScope(original, inputs, 'USING'))
+      : bind(using, rowScope(original, withoutRoutines(inputs, 'USING'), 'USING'))
   if (canCast(value.type, type, 'assignment')) return value
   throw new SqlFailure('NO_AUTOMATIC_CAST', [`column "${name}"`, postgresTypeText(type)], at)
 }
@@ -156,7 +205,7 @@ function rebound(
   const { definitions, inputs: given } = ddl
   const printer = new DdlPrinter(definitions, 'postgres')
   const again = (stored: StoredExpression, what: 'check' | 'index expression' | 'index predicate') => {
-    if (!columnsOf(stored.expression).has(column)) return stored
+    if (stored.gateway || !columnsOf(stored.expression).has(column)) return stored
     const text = printer.expression(stored, before)
     try {
       const { expression, literals } = parseExpressionText(text)
@@ -218,12 +267,14 @@ function convertedTo(
   type: SqlType,
   stored: StoredExpression,
   { name }: ColumnDefinition,
+  { inputs }: TableDdlContext,
   at: number,
 ): StoredExpression {
-  const { expression } = stored
+  const { expression } = isGateway(stored) ? bindGateway(stored, inputs) : stored
   const isCast = expression.kind === 'call' && expression.function === FUNCTION.assignmentCast
   const value = isCast ? (expression.args[0] as Expression) : expression
   if (canCast(value.type, type, 'assignment')) {
+    if (stored.gateway) return { ...stored, expression: { ...stored.expression, type } }
     const cast: Expression = { kind: 'call', type, function: FUNCTION.assignmentCast, args: [value] }
     return { ...stored, expression: isSameType(value.type, type) ? value : cast }
   }

@@ -10,9 +10,8 @@ import { plainCall } from '../parser/calls.ts'
 import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax, WrittenExpression } from '../parser/syntax.ts'
-import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { type ColumnDefinition, isLiveColumn, type TableDefinition } from '../schema/definition.ts'
 import type { StoredExpression } from '../schema/definition-parts.ts'
-import { domainChain } from '../schema/user-types.ts'
 import { descriptors } from '../types/descriptors.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
@@ -25,7 +24,7 @@ import {
   type TypeKind,
   withoutDomain,
 } from '../types/sql-type.ts'
-import { checkStorable, withDomainDefault } from './domain-columns.ts'
+import { withDomainDefault } from './domain-columns.ts'
 import { checkColumnName } from './names.ts'
 import { type DdlContext, storedDefault } from './stored-expression.ts'
 
@@ -61,13 +60,10 @@ export function newColumn(
   checkColumnName(name, dialect)
   if (clashingColumn(others, name.text, dialect) !== null)
     throw new SqlFailure('DUPLICATE_COLUMN', [name.text], name.at)
-  if (others.filter(({ droppedIn }) => droppedIn === 0).length >= limits.sqlColumns) {
+  if (others.filter(isLiveColumn).length >= limits.sqlColumns) {
     throw new SqlFailure('SCHEMA_LIMIT', ['columns in a table', `${limits.sqlColumns}`, 'sqlColumns'], at)
   }
-  if (others.length >= limits.sqlColumnSlots) {
-    const what = 'columns in a table, including dropped ones'
-    throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
-  }
+  checkColumnSlots(others, at)
   const isClassic = dialect === 'classic'
   const serial = isClassic ? undefined : SERIAL_TYPES.get(syntax.type.name)
   if (serial !== undefined && syntax.type.isArray)
@@ -101,6 +97,12 @@ export function newColumn(
     : withDomainDefault(column, ddl.inputs.definitions)
 }
 
+export function checkColumnSlots(others: readonly ColumnDefinition[], at: number): void {
+  if (others.length < limits.sqlColumnSlots) return
+  const what = 'columns in a table, including dropped ones'
+  throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
+}
+
 export type ColumnDeclaration = Pick<ColumnDefinition, 'type' | 'maxLength' | 'domain'>
 
 /** DEFAULT NULL is stored only where it overrides the default of a domain. */
@@ -116,17 +118,13 @@ export function columnDefault(
   )
 }
 
-/** Ignores dropped columns. */
+/** Ignores dropped and hidden columns. */
 export function findColumn(
   columns: readonly ColumnDefinition[],
   name: string,
   dialect: Dialect = 'classic',
 ): ColumnDefinition | null {
-  return matchName(
-    columns.filter(({ droppedIn }) => droppedIn === 0),
-    name,
-    dialect,
-  )
+  return matchName(columns.filter(isLiveColumn), name, dialect)
 }
 
 /** The column that prevents giving another one this name. */
@@ -135,7 +133,7 @@ export function clashingColumn(
   name: string,
   dialect: Dialect,
 ): ColumnDefinition | null {
-  return columns.find((column) => column.droppedIn === 0 && namesClash(column, { name, dialect })) ?? null
+  return columns.find((column) => isLiveColumn(column) && namesClash(column, { name, dialect })) ?? null
 }
 
 export function columnNamed(
@@ -202,7 +200,6 @@ export function declaredType(name: Name, syntax: ColumnSyntax['type'], scope: Ty
       syntax.at,
     )
   if (type.domain !== undefined && scope.definitions !== null) {
-    checkStorable(domainChain(scope.definitions, type.domain.oid), syntax.at)
     return { type: withoutDomain(type), maxLength: 0, domain: type.domain }
   }
   if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }

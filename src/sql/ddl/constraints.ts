@@ -22,6 +22,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
 import { defaultName, isConstraintName, isIndexNameOf, isRelationName } from './default-names.ts'
 import { withForeignKey } from './foreign-keys.ts'
+import { withStoredIndex } from './hidden-columns.ts'
 import { withMethod } from './index-methods.ts'
 import { checkName } from './names.ts'
 import type { DdlSideEffects } from './side-effects.ts'
@@ -184,7 +185,7 @@ export function withIndex(
     problem: '',
   }
   const index = isOrdered ? keyed : withMethod(table, keyed, method, syntax, ddl.inputs)
-  return { ...table, indexes: [...table.indexes, index] }
+  return withStoredIndex(table, index, ddl, at)
 }
 
 /** The B-tree operator classes that are not the default of a type. P26: they have no effect under the collation C. */

@@ -18,6 +18,7 @@ import {
   withTriggers,
 } from '../schema/definition.ts'
 import { EXTENSIONS, type ExtensionName, extensionOfOid, isStoredExtension } from '../schema/extensions.ts'
+import { declaredIndex } from '../schema/gateway-expressions.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import {
   expressionsOf,
@@ -235,7 +236,7 @@ class Cascade {
       ),
     }
     const indexes = current.indexes.filter(
-      (index) => oidsIn(index).includes(gone.oid) || expressionsOf(index).some(needs),
+      (index) => oidsIn(index).includes(gone.oid) || expressionsOf(declaredIndex(current, index)).some(needs),
     )
     for (const { name } of indexes) blame(`index ${name}`, null)
     const after = lost.reduce(

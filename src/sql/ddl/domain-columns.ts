@@ -1,13 +1,13 @@
 /**
- * Domain columns (F10). A table has hidden copies of the constraints and defaults of its columns' domains, so replicas
- * enforce them like its own, on every path of a write.
+ * Domain columns (F10). A table has hidden copies of the constraints and defaults of its columns' domains, so they
+ * are enforced like its own, on every path of a write.
  */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { negated } from '../expression-binder/bind-comparison.ts'
-import { isFrozen, rewriteExpression } from '../expression-binder/hoist.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import {
   type ColumnDefinition,
@@ -16,8 +16,9 @@ import {
   ownChecks,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { isGateway } from '../schema/gateway-expressions.ts'
 import { encodeObject } from '../schema/object-codec.ts'
-import type { DomainCheck, DomainDefinition } from '../schema/objects.ts'
+import type { DomainCheck } from '../schema/objects.ts'
 import { domainChain, typeIdentity } from '../schema/user-types.ts'
 import { BOOLEAN } from '../types/sql-type.ts'
 
@@ -42,11 +43,15 @@ export function withDomainCopies(
       const expression = rewriteExpression(condition.expression, (part) =>
         part.kind === 'column' ? { ...part, column: column.id } : null,
       )
+      const text = isGateway(condition) && {
+        ...condition,
+        references: condition.references.map((each) => (each.column ? { ...each, column: column.id } : each)),
+      }
       checks.push({
         ...known,
         name: known?.name ?? `${name || 'NOT NULL'} (${column.id}.${table.version}.${at})`,
         dialect: 'postgres',
-        condition: { expression, values: condition.values, dependsOn: condition.dependsOn ?? [] },
+        condition: { ...text, expression, values: condition.values, dependsOn: condition.dependsOn ?? [] },
         state: state === 'not valid' && isValid ? unvalidated : state,
         problem: '',
         copyOf: { column: column.id, oid, name },
@@ -61,7 +66,6 @@ function constraintsFor(
   definitions: Definitions,
 ): readonly DomainCheck[] {
   const chain = domainChain(definitions, domain?.oid)
-  checkStorable(chain)
   const checks = chain.flatMap((each) => each.checks)
   if (chain.every((each) => each.isNullable)) return checks
   const expression = negated(isNullTest({ kind: 'column', type, column: id }))
@@ -70,15 +74,6 @@ function constraintsFor(
 
 function isNullTest(operand: Expression): Expression {
   return { kind: 'call', type: BOOLEAN, function: FUNCTION.isNull, args: [operand] }
-}
-
-/** Q2: throws SqlFailure unless replicas can evaluate all checks of the domains. */
-export function checkStorable(chain: readonly DomainDefinition[], at = -1): void {
-  const check = chain.flatMap(({ checks }) => checks).find((each) => !isFrozen(each.condition.expression))
-  if (check === undefined) return
-  const hint =
-    'it uses a function whose result may differ between nodes, such as a regular expression; use LIKE'
-  throw new SqlFailure('NOT_SUPPORTED', [`a column of a domain with the constraint ${check.name}`, hint], at)
 }
 
 /** A short statement can ask for many copies of a large domain, so their size is limited before they are made. */

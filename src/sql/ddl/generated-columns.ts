@@ -4,7 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
 import type { SequenceOptions } from '../parser/object-syntax.ts'
 import type { ColumnSyntax, TableChange } from '../parser/syntax.ts'
-import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { TABLE_OIDS } from '../schema/oids.ts'
 import { columnNamed, withColumn, withoutField } from './columns.ts'
@@ -40,7 +40,7 @@ export function withGeneration(
 /** Generated columns are computed in one pass, so none may use another. */
 function checkedComputations(table: TableDefinition, at: number): TableDefinition {
   const used = new Set<number>()
-  for (const { generated } of table.columns)
+  for (const { generated } of liveColumns(table))
     if (generated !== undefined) columnsOf(generated.expression, used)
   const other = table.columns.find(({ id, generated }) => generated !== undefined && used.has(id))
   if (other === undefined) return table

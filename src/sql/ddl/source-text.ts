@@ -9,7 +9,6 @@ import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { namedType } from '../expression-binder/named-type.ts'
 import { CASTS } from '../functions/function-numbers.ts'
 import { matchName } from '../names/name-match.ts'
-import { printName } from '../names/print-name.ts'
 import { TEXT } from '../parser/lexer.ts'
 import { unquote } from '../parser/literals.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
@@ -18,6 +17,7 @@ import { replaceTokens } from '../parser/replace-tokens.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
 import { qualifyCalls } from '../printer/built-in-calls.ts'
+import { withCurrentNames, withElement } from '../printer/current-names.ts'
 import { printText } from '../printer/expression.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import {
@@ -27,9 +27,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../schema/definition.ts'
-import type { GatewayExpression } from '../schema/definition-parts.ts'
 import { extensionOfType, installedExtension } from '../schema/extensions.ts'
-import { isUserType } from '../schema/objects.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
 import { withStandardSigns } from '../types/postgres/interval-input.ts'
 import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
@@ -173,30 +171,6 @@ export function currentSource(
   return /^-?\d+(\.\d+)?$/.test(text) && typeof value !== 'string' ? text : printer.expression(stored, table)
 }
 
-export function withCurrentNames(
-  { source, references }: Pick<GatewayExpression, 'source' | 'references'>,
-  table: TableDefinition,
-  definitions: Definitions,
-  keepsLayout = true,
-): string {
-  const printer = new DdlPrinter(definitions, 'postgres')
-  const byToken = new Map(references.map((reference) => [reference.at, reference]))
-  const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
-  return replaceTokens(
-    source,
-    (at, tokens) => {
-      const { column, oid, type } = byToken.get(at) ?? {}
-      if (column !== undefined) return names.get(column)
-      if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
-      const object = definitions.objectByOid(oid ?? 0) ?? definitions.tableByOid(oid ?? 0)
-      if (object === null) return undefined
-      if (isUserType(object) && object.oid !== oid) return `${printer.qualified(object)}[]`
-      return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
-    },
-    keepsLayout,
-  )
-}
-
 /** Cluster version 12 stored no references. Its text serves if it names only columns, and they still have the names. */
 function isUpToDate(
   source: string,
@@ -218,16 +192,4 @@ function isUpToDate(
 function hasInstant(expression: Expression): boolean {
   if (expression.kind === 'call') return expression.args.some(hasInstant)
   return expression.kind === 'value' && elementOf(expression.type).kind === 'datetime'
-}
-
-/** `then` has the labels as they were written. */
-function relabeled(literal: string, then: SqlType, definitions: Definitions): string | undefined {
-  const element = elementOf(then)
-  const now = definitions.objectByOid(element.kind === 'enum' ? element.oid : 0)
-  if (now?.kind !== 'enum') return undefined
-  return printText(postgresText(readPostgresText(literal, then, 'UTC'), withElement(then, now), 'UTC'))
-}
-
-function withElement(type: SqlType, element: SqlType): SqlType {
-  return type.kind === 'array' ? { ...type, element } : element
 }

@@ -1,8 +1,16 @@
 /** Stored expressions: defaults, checks and computed values as definitions hold them, with constants folded. */
 
+import { columnAt } from '../binder/column-numbers.ts'
+import { bindStored, withoutDraws } from '../binder/gateway-expression.ts'
+import { GATEWAY_EXPRESSIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
-import type { EvalFrame, Expression, StatementContext } from '../expression/expression.ts'
+import {
+  columnsOf,
+  type EvalFrame,
+  type Expression,
+  type StatementContext,
+} from '../expression/expression.ts'
 import { bind, bindCondition } from '../expression-binder/bind.ts'
 import { sequenceConstant } from '../expression-binder/bind-sequence-call.ts'
 import { castTo, coerce, resolveUnknown } from '../expression-binder/coerce.ts'
@@ -11,8 +19,9 @@ import {
   hasCall,
   hoist,
   isFrozen,
+  isVolatile,
+  maySuspend,
   rewriteExpression,
-  usesStatementContext,
 } from '../expression-binder/hoist.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { inIntervalStyle } from '../expression-binder/interval-style.ts'
@@ -32,21 +41,23 @@ import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
 import { typesNamedIn } from '../parser/walk.ts'
+import { SERVICE_EXPRESSION_MARK } from '../printer/current-names.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from '../schema/definition.ts'
+import { isGateway } from '../schema/gateway-expressions.ts'
 import { enumOf, typeDependency } from '../schema/needed-objects.ts'
-import type { SequenceDefinition } from '../schema/objects.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR, type SequenceDefinition } from '../schema/objects.ts'
 import { LONG_KINDS } from '../types/descriptors.ts'
 import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
 import { isTemporal } from '../types/postgres/time-values.ts'
 import { hasKind, hasPart, isComposite, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { sourceOf } from './source-text.ts'
+import { WrittenNames } from './written-names.ts'
 
 /** The context of a DDL statement. `context` is charged for constant folding, which cannot yield and is limited. */
 export interface DdlContext {
   readonly inputs: StatementInputs
   readonly context: StatementContext
-  /** F10: the check of a domain reaches replicas only if a column has that domain. */
   readonly isDomainCheck?: boolean
 }
 
@@ -57,10 +68,14 @@ export function storedDefault(
   ddl: DdlContext,
 ): StoredExpression | null {
   const { expression: syntax } = written
-  const scope = { ...emptyScope(withoutRoutines(ddl.inputs, 'DEFAULT')), subquery: refuseSubquery('DEFAULT') }
+  const names = new WrittenNames(ddl.inputs)
+  const scope = { ...emptyScope(names.inputs), subquery: refuseSubquery('DEFAULT') }
   const isPostgres = ddl.inputs.environment.dialect === 'postgres'
   const bound = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
-  const stored = keep(coerce(bound, type, 'assignment', syntax.at, ddl.inputs), written, null, ddl, 'DEFAULT')
+  const typed = coerce(bound, type, 'assignment', syntax.at, names.inputs)
+  const stored = keep(typed, written, null, ddl, 'DEFAULT')
+  if (!isFrozen(stored.expression))
+    return keepText({ written, bound: typed, names, table: null, what: 'DEFAULT', isMutable: true }, ddl)
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
 
@@ -92,9 +107,14 @@ export function storedCheck(
   const { expression: syntax } = written
   const bindWith = (inputs: StatementInputs): Expression =>
     bindCondition(syntax, rowScope(table, inputs, 'CHECK'), 'CHECK')
-  const bound = bindWith(ddl.inputs)
-  const stored = usesStatementContext(bound) ? null : keep(bound, written, table, ddl, 'CHECK')
-  if (stored !== null && !dependsOnZone(bindWith, ddl.inputs)) return stored
+  const names = new WrittenNames(ddl.inputs)
+  const bound = bindWith(names.inputs)
+  const isMutable = isMutableCall(bound, names) || dependsOnZone(bindWith, ddl.inputs)
+  if (!isMutable || mayKeepText(written, ddl)) {
+    const stored = keep(bound, written, table, ddl, 'CHECK')
+    if (!isMutable && isFrozen(stored.expression)) return stored
+    return keepText({ written, bound, names, table, what: 'CHECK', isMutable }, ddl)
+  }
   const hint = 'a CHECK constraint must always give the same result for the same row'
   throw new SqlFailure(
     'NOT_SUPPORTED',
@@ -120,10 +140,74 @@ export function storedComputation(
         : bind(syntax, scope)
     return type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, inputs)
   }
-  const typed = bindWith(ddl.inputs)
-  const stored = usesStatementContext(typed) ? null : keep(typed, written, table, ddl, `the ${what}`)
-  if (stored !== null && !dependsOnZone(bindWith, ddl.inputs) && !usesLabels(stored.expression)) return stored
-  throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
+  const names = new WrittenNames(ddl.inputs)
+  const bound = bindWith(names.inputs)
+  const stored = isMutableCall(bound, names) ? null : keep(bound, written, table, ddl, `the ${what}`)
+  if (stored === null || dependsOnZone(bindWith, ddl.inputs) || usesLabels(stored.expression))
+    throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
+  if (isFrozen(stored.expression)) return stored
+  if (what === 'topic filter') throw notFrozen(`the ${what}`, syntax.at)
+  return keepText({ written, bound, names, table, what: `the ${what}`, isMutable: false }, ddl)
+}
+
+function isMutableCall(bound: Expression, { inputs }: WrittenNames): boolean {
+  return (
+    [...(inputs.uses.routines ?? [])].some(({ volatility }) => volatility !== 'immutable') ||
+    hasCall(bound, (call) => !['always', 'subquery'].includes(functionOf(call.function).stability))
+  )
+}
+
+function mayKeepText({ text }: WrittenExpression, { inputs: { environment } }: DdlContext): boolean {
+  return (
+    text !== '' &&
+    environment.dialect === 'postgres' &&
+    environment.clusterVersion >= GATEWAY_EXPRESSIONS_LEVEL
+  )
+}
+
+function notFrozen(what: string, at: number): SqlFailure {
+  const hint = 'its result may differ between nodes; supply the value in the statement instead'
+  return new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], at)
+}
+
+interface NewGatewayExpression {
+  readonly written: WrittenExpression
+  readonly bound: Expression
+  readonly names: WrittenNames
+  /** Null for a default. */
+  readonly table: TableDefinition | null
+  readonly what: string
+  readonly isMutable: boolean
+}
+
+/** F15: the stored form of an expression that replicas cannot evaluate. Throws SqlFailure. */
+function keepText(
+  { written, bound, names, table, what, isMutable }: NewGatewayExpression,
+  ddl: DdlContext,
+): StoredExpression {
+  const { at } = written.expression
+  if (!mayKeepText(written, ddl)) throw notFrozen(what, at)
+  const draws: Expression[] = []
+  const rest = table === null ? withoutDraws(bound, draws) : bound
+  if (names.needsSession || hasCall(rest, (call) => Object.values<number>(SEQUENCE).includes(call.function)))
+    throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, 'call it in a stored function'], at)
+  // The text would not follow a change of the type's fields.
+  if (hasCall(bound, ({ routine, type }) => routine !== undefined && hasPart(type, isComposite)))
+    throw new SqlFailure('NOT_SUPPORTED', [`a composite type in ${what}`, ''], at)
+  const text = names.stored(written, bound, table, ddl.context.clock)
+  const used = new Set(text.references.map(({ column }) => column))
+  const args =
+    table?.columns.flatMap(({ id, type }) => (used.has(id) ? columnAt(withoutDomain(type), id) : [])) ?? draws
+  const isOfRoot = ddl.inputs.environment.isAdministrator && !written.text.includes(SERVICE_EXPRESSION_MARK)
+  const stored: StoredExpression = {
+    ...text,
+    expression: { kind: 'call', type: withoutDomain(bound.type), function: FUNCTION.gatewayExpression, args },
+    values: [],
+    gateway: { author: isOfRoot ? ROOT_AUTHOR : SERVICE_AUTHOR, isMutable },
+  }
+  // An expression that needs this session must fail now, rather than in every write.
+  bindStored(stored, ddl.inputs)
+  return stored
 }
 
 /** In UTC the binder leaves some conversions out, so the test binds the expression in another zone. */
@@ -139,12 +223,12 @@ function usesLabels(expression: Expression): boolean {
   const { type, args } = expression
   const isFromEnum = args.some((arg) => enumOf(arg.type) !== 0)
   const converts = enumOf(type) === 0 ? isFromEnum && LONG_KINDS.has(type.kind) : !isFromEnum
-  return converts || args.some(usesLabels)
+  return (converts && expression.routine === undefined) || args.some(usesLabels)
 }
 
 /** The table's own columns, without the system columns. */
 export function rowScope(table: TableDefinition, inputs: StatementInputs, clause: string): NameScope {
-  const scope = tableScope(table, '', withoutRoutines(inputs, clause))
+  const scope = tableScope(table, '', inputs)
   return {
     ...scope,
     subquery: refuseSubquery(clause),
@@ -161,8 +245,8 @@ export function rowScope(table: TableDefinition, inputs: StatementInputs, clause
   }
 }
 
-/** Replicas evaluate stored expressions, and only the gateway node runs routines. */
-function withoutRoutines(inputs: StatementInputs, clause: string): StatementInputs {
+/** For an expression whose evaluation cannot wait. */
+export function withoutRoutines(inputs: StatementInputs, clause: string): StatementInputs {
   return {
     ...inputs,
     onRoutine: ({ at }) => {
@@ -181,11 +265,13 @@ function refuseSubquery(clause: string): (binder: Binder, syntax: SubquerySyntax
   }
 }
 
-/** The value that existing rows get from the default of a new column, which must not be volatile. */
+/** The value that existing rows get from the default of a new column. Undefined if each row must evaluate it. */
 export function valueForExistingRows(
-  { expression, values }: StoredExpression,
+  stored: StoredExpression,
   { inputs, context }: DdlContext,
-): Value {
+): Value | undefined {
+  const { expression, values } = isGateway(stored) ? bindStored(stored, inputs) : stored
+  if (isVolatile(expression) || maySuspend(expression) || columnsOf(expression).size > 0) return undefined
   const { timeZone, intervalStyle } = inputs.environment
   return evaluateOnce(inSessionZone(inIntervalStyle(expression, intervalStyle), timeZone), {
     values,
@@ -213,16 +299,17 @@ function keep(
     'UTC',
   )
   // Domains that test each other could recurse without end.
-  if (hasCall(kept, (call) => call.function === FUNCTION.domainCheck))
+  if (
+    isDomainCheck &&
+    hasCall(kept, (call) =>
+      [FUNCTION.domainCheck, FUNCTION.waitingDomainCheck].some((each) => each === call.function),
+    )
+  )
     throw new SqlFailure(
       'NOT_SUPPORTED',
       [`a cast to a domain in ${what}`, 'cast to its base type'],
       written.expression.at,
     )
-  if (!isDomainCheck && !isFrozen(kept)) {
-    const hint = 'its result may differ between nodes; supply the value in the statement instead'
-    throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], written.expression.at)
-  }
   for (const constant of taken) refuseLateClock(constant, { values: inputs.values, context })
   const stored = { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }
   const dependsOn = [...objectsIn(expression, new Set())].map((oid) => ({ oid, column: 0 }))

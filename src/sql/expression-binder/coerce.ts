@@ -5,6 +5,8 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import type { Definitions } from '../schema/definition.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
 import { isCastable } from '../types/cast.ts'
 import {
   isBinaryCoercible,
@@ -46,6 +48,7 @@ import {
   withoutDomain,
 } from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
+import { domainRoutines } from './domain-check.ts'
 import { literalStyle, styledCast } from './interval-style.ts'
 import { OpenType } from './open-type.ts'
 
@@ -55,6 +58,8 @@ export const STRUCTURED: SqlType = { kind: 'unknown' }
 /** What coercion needs of a statement's inputs. */
 export interface CoercionInputs {
   readonly environment: SqlEnvironment
+  readonly definitions?: Definitions | null
+  readonly uses?: { routines?: Set<RoutineDefinition>; volatileRoutines?: true }
   /** Is told the type that each string literal or parameter gets. */
   readonly onLiteral?: (literal: Extract<Expression, { readonly kind: 'value' }>, type: SqlType) => void
 }
@@ -113,6 +118,15 @@ export function coerce(
   return castTo(expression, type, at, isWhole ? FUNCTION.castWhole : FUNCTION.cast)
 }
 
+/** Returns the function that checks the domains of a type, and records the routines that it calls. */
+function domainCheckOf(type: SqlType, { definitions, uses }: Partial<CoercionInputs> = {}): number {
+  const routines = definitions?.hasRoutines ? domainRoutines(type, definitions) : []
+  if (uses === undefined || routines.length === 0) return FUNCTION.domainCheck
+  uses.routines = new Set([...(uses.routines ?? []), ...routines])
+  if (routines.some(({ volatility }) => volatility === 'volatile')) uses.volatileRoutines = true
+  return FUNCTION.waitingDomainCheck
+}
+
 /** F10: a cast to a domain or a composite type, or to an array of one. */
 function coerceToUserType(
   expression: Expression,
@@ -122,7 +136,7 @@ function coerceToUserType(
   inputs?: CoercionInputs,
 ): Expression {
   const checked = (value: Expression): Expression =>
-    hasDomain(type) ? castTo(value, type, at, FUNCTION.domainCheck) : value
+    hasDomain(type) ? castTo(value, type, at, domainCheckOf(type, inputs)) : value
   if (type.domain !== undefined) return checked(coerce(expression, withoutDomain(type), how, at, inputs))
   const [from, to] = [elementOf(expression.type), elementOf(type)]
   if (from.kind !== 'record' || to.kind !== 'record' || !canCast(expression.type, type, how))

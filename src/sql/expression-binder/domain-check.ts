@@ -1,15 +1,27 @@
 /** Domain checks (F10): testing a value against the constraints that its domains have in the statement's schema. */
 
-import { compile } from '../expression/compile.ts'
-import type { StatementContext } from '../expression/expression.ts'
-import { checkDomainsWith } from '../functions/postgres/domains.ts'
+import { checkDomains } from '../functions/postgres/domains.ts'
 import type { SetFunction } from '../functions/set-function.ts'
+import type { Definitions } from '../schema/definition.ts'
+import { routinesUsedBy } from '../schema/gateway-expressions.ts'
+import type { RoutineDefinition } from '../schema/objects.ts'
+import { domainChain } from '../schema/user-types.ts'
 import { hasDomain, type SqlType } from '../types/sql-type.ts'
-import type { Value } from '../types/value.ts'
 
-/** Checks the value, and its elements and fields. Throws SqlFailure. */
-export function checkDomains(value: Value, type: SqlType, context: StatementContext): void {
-  checkDomainsWith(compile, value, type, context)
+/** The routines that the check of a value can call. */
+export function domainRoutines(type: SqlType, definitions: Definitions): readonly RoutineDefinition[] {
+  const parts =
+    type.kind === 'record'
+      ? type.fields.map((field) => field.type)
+      : type.kind === 'array'
+        ? [type.element]
+        : []
+  return [
+    ...domainChain(definitions, type.domain?.oid)
+      .flatMap(({ checks }) => checks)
+      .flatMap(({ condition }) => routinesUsedBy(condition, definitions)),
+    ...parts.flatMap((part) => domainRoutines(part, definitions)),
+  ]
 }
 
 /** For a function that makes its rows from JSON, and so must check the domains of its columns. */

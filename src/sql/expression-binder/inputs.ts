@@ -75,7 +75,7 @@ export interface ExpressionUses {
   /** One of the advisory locks lasts until the end of the transaction. */
   transactionLocks?: true
   notifications?: true
-  /** F3: one of its writes can fire a trigger. */
+  /** F3: one of its writes can fire a trigger, or evaluates a gateway expression (F15). */
   triggers?: true
   /** F5: the function or condition of such a trigger shares the statement's snapshot. */
   stableTriggers?: true

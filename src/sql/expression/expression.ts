@@ -86,6 +86,8 @@ export interface StatementContext {
   readonly routines?: object | undefined
   /** Likewise. */
   readonly crypto?: CryptoAccess | undefined
+  /** Likewise. Compiles a StoredExpression, once for each statement. */
+  compileStored?(stored: object): Evaluate
   /** Present only while a query that calls their functions runs. */
   advisoryLocks?: AdvisoryAccess | undefined
   waitingSequences?: WaitingSequences | undefined

@@ -42,6 +42,8 @@ export const FUNCTION = {
   /** A call of a stable or immutable routine. */
   routine: 901,
   volatileRoutine: 902,
+  /** F15: the placeholder that a definition stores for a gateway expression. */
+  gatewayExpression: 903,
   explicitCast: 1000,
   assignmentCast: 1001,
   zonedCast: 1002,
@@ -53,6 +55,8 @@ export const FUNCTION = {
   strictWordSimilar: 4603,
   hasStrictSimilarWord: 4604,
   domainCheck: 3600,
+  /** The same for a domain whose constraints call routines. */
+  waitingDomainCheck: 904,
   nameToOid: 1950,
   oidToName: 1951,
   nameByte: 3020,

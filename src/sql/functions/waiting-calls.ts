@@ -1,6 +1,7 @@
 /** Subqueries and calls of routines. Only a running query can evaluate them, so no write plan has them (F4). */
 
 import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { type Waiter, type WaitingCall, waiting } from '../expression/suspension.ts'
 import type { Value } from '../types/value.ts'
@@ -37,10 +38,15 @@ function isConstant(expression: Expression): boolean {
   return expression.kind === 'value' ? expression.isOuter !== true : expression.kind === 'constant'
 }
 
+const placeholder: CompileCall = () => () => {
+  throw new SqlFailure('NOT_SUPPORTED', ['evaluating this expression of a table here', ''])
+}
+
 const TRAITS = { isSpecialForm: true, isFrozen: false, waits: true } as const
 
 export const waitingFunctions: readonly SqlFunction[] = [
   define(FUNCTION.subquery, 'subquery', [], subquery, { ...TRAITS, stability: 'subquery' }),
   define(FUNCTION.routine, 'routine', [], routine, { ...TRAITS, stability: 'subquery' }),
   define(FUNCTION.volatileRoutine, 'routine', [], routine, { ...TRAITS, stability: 'never' }),
+  define(FUNCTION.gatewayExpression, 'expression', [], placeholder, { ...TRAITS, stability: 'never' }),
 ]

@@ -1,4 +1,4 @@
-/** Grammar of CHECK, and of KalamDB's BACKUP DATABASE and CLUSTER statements. */
+/** Grammar of CHECK and REINDEX, and of KalamDB's BACKUP DATABASE and CLUSTER statements. */
 
 import type { ClusterAction } from './cluster-syntax.ts'
 import { INTEGER, TEXT } from './lexer.ts'
@@ -20,6 +20,11 @@ const UPTO_COMMENT = /^\s*--upto[ \t=]+(\d{1,15})[ \t;]*(?:[\r\n]|$)/i
 export function parseMaintenance(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
   if (reader.takeAll('backup database')) return parseBackup(reader, at)
+  for (const target of reader.dialect === 'postgres' ? (['index', 'table'] as const) : []) {
+    if (!reader.takeAll(`reindex ${target}`)) continue
+    const concurrency = reader.take('concurrently') && { isConcurrent: true }
+    return { kind: 'reindex', target, name: reader.qualified(), ...concurrency, at }
+  }
   if (reader.takeAll('check database')) return { kind: 'check', table: null, at }
   if (reader.takeAll('check table')) return { kind: 'check', table: reader.qualified(), at }
   if (

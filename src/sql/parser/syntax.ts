@@ -369,6 +369,12 @@ export type StatementSyntax = Positioned &
     /** STORAGE COMPACT. A null `table` compacts a namespace or everything. */
     | { readonly kind: 'compact'; readonly table: QualifiedName | null; readonly namespace: string }
     | { readonly kind: 'backup database'; readonly path: string }
+    | {
+        readonly kind: 'reindex'
+        readonly target: 'index' | 'table'
+        readonly name: QualifiedName
+        readonly isConcurrent?: boolean
+      }
     /** CHECK TABLE, or CHECK DATABASE if `table` is null. */
     | { readonly kind: 'check'; readonly table: QualifiedName | null }
     | { readonly kind: 'cluster'; readonly action: ClusterAction }

@@ -98,7 +98,7 @@ const STATEMENTS: Hints = {
   analyze: HOUSEKEEPING,
   analyse: HOUSEKEEPING,
   vacuum: HOUSEKEEPING,
-  reindex: HOUSEKEEPING,
+  reindex: 'the dialect postgres has REINDEX INDEX and REINDEX TABLE',
   checkpoint: HOUSEKEEPING,
   cluster:
     'CLUSTER LIST, SNAPSHOT and the like exist only in the classic dialect; change members with kvorum node',

@@ -166,6 +166,7 @@ class Matcher {
     return (
       query.kind === 'call' &&
       query.function === stored.function &&
+      query.routine?.oid === stored.routine?.oid &&
       query.args.length === stored.args.length &&
       query.args.every((arg, at) => this.isSame(arg, this.#argumentOf(stored, at, arg)))
     )

@@ -5,6 +5,7 @@ import type { Expression } from '../expression/expression.ts'
 import { conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
 import { computesWithVariable, hoist, usesStatementContext } from '../expression-binder/hoist.ts'
 import { isMovable } from './conjuncts.ts'
+import { withHiddenKeys } from './hidden-keys.ts'
 import { testOfInputs } from './index-matching.ts'
 import { withoutUnusedJoins } from './join-removal.ts'
 import { withMergedViews } from './merged-views.ts'
@@ -13,7 +14,7 @@ import { type Planning, type PlanScope, resolveOuter } from './planning.ts'
 /** Simplifies a block, hoists its constants and resolves its outer columns. The result must not be prepared again. */
 export function prepareBlock(bound: BoundQuery, scope: PlanScope): BoundQuery {
   const merged = withMergedViews(withoutZeroOffset(bound, scope.planning), scope.planning)
-  const query = withoutUnusedJoins(merged, scope.planning)
+  const query = withHiddenKeys(withoutUnusedJoins(merged, scope.planning), scope.planning)
   const { taken, isInBranch, guards, subqueryGuards } = scope.planning
   const subqueries = { enclosing: guards, found: new Map<number, readonly Expression[]>() }
   scope.planning.countReferences(query)

@@ -1,7 +1,6 @@
 /** DDL generation for routines and triggers. The statements are valid under any search path. */
 
 import { must } from '../../lib/assert.ts'
-import { withCurrentNames } from '../ddl/source-text.ts'
 import { printName } from '../names/print-name.ts'
 import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
@@ -10,6 +9,7 @@ import { pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput, routineOf } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
 import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
+import { withCurrentNames } from './current-names.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { RoutinePrinter } from './routine-text.ts'
 import { commentOn } from './table-ddl.ts'

@@ -10,13 +10,21 @@ import type {
   StoredExpression,
   TableDefinition,
 } from '../schema/definition.ts'
+import { isGateway } from '../schema/gateway-expressions.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import { withCurrentNames } from './current-names.ts'
 import { printExpression } from './expression.ts'
 
 /** Prints a stored expression as SQL that would recreate it. */
-export function storedText({ expression, values }: StoredExpression, table: TableDefinition): string {
+export function storedText(
+  stored: StoredExpression,
+  table: TableDefinition,
+  definitions?: Definitions,
+): string {
+  if (isGateway(stored)) return withCurrentNames(stored, table, definitions ?? null)
+  const { expression, values } = stored
   return printExpression(
     expression,
     values,
@@ -42,9 +50,11 @@ export function defaultText(
   definitions?: Definitions,
 ): string | null {
   if (column.generated !== undefined)
-    return `${GENERATED_PREFIX}${storedText(column.generated, table)}) STORED`
+    return `${GENERATED_PREFIX}${storedText(column.generated, table, definitions)}) STORED`
   if (column.identity !== undefined) return `GENERATED ${column.identity.toUpperCase()} AS IDENTITY`
-  return column.default === null ? null : storedText(withSequenceNames(column.default, definitions), table)
+  return column.default === null
+    ? null
+    : storedText(withSequenceNames(column.default, definitions), table, definitions)
 }
 
 function withSequenceNames(stored: StoredExpression, definitions: Definitions | undefined): StoredExpression {

@@ -8,6 +8,7 @@ import { functionOf } from '../functions/function-table.ts'
 import { printName } from '../names/print-name.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
 import { type ExtensionName, extensionOfType, installedExtension } from '../schema/extensions.ts'
+import { isGateway } from '../schema/gateway-expressions.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
 import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -15,6 +16,7 @@ import { postgresText } from '../types/postgres/text-form.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { qualifyCalls } from './built-in-calls.ts'
+import { withAuthorMark, withCurrentNames } from './current-names.ts'
 import { columnTypeText, storedText } from './describe.ts'
 import { printCall, printLiteral, printText } from './expression.ts'
 
@@ -61,6 +63,13 @@ export class DdlPrinter {
 
   expression(stored: StoredExpression, table: TableDefinition): string {
     if (this.dialect === 'classic') return storedText(stored, table)
+    const definitions = this.#definitions
+    if (isGateway(stored))
+      return withAuthorMark(
+        qualifyCalls(withCurrentNames(stored, table, definitions), definitions),
+        stored,
+        definitions,
+      )
     const print = (part: Expression): string => {
       if (part.kind === 'column')
         return printName(table.columns.find(({ id }) => id === part.column)?.name ?? '')

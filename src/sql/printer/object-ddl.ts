@@ -9,22 +9,24 @@ import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environme
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
 import {
+  type CheckDefinition,
   columnType,
   type Definitions,
   type ForeignKeyDefinition,
   foreignKeysOf,
   liveColumns,
   type NamespaceDefinition,
-  ownChecks,
   type TableDefinition,
   type TriggerDefinition,
   triggersOf,
+  withTriggers,
 } from '../schema/definition.ts'
 import { definingOid } from '../schema/extensions.ts'
+import { gatewayExpressionsOf, routinesUsedBy } from '../schema/gateway-expressions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
-import { typeDependency } from '../schema/needed-objects.ts'
+import { neededBy, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf } from '../schema/object-kinds.ts'
-import { isIdentitySequence } from '../schema/object-users.ts'
+import { allUsersOf, isIdentitySequence } from '../schema/object-users.ts'
 import type {
   CompositeDefinition,
   DatabaseDefinition,
@@ -73,11 +75,16 @@ export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
   return kind === 'foreign key' || kind === 'check' || kind === 'trigger'
 }
 
-/** The views and routines, and the objects that need one of those or a table. `all` is in creation order. */
+/** A NOT VALID check can reject existing rows, and so can one that depends on the time or on other rows. */
+function isLateCheck({ state, condition, copyOf }: CheckDefinition): boolean {
+  return copyOf === undefined && (state === 'not valid' || condition.gateway?.isMutable === true)
+}
+
+/** The views and routines that follow the tables in `all`, and the objects that need one of those or a table. */
 export function createdAfterTables(all: readonly ObjectDdl[]): ReadonlySet<ObjectDdl> {
   const late = new Set<ObjectDdl>()
   const oids = new Set(all.flatMap(({ kind, oid }) => (kind === 'table' ? oid : [])))
-  for (const object of all) {
+  for (const object of all.slice(all.findIndex(({ kind }) => kind === 'table') + 1)) {
     const { kind, oid, dependsOn } = object
     if (kind === 'table' || isAddedAfterRows(object)) continue
     if (kind !== 'view' && kind !== 'routine' && !dependsOn.some((needed) => oids.has(needed))) continue
@@ -134,18 +141,40 @@ export class SchemaDdl {
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     const domains = this.#all('domain')
     const hasFields = ({ base }: DomainDefinition): boolean => hasPart(base, isComposite)
-    yield* this.#ordered(domains.filter((each) => !hasFields(each)))
-    for (const table of this.#definitions.tables) yield this.table(table)
+    const { tables } = this.#definitions
+    const members = [...this.#all('composite'), ...domains, ...this.#all('routine'), ...this.#all('view')]
+    const dependents = new Set(
+      allUsersOf(
+        this.#definitions,
+        [...tables, ...this.#all('view')].map(({ oid = 0 }) => oid),
+      ),
+    )
+    // F15: the body of a routine that a table needs may call any other.
+    const needsRoutines = [
+      ...tables.flatMap((table) => [...neededBy(withTriggers(table, []))]),
+      ...domains.flatMap(dependenciesOf).map(({ oid }) => oid),
+    ].some((oid) => this.#definitions.objectByOid(oid)?.kind === 'routine')
+    const isEarly = (object: SchemaObject): boolean =>
+      needsRoutines ? !dependents.has(object) : object.kind === 'domain' && !hasFields(object)
+    yield* this.#ordered(members.filter(isEarly))
+    for (const table of tables) {
+      const blocking = gatewayExpressionsOf({
+        ...table,
+        checks: table.checks.filter((check) => !isLateCheck(check)),
+      })
+        .flatMap((stored) => routinesUsedBy(stored, this.#definitions))
+        .find((routine) => dependents.has(routine))
+      yield {
+        ...this.table(table),
+        ...(blocking && {
+          warning: `it needs the function ${blocking.name}, which is created after the tables`,
+        }),
+      }
+    }
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
-    for (const table of this.#definitions.tables) yield* this.notValidChecks(table)
-    const late = [
-      ...this.#all('composite'),
-      ...domains.filter(hasFields),
-      ...this.#all('routine'),
-      ...this.#all('view'),
-    ]
-    yield* this.#ordered(late)
+    for (const table of this.#definitions.tables) yield* this.lateChecks(table)
+    yield* this.#ordered(members.filter((object) => !isEarly(object)))
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of this.#definitions.tables)
       for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
@@ -166,7 +195,7 @@ export class SchemaDdl {
     const dialect = isPostgres ? 'postgres' : 'classic'
     const ddl = new TableDdl(
       new DdlPrinter(this.#definitions, dialect, databaseOf(table.namespace)),
-      { ...table, checks: table.checks.filter(({ state }) => state !== 'not valid') },
+      { ...table, checks: table.checks.filter((check) => !isLateCheck(check)) },
       sequences,
     )
     const needed = [...expressions, ...indexes].flatMap(({ dependsOn = [] }) =>
@@ -215,22 +244,21 @@ export class SchemaDdl {
   }
 
   /** They are added after the table's rows, which may violate them. */
-  notValidChecks(table: TableDefinition): ObjectDdl[] {
+  lateChecks(table: TableDefinition): ObjectDdl[] {
     const { namespace } = table
     const printer = new DdlPrinter(this.#definitions, 'postgres', databaseOf(namespace))
-    return ownChecks(table)
-      .filter(({ state }) => state === 'not valid')
-      .map(({ oid = 0, name, condition, comment }) => {
-        const [target, constraint] = [printer.qualified(table), `CONSTRAINT ${printName(name)}`]
-        const statements = [
-          `ALTER TABLE ${target} ADD ${constraint} CHECK (${printer.expression(condition, table)}) NOT VALID`,
-          ...commentOn(`${constraint} ON ${target}`, comment),
-        ]
-        return {
-          ...this.#member({ kind: 'check', oid, namespace, name }, statements),
-          dependsOn: [table.oid ?? 0],
-        }
-      })
+    return table.checks.filter(isLateCheck).map(({ oid = 0, name, condition, state, comment }) => {
+      const [target, constraint] = [printer.qualified(table), `CONSTRAINT ${printName(name)}`]
+      const statements = [
+        `ALTER TABLE ${target} ADD ${constraint} CHECK (${printer.expression(condition, table)}) NOT VALID`,
+        ...(state === 'ready' ? [`ALTER TABLE ${target} VALIDATE ${constraint}`] : []),
+        ...commentOn(`${constraint} ON ${target}`, comment),
+      ]
+      return {
+        ...this.#member({ kind: 'check', oid, namespace, name }, statements),
+        dependsOn: [table.oid ?? 0],
+      }
+    })
   }
 
   /** Gives the table `from`, which is in the same namespace, the name of `table`. */

@@ -13,6 +13,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { declaredIndex } from '../schema/gateway-expressions.ts'
 import { declaredMethodOf } from '../schema/index-keys.ts'
 import { isIdentitySequence } from '../schema/object-users.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
@@ -38,10 +39,10 @@ export function sequenceOptionsText({
 }
 
 /** Without the hidden indexes of foreign keys. */
-export function liveIndexes({ indexes }: TableDefinition): readonly IndexDefinition[] {
-  return indexes.filter(
-    ({ state, isHidden }) => (state === 'ready' || state === 'filling') && isHidden !== true,
-  )
+export function liveIndexes(table: TableDefinition): readonly IndexDefinition[] {
+  return table.indexes
+    .filter(({ state, isHidden }) => (state === 'ready' || state === 'filling') && isHidden !== true)
+    .map((index) => declaredIndex(table, index))
 }
 
 export function expressionsOf(table: TableDefinition): readonly StoredExpression[] {

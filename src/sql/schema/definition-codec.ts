@@ -30,6 +30,7 @@ import {
 } from './definition.ts'
 import {
   type GatewayExpression,
+  type GatewayTraits,
   KEY_ACTIONS,
   KEY_TIMINGS,
   TOKEN_EXTRACTORS,
@@ -80,6 +81,7 @@ const STORED_FIELDS: TaggedFields<StoredExpression> = {
   source: [1, STRING, 'note'],
   dependsOn: [2, listOf(DEPENDENCY), 'note'],
   references: [3, listOf(REFERENCE), 'note'],
+  gateway: [4, recordOf<GatewayTraits>({ author: [1, U32], isMutable: [2, BOOLEAN] })],
 }
 export const STORED: FieldCodec<StoredExpression> = {
   write: (writer, stored) => {
@@ -244,15 +246,18 @@ function encodeCurrent(table: TableDefinition, hasNotes: boolean): Buffer {
   writer.u8(EXTENDED_FORMAT)
   writeTable(writer, table)
   return finishWith(writer, (to) => {
+    // The text of a gateway expression is its meaning, and no mere note.
+    const writeStoredFields = (stored: StoredExpression): number =>
+      writeFields(to, stored, STORED_FIELDS, hasNotes || stored.gateway !== undefined)
     let count = writeFields(to, table, TABLE_FIELDS, hasNotes)
     for (const column of table.columns) {
       count += writeFields(to, column, COLUMN_FIELDS, hasNotes)
-      if (column.default !== null) count += writeFields(to, column.default, STORED_FIELDS, hasNotes)
+      if (column.default !== null) count += writeStoredFields(column.default)
     }
     for (const index of table.indexes) count += writeFields(to, index, INDEX_FIELDS, hasNotes)
     for (const check of table.checks) {
       count += writeFields(to, check, CHECK_FIELDS, hasNotes)
-      count += writeFields(to, check.condition, STORED_FIELDS, hasNotes)
+      count += writeStoredFields(check.condition)
     }
     return count
   })

@@ -21,6 +21,18 @@ export interface StoredExpression {
   readonly references?: readonly SourceReference[]
   /** The sequences and enums that it refers to. */
   readonly dependsOn?: readonly Dependency[]
+  /**
+   * F15: only the gateway node evaluates it, from `source`. Then `expression` is a placeholder with the same type. Its
+   * arguments are the columns that the text uses or, in a default, its calls of nextval(). From cluster version 17 on.
+   */
+  readonly gateway?: GatewayTraits
+}
+
+export interface GatewayTraits {
+  /** F26: who wrote the text. */
+  readonly author: number
+  /** Its result can depend on more than its row. */
+  readonly isMutable: boolean
 }
 
 /** A token that names a column, or names an enum or a sequence, or is a string with labels of an enum. */

@@ -3,8 +3,8 @@
 import { elementOf, hasKind, identityOf, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import {
   type IndexDefinition,
-  liveColumns,
   type StoredExpression,
+  storedColumns,
   type TableDefinition,
   type TriggerDefinition,
   triggersOf,
@@ -43,7 +43,7 @@ export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const known = neededByTable.get(table)
   if (known !== undefined) return known
   const needed = new Set([
-    ...liveColumns(table).flatMap((column) => [
+    ...storedColumns(table).flatMap((column) => [
       typeDependency(column.type),
       column.domain?.oid ?? 0,
       ...oidsIn(column.default),

@@ -5,19 +5,37 @@
 
 import type { WriteTemplate } from '../write-format/write-plan.ts'
 import { type Definitions, type TableDefinition, triggersOf } from './definition.ts'
+import { gatewayExpressionsOf } from './gateway-expressions.ts'
 import type { SchemaChange } from './schema-change.ts'
 
-/** Without routines there are no triggers, so the epoch stays 0 before cluster version 17. */
+/** Without routines or gateway expressions the epoch stays 0, as it must before cluster version 17. */
 export function changesRules(
   { tables, objects = [] }: SchemaChange,
   before: Definitions,
   after: Definitions,
 ): boolean {
-  if (!before.hasRoutines && !after.hasRoutines) return false
+  if (!before.hasRoutines && !after.hasRoutines)
+    return tables.some(
+      ({ after: table }) =>
+        (table?.pending ?? table)?.foreignKeys && table && reachesGatewayExpressions(table, after),
+    )
   return (
     objects.some(({ oid }) => before.objectByOid(oid)?.kind === 'routine') ||
     tables.some((table) => hasRules(before.tableById(table.id)) || hasRules(table.after))
   )
+}
+
+function reachesGatewayExpressions(table: TableDefinition, definitions: Definitions): boolean {
+  return [...withDescendants(table, definitions)].some((each) => gatewayExpressionsOf(each).length > 0)
+}
+
+/** The table, and those that reference it, directly or not. */
+function withDescendants(table: TableDefinition, definitions: Definitions): ReadonlySet<TableDefinition> {
+  // The loop also visits the tables that it adds.
+  const reached = new Set([table])
+  for (const each of reached)
+    for (const child of definitions.tablesReferencing(each.oid ?? 0)) reached.add(child)
+  return reached
 }
 
 function hasRules(table: TableDefinition | null): boolean {
@@ -43,12 +61,8 @@ export function hasOutdatedRules(write: RuledWrite, rulesEpoch: number, definiti
 
 /** Whether nothing that a write to `table` relied on in `planned` differs in `newest`, whatever their epochs are. */
 export function hasSameRules(table: TableDefinition, planned: Definitions, newest: Definitions): boolean {
-  // The loop also visits the tables that it adds.
-  const reached = new Set([table])
-  for (const each of reached) {
-    if (planned.tableById(each.id) !== newest.tableById(each.id)) return false
-    for (const child of newest.tablesReferencing(each.oid ?? 0)) reached.add(child)
-  }
+  for (const { id } of withDescendants(table, newest))
+    if (planned.tableById(id) !== newest.tableById(id)) return false
   return triggersOf(table).every(
     ({ routine }) => planned.objectByOid(routine) === newest.objectByOid(routine),
   )

@@ -5,8 +5,9 @@
 
 import type { BoundAssignment, BoundWrite } from '../binder/bound-write.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
+import { dueExpressions } from '../binder/due-expressions.ts'
 import {
-  actionsFireTriggers,
+  actionsRunCode,
   checkTriggerAuthors,
   eventsOfWrite,
   firedTriggers,
@@ -46,7 +47,10 @@ export interface WriteWithoutTriggers {
   readonly afterEvent?: TableEvent | undefined
 }
 
-/** Returns null if the write fires a trigger that can neither become an assignment nor follow the write plan. */
+/**
+ * Returns null if the write fires a trigger that can neither become an assignment nor follow the write plan, or
+ * if it must evaluate a gateway expression.
+ */
 export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteWithoutTriggers | null {
   const events = eventsOfWrite(write)
   const isBefore = ({ timing }: TriggerDefinition): boolean => timing === 'before'
@@ -56,7 +60,8 @@ export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteW
   const result = before.length === 0 ? { write, replaced: [] } : withAssignments(write, before, context)
   if (result === null) return null
   const extended = eventsOfWrite(result.write)
-  if (actionsFireTriggers(context.definitions, extended)) return null
+  if (extended.some((change) => dueExpressions(change).size > 0)) return null
+  if (actionsRunCode(context.definitions, extended)) return null
   if (all.length === before.length) return result
   // An upsert does not report which rows it has updated. A batched write finds its triggers from the plan.
   const isSame = events.length === 1 && extended.flatMap(firedTriggers).length === all.length

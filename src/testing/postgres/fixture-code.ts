@@ -10,6 +10,13 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TABLE history (line text PRIMARY KEY);
   INSERT INTO tasks VALUES (1, 2);
   ALTER DOMAIN effort ADD CONSTRAINT short CHECK (VALUE < 9) NOT VALID;
+  CREATE FUNCTION label(t text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN code.trimmed(t); END';
+  CREATE FUNCTION trimmed(t text) RETURNS text IMMUTABLE RETURN btrim(t);
+  CREATE DOMAIN tag AS text CHECK (label(VALUE) ~ '^[a-z]');
+  CREATE TABLE tags (name tag PRIMARY KEY DEFAULT label('new'), short text GENERATED ALWAYS AS (label(name)) STORED,
+    added date CHECK (added <= CURRENT_DATE));
+  CREATE UNIQUE INDEX ON tags (label(name)) WHERE name !~ 'x';
+  INSERT INTO tags VALUES (' new');
   CREATE TYPE ranked AS (rank bigint, task tasks);
   CREATE FUNCTION days(hours integer) RETURNS numeric IMMUTABLE STRICT RETURN round(hours / 8.0, 2);
   CREATE FUNCTION days(task tasks) RETURNS numeric LANGUAGE sql AS 'SELECT code.days(task.hours)';
@@ -33,7 +40,9 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
 export const FIXTURE_CODE_USE = `CALL code.add_task(2);
+  INSERT INTO code.tags DEFAULT VALUES ON CONFLICT (code.label(name)) WHERE name !~ 'x' DO NOTHING;
   SELECT concat_ws(' / ', code.open_tasks(),
-    (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','))
+    (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','),
+    (SELECT short FROM code.tags))
   FROM code.history`
-export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2"
+export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new"

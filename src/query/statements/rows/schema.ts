@@ -3,7 +3,7 @@
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
-import { alterIndex, alterTable, createIndex, dropIndex } from '../../schema/alter-table.ts'
+import { alterIndex, alterTable, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
 import { comment, owner } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
@@ -121,6 +121,7 @@ export const SCHEMA_ROWS = {
     uses: ({ table }) => [{ name: table, use: 'alter' }],
     run: createIndex,
   },
+  reindex: { role: ['service', 'rebuild indexes'], changes: 'schema', audit: BY_NAME, run: reindex },
   'alter index': { role: ['service', 'rename indexes'], changes: 'schema', audit: BY_NAME, run: alterIndex },
   'drop index': {
     role: 'user',

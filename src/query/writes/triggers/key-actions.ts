@@ -96,7 +96,8 @@ class KeyActions {
     } catch (error) {
       // Q12: the writer may not be allowed to read this table.
       const cause = store.requests.failure?.kind === 'error' ? store.requests.failure.error : null
-      const showsRow = cause?.kind === 'sql' && /^2[23]/.test(cause.failure.form.state)
+      const failure = cause?.kind === 'sql' ? cause.failure : error
+      const showsRow = failure instanceof SqlFailure && /^2[23]/.test(failure.form.state)
       if (showsRow && isRestricted(table) && !this.#isAdministrator)
         store.requests.failure = failed(new SqlFailure('HIDDEN_CASCADE'))
       throw error

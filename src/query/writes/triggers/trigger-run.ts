@@ -1,16 +1,14 @@
 /** TriggerRun (F7): fires the BEFORE triggers of one statement, and queues its AFTER events until it ends. */
 
-import { roleOf } from '../../../api/actor.ts'
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { sizeOfValues } from '../../../sql/executor/pipeline/retained-values.ts'
 import { routinesOf } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/suspension.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
-import { limitedByAuthor } from '../../authorization.ts'
 import type { TransactionCall } from '../../call.ts'
-import { GatewayContext } from '../../gateway-context.ts'
 import type { QueryMemory } from '../../runtime/query-memory.ts'
 import { type BoundTrigger, type EventTriggers, eventTriggers, type RowFields } from './event-triggers.ts'
+import { waiterOfAuthor } from './trigger-waiter.ts'
 
 /** An entry of the queue. It is reserved first, and has no triggers if it was never filled or has been replaced. */
 export interface QueuedEvent {
@@ -125,35 +123,13 @@ export class TriggerRun {
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
     const { failure } = this.#call.control
     if (failure !== null) throw failure
-    const waiter = this.#waiterOf(definition.author)
+    const waiter = waiterOfAuthor(definition.author, this.#call, this.#waiter)
     const { context } = waiter.frame
     const calls = new RowCalls(waiter)
     return yield* calls.finish(() => {
       context.beginSlice?.(waiter.slice)
       return condition(oldRow, newRow, calls, context)
     })
-  }
-
-  /** F26: a condition, and the routines that it calls, have no privileges that its author lacks. */
-  #waiterOf(author: number): Waiter {
-    const waiter = this.#waiter
-    const { actor, session, transaction } = this.#call
-    const limited = limitedByAuthor(author, actor, roleOf(session.principal))
-    if (limited === actor) return waiter
-    const context = new GatewayContext(
-      transaction.host,
-      { ...this.#call, actor: limited },
-      transaction.reads.ids,
-    )
-    context.nowMs = waiter.frame.context.nowMicros / 1000
-    return {
-      frame: { values: [], context },
-      get slice() {
-        return waiter.slice
-      },
-      ready: waiter.ready,
-      batchMemory: waiter.batchMemory,
-    }
   }
 
   *#fire(

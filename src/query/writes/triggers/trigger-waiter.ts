@@ -1,8 +1,10 @@
 /** The Waiter with which a statement that has no query plan, such as COPY or TRUNCATE, fires its triggers. */
 
+import { roleOf } from '../../../api/actor.ts'
 import { NestedError } from '../../../api/command-error.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { awaited, type Pauses, type Waiter } from '../../../sql/expression/suspension.ts'
+import { limitedByAuthor } from '../../authorization.ts'
 import type { TransactionCall } from '../../call.ts'
 import { GatewayContext } from '../../gateway-context.ts'
 
@@ -30,5 +32,22 @@ export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?:
     },
     ready,
     batchMemory: COUNTED,
+  }
+}
+
+/** F26: a gateway expression, and the routines that it calls, have no privileges that its author lacks. */
+export function waiterOfAuthor(author: number, call: TransactionCall, waiter: Waiter): Waiter {
+  const { actor, session, transaction } = call
+  const limited = limitedByAuthor(author, actor, roleOf(session.principal))
+  if (limited === actor) return waiter
+  const context = new GatewayContext(transaction.host, { ...call, actor: limited }, transaction.reads.ids)
+  context.nowMs = waiter.frame.context.nowMicros / 1000
+  return {
+    frame: { values: [], context },
+    get slice() {
+      return waiter.slice
+    },
+    ready: waiter.ready,
+    batchMemory: waiter.batchMemory,
   }
 }

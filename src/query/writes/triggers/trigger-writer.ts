@@ -1,12 +1,13 @@
 /**
- * TriggerWriter (F7, F8): the RowWriter of a transaction. It fires triggers around the writes of a TransactionWriter,
- * and runs the foreign key actions that fire triggers as writes of their own.
+ * TriggerWriter (F7, F8): the RowWriter of a transaction. It fires triggers and evaluates gateway expressions (F15)
+ * around the writes of a TransactionWriter, and runs the foreign key actions that need either as writes of their own.
  */
 
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { RowMark } from '../../../sql/binder/bound-query.ts'
-import { eventsOfOperation } from '../../../sql/binder/fired-triggers.ts'
+import { dueExpressions } from '../../../sql/binder/due-expressions.ts'
+import { eventsOfOperation, withTriggerAssignments } from '../../../sql/binder/fired-triggers.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import {
   isConflict,
@@ -19,22 +20,29 @@ import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { ExpressionUses } from '../../../sql/expression-binder/inputs.ts'
 import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { ROW_KEY_COLUMN } from '../../../sql/schema/definition.ts'
-import type { Tuple } from '../../../sql/types/value.ts'
+import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts'
+import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
+import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
 import type { EventTriggers } from './event-triggers.ts'
 import { enforceKeys } from './key-actions.ts'
 import { type QueuedEvent, TriggerRun } from './trigger-run.ts'
+
+interface EventCode extends EventTriggers {
+  /** Null if no gateway expression is due. */
+  readonly completer: RowCompleter | null
+}
 
 export class TriggerWriter implements RowWriter {
   isRowByRow: boolean
   readonly store: TransactionWriter
   readonly #call: TransactionCall
   readonly #drawsValues: boolean
-  /** Null until the statement reaches a table with triggers. */
+  /** Null until the statement reaches a table with triggers or gateway expressions. */
   #triggers: TriggerRun | null = null
   /** Those of the writes that are in progress on such tables. The last one of an upsert is its update. */
-  readonly #events = new Map<RowOperation, readonly EventTriggers[]>()
+  readonly #events = new Map<RowOperation, readonly EventCode[]>()
   /** An upsert updates its conflicts after its inserts, but their events must be in the order of the input. */
   readonly #reserved = new Map<ByteString, QueuedEvent>()
   /** The row whose BEFORE triggers are running, or else those that are being inserted. It locates an error. */
@@ -73,17 +81,24 @@ export class TriggerWriter implements RowWriter {
 
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
     this.store.beginWrite(write)
-    const { triggers } = write.table
-    if (triggers === undefined) return false
+    const { triggers = [] } = write.table
+    if (triggers.length + gatewayExpressionsOf(write.table).length === 0) return false
     // No trigger may fire before its table is locked. For a row trigger, reading or writing the row does that.
     if (triggers.some(({ level }) => level === 'statement')) yield* this.store.lockTable(write.table)
     this.#triggers ??= new TriggerRun(this.#call, waiter)
-    const events: EventTriggers[] = []
-    for (const change of eventsOfOperation(write)) events.push(yield* this.#run.begin(change))
+    const events: EventCode[] = []
+    for (const change of eventsOfOperation(write)) {
+      const due = dueExpressions(withTriggerAssignments(change))
+      const completer = due.size === 0 ? null : new RowCompleter(this.#call, waiter, write.table, due)
+      events.push({ ...(yield* this.#run.begin(change)), completer })
+    }
     this.#events.set(write, events)
     // The BEFORE triggers of an upsert's two operations alternate.
     const alternates = events.length > 1 && events.every(({ beforeRow }) => beforeRow.length > 0)
-    const usesTables = events.some(({ beforeRow }) => beforeRow.some((trigger) => trigger.mayUseTables))
+    const usesTables = events.some(
+      ({ beforeRow, completer }) =>
+        completer?.mayUseTables || beforeRow.some((trigger) => trigger.mayUseTables),
+    )
     // Such a trigger may ask for the last value of a sequence.
     this.isRowByRow ||= usesTables && this.#drawsValues
     return alternates || usesTables
@@ -126,7 +141,7 @@ export class TriggerWriter implements RowWriter {
   *#insert(
     write: RowOperation,
     given: readonly NewRowValues[],
-    event: EventTriggers,
+    event: EventCode,
     update: EventTriggers | undefined,
   ): Pauses<readonly (Tuple | RowConflict)[]> {
     const rows = yield* this.#beforeRows(write, given, event)
@@ -145,7 +160,7 @@ export class TriggerWriter implements RowWriter {
   *#change(
     write: RowOperation,
     given: readonly TargetRow[],
-    event: EventTriggers,
+    event: EventCode,
   ): Pauses<readonly (Tuple | null)[]> {
     const rows = yield* this.#beforeRows(write, given, event)
     const oldRows = event.afterRow.length > 0 ? new Map<ByteString, Tuple>() : undefined
@@ -163,9 +178,10 @@ export class TriggerWriter implements RowWriter {
   *#beforeRows<Row extends NewRowValues>(
     write: RowOperation,
     given: readonly Row[],
-    event: EventTriggers,
+    event: EventCode,
   ): Pauses<readonly Row[]> {
-    if (event.beforeRow.length === 0 || given.length === 0) return given
+    const { completer } = event
+    if ((event.beforeRow.length === 0 && completer === null) || given.length === 0) return given
     this.current = given
     const proposed = yield* this.store.propose(write, given, event.operation === 'INSERT')
     const rows: Row[] = []
@@ -173,12 +189,36 @@ export class TriggerWriter implements RowWriter {
       if (versions === null) continue
       const row = given[i] as Row
       this.current = [row]
-      const values = yield* this.#run.beforeRow(event, versions.before, versions.after)
+      const { before, after } = versions
+      const values = yield* completer && after
+        ? this.#completed(row, before, after, event, completer)
+        : this.#run.beforeRow(event, before, after)
       if (values === null) continue
       rows.push(
-        versions.after === null ? row : { ...row, cells: event.cells, values: this.store.held(values) },
+        after === null ? row : { ...row, cells: (completer ?? event).cells, values: this.store.held(values) },
       )
     }
     return rows
+  }
+
+  /** F7: the triggers see the defaults, and all other expressions see what the triggers have assigned. */
+  *#completed(
+    { cells }: NewRowValues,
+    before: Tuple | null,
+    after: Tuple,
+    event: EventCode,
+    completer: RowCompleter,
+  ): Pauses<readonly Value[] | null> {
+    const values = yield* completer.withDefaults(after, (id) => {
+      const cell = cells.find(({ column }) => column === id)
+      return cell === undefined ? before === null : cell.index === null
+    })
+    if (event.beforeRow.length > 0) {
+      const fields = yield* this.#run.beforeRow(event, before, rowTuple(values))
+      if (fields === null) return null
+      for (const { column, index } of event.cells) values[column] = fields[index as number] ?? null
+    }
+    yield* completer.complete(values)
+    return values
   }
 }

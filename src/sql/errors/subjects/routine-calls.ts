@@ -38,6 +38,12 @@ export const routineCallErrors = {
     text: 'view "{0}" belongs to a service, and would call a function with the privileges or data of an administrator',
     hint: 'read the view as a service, or review it and replace it as an administrator',
   },
+  EXPRESSION_OF_SERVICE: {
+    number: 3190,
+    state: '42501',
+    text: 'function "{0}" or the expression that calls it belongs to a service, which may not read table "{1}"',
+    hint: 'drop the default, constraint, column or index, or replace it as an administrator',
+  },
   TRIGGER_OF_SERVICE: {
     number: 2222,
     state: '42501',

@@ -7,7 +7,7 @@ import { declaredOid } from '../../types/postgres/builtin-types.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { type CompileCall, define, type SqlFunction } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
-import { domainCheck } from './domains.ts'
+import { domainCheck, waitingDomainCheck } from './domains.ts'
 
 function cast(isExplicit: boolean): CompileCall {
   return (call, [first, zone, style]) => {
@@ -68,5 +68,6 @@ export const postgresCastFunctions: readonly SqlFunction[] = [
   define(FUNCTION.zonedAssignmentCast, 'cast', CAST, cast(false), { ...traits, isFrozen: false }),
   define(FUNCTION.postgresTryCast, 'try_cast', CAST, tryCast, { ...traits, isFrozen: false }),
   domainCheck,
+  waitingDomainCheck,
   define(1005, 'pg_typeof', 'any -> regtype', typeOf),
 ]

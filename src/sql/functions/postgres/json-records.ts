@@ -15,7 +15,7 @@ import { type CompileCall, define, type FunctionSignature, type SqlFunction, sig
 import { type JsonSpan, jsonKind, membersOf, rootSpan } from '../json-text.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows, type Spend } from '../set-function.ts'
 import { Elements } from './arrays.ts'
-import { checkDomainsWith } from './domains.ts'
+import { checkDomains } from './domains.ts'
 import { membersIn } from './json-sets.ts'
 import { type JsonKind, type JsonValue, sqlTextOf, textOfJson } from './json-values.ts'
 
@@ -83,7 +83,7 @@ function populating(kind: JsonKind): FunctionSignature[] {
 
 export function populateRecord(number: number, kind: JsonKind): SqlFunction {
   const name = `${kind}_populate_record`
-  const compileCall: CompileCall = (call, args, compiler) => (row, frame) => {
+  const compileCall: CompileCall = (call, args) => (row, frame) => {
     const [base = null, json = null] = args.map((arg) => arg(row, frame))
     if (json === null) return base
     const { context } = frame
@@ -95,7 +95,7 @@ export function populateRecord(number: number, kind: JsonKind): SqlFunction {
       fieldsOf(name, call.type),
       base,
     )
-    checkDomainsWith(must(compiler, 'compiler'), record, call.type, context)
+    checkDomains(record, call.type, context)
     return record
   }
   return define(number, name, populating(kind), compileCall, {

@@ -1,0 +1,222 @@
+-- F15, F16: routines, regular expressions and named zones in the definitions of tables and domains.
+CREATE FUNCTION slug(t text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN replace(lower(coalesce(t, 'none')), ' ', '-'); END $$;
+CREATE FUNCTION share(n int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 100 / n';
+CREATE SEQUENCE tickets;
+CREATE FUNCTION ticket() RETURNS text LANGUAGE sql AS $$ SELECT 't' || nextval('tickets') $$;
+CREATE TABLE posts (id serial PRIMARY KEY, title text, mail text CHECK (mail ~ '^\w+@\w+$'), code text DEFAULT ticket(), path text GENERATED ALWAYS AS (slug(title) || id) STORED, n int DEFAULT 1);
+INSERT INTO posts (title, mail) VALUES ('One Two', 'a@b'), ('Three', NULL) RETURNING *;
+--> id integer | title text | mail text | code text | path text | n integer
+--> 1 | One Two | a@b | t1 | one-two1 | 1
+--> 2 | Three | NULL | t2 | three2 | 1
+INSERT INTO posts (title, code) VALUES ('Four', DEFAULT), ('Five', 'own') RETURNING code;
+--> code text
+--> own
+--> t3
+INSERT INTO posts (id, mail, code) VALUES (9, 'wrong', '');
+--> error 23514
+UPDATE posts SET mail = 'wrong' WHERE id = 1;
+--> error 23514
+UPDATE posts SET title = 'Uno', code = DEFAULT WHERE id = 1 RETURNING *;
+--> id integer | title text | mail text | code text | path text | n integer
+--> 1 | Uno | a@b | t4 | uno1 | 1
+UPDATE posts SET path = DEFAULT WHERE id = 2 RETURNING path;
+--> path text
+--> three2
+UPDATE posts SET n = 0 WHERE id = 2 RETURNING path;
+--> path text
+--> three2
+-- Indexes on a table with rows.
+CREATE INDEX ON posts (ticket());
+--> error 42P17
+CREATE INDEX ON posts (share(n));
+--> error 22012
+CREATE UNIQUE INDEX ON posts (regexp_replace(title, '(.).*', '\1'));
+--> error 23505
+CREATE UNIQUE INDEX by_slug ON posts (slug(title));
+CREATE INDEX by_share ON posts (share(n) DESC, id) WHERE n <> 0;
+CREATE UNIQUE INDEX by_mail ON posts (mail) WHERE title ~ '^U';
+INSERT INTO posts (id, title, code) VALUES (10, 'UNO', '');
+--> error 23505
+INSERT INTO posts (id, title, mail, code) VALUES (10, 'Up', 'a@b', '');
+--> error 23505
+INSERT INTO posts (id, title, code) VALUES (10, 'UNO', '') ON CONFLICT (slug(title)) DO UPDATE SET title = excluded.path RETURNING *;
+--> id integer | title text | mail text | code text | path text | n integer
+--> 1 | uno10 | a@b | t4 | uno101 | 1
+UPDATE posts SET title = 'Under' WHERE slug(title) = 'uno10' RETURNING id;
+--> id integer
+--> 1
+INSERT INTO posts (id, title, mail, code) VALUES (10, 'Up', 'a@b', '') ON CONFLICT (mail) WHERE title ~ '^U' DO NOTHING;
+--> INSERT 0 0
+INSERT INTO posts (id) VALUES (10) ON CONFLICT (slug(mail)) DO NOTHING;
+--> error 42P10
+UPDATE posts SET n = 2 WHERE id = 2;
+--> UPDATE 1
+SELECT id, share(n) FROM posts WHERE n <> 0 AND share(n) < 100;
+--> id integer | share integer
+--> 2 | 50
+SELECT id FROM posts WHERE title ~ '^U' AND mail = 'a@b';
+--> id integer
+--> 1
+SELECT id FROM posts WHERE title ~ '^F' ORDER BY slug(title);
+--> id integer
+--> 4
+--> 3
+SELECT v, slug(title) FROM (VALUES ('four'), ('six')) w (v) LEFT JOIN posts ON slug(title) = v ORDER BY 1;
+--> v text | slug text
+--> four | four
+--> six | none
+SELECT slug(title) FROM posts GROUP BY title ORDER BY 1;
+--> slug text
+--> five
+--> four
+--> three
+--> under
+SELECT to_json(p) FROM posts p WHERE slug(title) = 'five' FOR UPDATE;
+--> to_json json
+--> {"id":4,"title":"Five","mail":null,"code":"own","path":"five4","n":1}
+SELECT "slug(title)" FROM posts;
+--> error 42703
+ALTER TABLE posts ADD UNIQUE USING INDEX by_slug;
+--> error 42809
+-- Renames, new overloads and type changes.
+ALTER TABLE posts RENAME title TO heading;
+ALTER FUNCTION slug RENAME TO dashed;
+CREATE FUNCTION slug(t text) RETURNS text LANGUAGE sql AS $$ SELECT 'other' $$;
+ALTER TABLE posts ALTER mail TYPE varchar(9), ALTER code TYPE varchar(9);
+ALTER TABLE posts ALTER n TYPE text;
+--> error 42883
+ALTER TABLE posts ALTER n TYPE smallint USING n * 2;
+ALTER TABLE posts ALTER mail TYPE text USING 'wrong';
+--> error 23514
+INSERT INTO posts (id, heading) VALUES (11, 'A B') RETURNING *;
+--> id integer | heading text | mail character varying(9) | code character varying(9) | path text | n smallint
+--> 11 | A B | NULL | t5 | a-b11 | 1
+SELECT id, share(n) FROM posts WHERE n <> 0 ORDER BY 2, 1;
+--> id integer | share integer
+--> 2 | 25
+--> 1 | 50
+--> 3 | 50
+--> 4 | 50
+--> 11 | 100
+SELECT indexdef FROM pg_indexes WHERE indexname IN ('by_slug', 'by_mail') ORDER BY 1;
+--> indexdef text
+--> CREATE UNIQUE INDEX by_mail ON public.posts USING btree (mail) WHERE (heading ~ '^U'::text)
+--> CREATE UNIQUE INDEX by_slug ON public.posts USING btree (dashed(heading))
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'posts'::regclass ORDER BY adnum;
+--> pg_get_expr text
+--> nextval('posts_id_seq'::regclass)
+--> ticket()
+--> '(dashed(heading) || id)'
+--> 1
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'posts_mail_check';
+--> pg_get_constraintdef text
+--> CHECK (((mail)::text ~ '^\w+@\w+$'::text))
+CREATE TABLE drafts (LIKE posts INCLUDING GENERATED INCLUDING CONSTRAINTS);
+INSERT INTO drafts (id, heading) VALUES (1, 'C D') RETURNING *;
+--> id integer | heading text | mail character varying(9) | code character varying(9) | path text | n smallint
+--> 1 | C D | NULL | NULL | c-d1 | NULL
+CREATE OR REPLACE FUNCTION share(n int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1000 / n';
+REINDEX INDEX by_share;
+REINDEX TABLE drafts;
+SELECT id FROM posts WHERE n <> 0 AND share(n) = 250;
+--> id integer
+--> 2
+DROP FUNCTION share;
+--> error 2BP01
+DROP FUNCTION share, dashed, ticket CASCADE;
+ALTER TABLE posts DROP heading;
+SELECT indexname FROM pg_indexes WHERE tablename = 'posts';
+--> indexname name
+--> posts_pkey
+INSERT INTO posts (id) VALUES (12) RETURNING *;
+--> id integer | mail character varying(9) | code character varying(9) | n smallint
+--> 12 | NULL | NULL | 1
+-- New columns and checks.
+CREATE TABLE visits (id int PRIMARY KEY, at timestamptz, note text);
+INSERT INTO visits VALUES (1, '2020-06-01 23:00Z', 'a'), (2, '2020-01-01 22:00Z', '2');
+--> INSERT 0 2
+ALTER TABLE visits ADD day date GENERATED ALWAYS AS ((at AT TIME ZONE 'Europe/Berlin')::date) STORED NOT NULL, ADD tag text DEFAULT regexp_replace(nextval('tickets')::text, '^', '#'), ADD kind text DEFAULT slug('');
+INSERT INTO visits VALUES (3, '2020-01-01 23:00Z');
+--> INSERT 0 1
+SELECT id, day, tag, kind FROM visits ORDER BY id;
+--> id integer | day date | tag text | kind text
+--> 1 | 2020-06-02 | #6 | other
+--> 2 | 2020-01-01 | #7 | other
+--> 3 | 2020-01-02 | #8 | other
+ALTER TABLE visits ALTER kind SET DEFAULT slug('') || '!';
+UPDATE visits SET kind = DEFAULT WHERE id = 1 RETURNING kind;
+--> kind text
+--> other!
+ALTER TABLE visits ADD CHECK (note ~ '[a-z]');
+--> error 23514
+ALTER TABLE visits ADD CONSTRAINT letters CHECK (note ~ '[a-z]') NOT VALID, ADD CHECK (at < now());
+CREATE INDEX ON visits (id) WHERE at < now();
+--> error 42P17
+CREATE INDEX ON visits ((at AT TIME ZONE 'Asia/Tokyo'));
+UPDATE visits SET kind = '' WHERE id = 2;
+--> error 23514
+ALTER TABLE visits VALIDATE CONSTRAINT letters;
+--> error 23514
+DELETE FROM visits WHERE id = 2;
+--> DELETE 1
+ALTER TABLE visits VALIDATE CONSTRAINT letters;
+INSERT INTO visits VALUES (4, '2999-01-01Z');
+--> error 23514
+-- Triggers, cascades, and routines that read tables.
+CREATE TABLE teams (name text PRIMARY KEY);
+INSERT INTO teams VALUES ('red'), ('other');
+--> INSERT 0 2
+CREATE TABLE players (id int PRIMARY KEY, team text DEFAULT slug('') REFERENCES teams ON UPDATE CASCADE ON DELETE SET DEFAULT CHECK (team !~ '\d'), short text GENERATED ALWAYS AS (regexp_replace(team, '[aeiou]', '', 'g')) STORED);
+INSERT INTO players VALUES (1, 'red');
+--> INSERT 0 1
+UPDATE teams SET name = 'r3d' WHERE name = 'red';
+--> error 23514
+UPDATE teams SET name = 'blue' WHERE name = 'red';
+--> UPDATE 1
+SELECT * FROM players;
+--> id integer | team text | short text
+--> 1 | blue | bl
+DELETE FROM teams WHERE name = 'blue';
+--> DELETE 1
+SELECT * FROM players;
+--> id integer | team text | short text
+--> 1 | other | thr
+CREATE FUNCTION has_room() RETURNS boolean LANGUAGE sql AS 'SELECT count(*) < 3 FROM players';
+ALTER TABLE players ADD CHECK (has_room());
+INSERT INTO players VALUES (2), (3), (4);
+--> error 23514
+CREATE FUNCTION plural() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.team := NEW.team || 's'; RETURN NEW; END $$;
+CREATE TRIGGER plural BEFORE INSERT OR UPDATE ON players FOR EACH ROW EXECUTE FUNCTION plural();
+INSERT INTO teams VALUES ('others');
+--> INSERT 0 1
+INSERT INTO players VALUES (2) RETURNING *;
+--> id integer | team text | short text
+--> 2 | others | thrs
+UPDATE players SET id = 5 WHERE id = 1 RETURNING *;
+--> id integer | team text | short text
+--> 5 | others | thrs
+-- Domains.
+CREATE FUNCTION is_team(t text) RETURNS boolean STABLE LANGUAGE sql AS 'SELECT EXISTS (SELECT FROM teams WHERE name = t)';
+CREATE DOMAIN word AS text CHECK (VALUE ~ '^[a-z]+$');
+CREATE DOMAIN team AS word DEFAULT slug('') CHECK (is_team(VALUE));
+SELECT 'other'::team, ARRAY['other', 'others']::team[]::text;
+--> team text | array text
+--> other | {other,others}
+SELECT 'none'::team;
+--> error 23514
+CREATE TABLE fans (id int, name word, team team);
+INSERT INTO fans VALUES (1, 'ann') RETURNING *;
+--> id integer | name text | team text
+--> 1 | ann | other
+INSERT INTO fans VALUES (2, 'Bob');
+--> error 23514
+UPDATE fans SET team = 'none';
+--> error 23514
+ALTER DOMAIN word ADD CHECK (VALUE !~ 'nn');
+--> error 23514
+ALTER DOMAIN word ADD CHECK (VALUE !~ 'x');
+UPDATE fans SET name = 'max';
+--> error 23514
+DROP FUNCTION is_team CASCADE;
+UPDATE fans SET team = 'none';
+--> UPDATE 1

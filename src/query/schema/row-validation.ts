@@ -1,0 +1,95 @@
+/** Row validation (P22, F16): tests the existing rows against the new checks and indexes of a transaction. */
+
+import { passesCheck } from '../../engine/write-plans/constraints.ts'
+import { type CheckShape, shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { schemaOf } from '../../engine/write-plans/violations.ts'
+import { domainViolation } from '../../sql/ddl/domain-columns.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
+import { isGateway } from '../../sql/schema/gateway-expressions.ts'
+import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
+import { withNewestSchema } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import { failed } from '../runtime/outcome.ts'
+import { blamingRows, buildIndex } from '../write-sets/existing-rows.ts'
+import { TableWalk } from '../write-sets/table-walk.ts'
+import { currentTable, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
+import { RowCompleter } from '../writes/row-completer.ts'
+import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
+
+/** `planned` still marks what is new, and `table` is the same definition as the transaction sees it. */
+export function validationSteps(
+  run: TransactionWork,
+  planned: TableDefinition,
+  table: TableDefinition,
+): WorkStep[] {
+  const indexes = table.indexes.filter((_index, at) => planned.indexes[at]?.state === 'filling')
+  return [
+    ...(planned.checks.some(isUnvalidated) ? [blamingRows(table, checkRows(run, planned))] : []),
+    ...indexes.map((index) => blamingRows(table, buildIndex(run, table, index), index.name)),
+  ]
+}
+
+function checkRows(run: TransactionWork, planned: TableDefinition): WorkStep {
+  const table = { ...planned, checks: planned.checks.filter(isUnvalidated) }
+  const due = table.checks.map(({ condition }) => condition).filter(isGateway)
+  if (due.length > 0)
+    return new TableWalk(run, table).eachBatch((rows) =>
+      withCompleter(run, table, due, function* (completer) {
+        for (const { storageKey, bytes } of rows) {
+          const broken = yield* completer.brokenCheck(new StoredRow().set(table, storageKey, bytes))
+          if (broken !== null) throw oldRowViolation(table, broken)
+        }
+      }),
+    )
+  const { checks } = shapeOf(table)
+  const context = new GatewayContext(run.host, run.call)
+  return new TableWalk(run, table).eachRow(context, (row) => {
+    const broken = checks.find((check) => !passesCheck(row, check, context))
+    if (broken !== undefined) throw oldRowViolation(table, broken)
+  })
+}
+
+function oldRowViolation(table: TableDefinition, broken: CheckShape): SqlFailure {
+  if (broken.domain !== undefined)
+    return domainViolation(table, broken.domain.column, broken.domain.constraint)
+  const column = liveColumns(table).find(({ name }) => notNullName(name) === broken.name)
+  return column === undefined
+    ? new SqlFailure('SOME_ROW_FAILS_CHECK', [schemaOf(table.namespace), table.name, broken.name])
+    : new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name])
+}
+
+/** F16: evaluates gateway expressions on existing rows. Their routines can neither alter nor write the table. */
+export function withCompleter(
+  run: TransactionWork,
+  table: TableDefinition,
+  due: readonly StoredExpression[],
+  use: (completer: RowCompleter) => Pauses,
+): WorkStep {
+  const { control, transaction } = run.call
+  function* evaluate(ready: () => void): Pauses {
+    const call = withNewestSchema(run.call)
+    yield* use(new RowCompleter(call, yield* triggerWaiter(call, ready), table, new Set(due)))
+  }
+  return (done) => {
+    const [{ relations }, { batchedTable }] = [control, transaction]
+    control.relations = [...relations, { relation: table, use: 'write to', at: -1 }]
+    transaction.batchedTable = currentTable(run, table)
+    run.reads.run(
+      run.call,
+      (ready) => {
+        const work = evaluate(ready)
+        return { step: () => work.next().value ?? 'done' }
+      },
+      (outcome) => {
+        control.relations = relations
+        transaction.batchedTable = batchedTable
+        if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
+        else done(outcome.kind === 'error' ? outcome : null)
+      },
+    )
+  }
+}

@@ -1,0 +1,142 @@
+/** Gateway expressions on the routes and with the roles that PostgreSQL lacks. gateway-expressions.sql has the rest. */
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { limits } from '../../protocol/limits.ts'
+import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
+import { TestAccount } from '../../testing/queries/accounts.ts'
+
+after(lowerRowLimit())
+
+const MANY = 2 * limits.sqlChangedRows
+const TABLE = `CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2 * n; END';
+  CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT twice(2), other int CHECK (other > 0))`
+const INDEX = 'CREATE UNIQUE INDEX doubled ON t (twice(id + n))'
+const COUNT = 'SELECT count(*) FROM t WHERE twice(id + n) = 2 * (id + n)'
+
+/** The rows of the last result, or the SQLSTATE and the detail of the first error. */
+async function run(session: Pick<LocalSession, 'query'>, ...statements: string[]): Promise<string> {
+  let rows = ''
+  for (const text of statements) {
+    const answer = await session.query(text)
+    if ('error' in answer) return `${answer.error.C} ${answer.error.D ?? ''}`.trim()
+    rows = answer.rows.join(';')
+  }
+  return rows
+}
+
+async function sessionWith(...setup: string[]): Promise<LocalSession> {
+  const session = new LocalSession()
+  assert.equal(await run(session, TABLE, ...setup), '')
+  return session
+}
+
+function sessionOf({ node }: LocalSession, role: 'service' | 'user'): LocalSession {
+  return new LocalSession(node, { principal: new TestAccount(role, role).principal })
+}
+
+test('F15, F16: large statements, batches, COPY and rewrites fill hidden columns', async (t) => {
+  const client = await (await postgresFixtureFor(t)).root()
+  const insert = `INSERT INTO t SELECT generate_series(1, ${MANY})`
+  assert.equal(await run(client, TABLE, insert, INDEX, COUNT), `${MANY}`)
+  assert.match(await run(client, 'EXPLAIN SELECT * FROM t WHERE twice(id + n) = 10'), /doubled/)
+  const lines = Array.from({ length: MANY }, (_none, id) => `${-id}\n`).join('')
+  for (const setting of ['RESET wide_statements', "SET wide_statements = 'batches'"]) {
+    assert.equal(await run(client, 'TRUNCATE t', setting, insert, `UPDATE t SET n = ${9 * MANY}`), '')
+    await exchange(client, query('COPY t (id) FROM STDIN'), copyData(lines), COPY_DONE)
+    assert.equal(await run(client, 'UPDATE t SET other = 1', COUNT), `${2 * MANY}`, setting)
+  }
+})
+
+test('F15: only a write that needs an expression takes locks', async () => {
+  const session = await sessionWith()
+  const { executor } = session.node
+  const locks = async (text: string): Promise<boolean> => {
+    executor.isRecording = true
+    executor.seen.length = 0
+    assert.equal(await run(session, text), '')
+    return executor.seen.some(({ command }) => command.spec.name.includes('lock'))
+  }
+  assert.equal(await locks('INSERT INTO t VALUES (1, 1)'), false)
+  await run(session, INDEX)
+  assert.equal(await locks('UPDATE t SET n = 2 WHERE id = 1'), true)
+  assert.equal(await locks('UPDATE t SET other = 2 WHERE id = 1'), false)
+  assert.equal(await run(session, COUNT), '1')
+  assert.equal(await locks('DELETE FROM t WHERE id = 1'), false)
+})
+
+test('F15: errors name the expression and show no hidden value, and a new index reuses the column', async () => {
+  const session = await sessionWith(
+    INDEX,
+    'INSERT INTO t VALUES (1)',
+    'DROP INDEX doubled',
+    INDEX,
+    'ALTER TABLE t RENAME n TO m',
+  )
+  assert.equal(
+    await run(session, 'INSERT INTO t VALUES (2, 3)'),
+    '23505 Key (twice(id + m))=(10) already exists.',
+  )
+  assert.equal(await run(session, 'UPDATE t SET other = 0'), '23514 Failing row contains (1, 4, 0).')
+  assert.equal(await run(session, "SELECT relnatts FROM pg_class WHERE relname = 't'"), '4')
+})
+
+test('F16: a routine cannot change the table whose rows it validates', async () => {
+  const session = await sessionWith('INSERT INTO t VALUES (1)')
+  for (const [body, state] of [
+    ['DELETE FROM t', '54000'],
+    ['DROP TABLE t', '55006'],
+  ]) {
+    const create = `CREATE OR REPLACE FUNCTION f() RETURNS bool LANGUAGE plpgsql AS 'BEGIN ${body}; RETURN true; END'`
+    assert.equal(await run(session, create, 'ALTER TABLE t ADD CHECK (f())'), state)
+  }
+})
+
+test('F2: a gateway expression that a cascade can reach outdates write plans, even without routines', async () => {
+  const session = new LocalSession()
+  await run(
+    session,
+    'CREATE TABLE a (k text PRIMARY KEY); CREATE TABLE b (k text PRIMARY KEY)',
+    'CREATE TABLE c (k text REFERENCES b ON UPDATE CASCADE)',
+  )
+  const epoch = (): number => session.node.executor.engine.tables.definitions.rulesEpoch
+  assert.equal(epoch(), 0)
+  for (const change of ["c ADD CHECK (k ~ 'a')", 'b ADD FOREIGN KEY (k) REFERENCES a ON UPDATE CASCADE']) {
+    const before = epoch()
+    assert.equal(await run(session, `ALTER TABLE ${change}`), '')
+    assert.ok(epoch() > before, change)
+  }
+})
+
+test('F26: an expression has no privilege that its author lacks, also after a dump', async () => {
+  const root = await sessionWith(
+    "CREATE TABLE secret (n int) WITH (ACCESS_LEVEL = 'dba')",
+    "CREATE FUNCTION peek() RETURNS int LANGUAGE sql AS 'SELECT count(*) FROM secret'",
+  )
+  const setDefault = (text: string): string => `ALTER TABLE t ALTER n SET DEFAULT ${text}`
+  assert.equal(await run(root, setDefault('peek()'), 'INSERT INTO t VALUES (1) RETURNING n'), '0')
+  assert.equal(await run(sessionOf(root, 'service'), setDefault('peek()')), '')
+  assert.equal(await run(root, 'INSERT INTO t VALUES (2)'), '42501')
+  const dumped = await run(
+    root,
+    'SET application_name = pg_dump',
+    'SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef',
+  )
+  assert.equal(await run(root, setDefault('1'), setDefault(dumped), 'INSERT INTO t VALUES (2)'), '42501')
+})
+
+test('F26: only an administrator attaches a routine to a USER table', async () => {
+  const root = await sessionWith(
+    "CREATE TABLE u (id int PRIMARY KEY CHECK (twice(id) < 9)) WITH (TYPE = 'USER')",
+  )
+  const [service, user] = [sessionOf(root, 'service'), sessionOf(root, 'user')]
+  assert.equal(await run(service, 'CREATE INDEX ON u (twice(id))'), '42501')
+  assert.equal(
+    await run(user, 'INSERT INTO u VALUES (1)', 'INSERT INTO u VALUES (5)'),
+    '23514 Failing row contains (5).',
+  )
+  assert.equal(await run(service, "ALTER TABLE u ADD CHECK (id::text ~ '1')"), '')
+  assert.equal(await run(root, 'CREATE INDEX ON u (twice(id))'), '0A000')
+})
