@@ -57,8 +57,18 @@ export function parseViewQuery(
 }
 
 /** These trees contain the text of expressions, and with it their literals. */
+const KINDS_WITH_TEXT: readonly ParsedShape['statement']['kind'][] = [
+  'create table',
+  'alter table',
+  'create index',
+  'create domain',
+  'alter domain',
+  'create trigger',
+  'alter topic',
+]
+
 function holdsText({ statement: { kind } }: ParsedShape): boolean {
-  return kind === 'create table' || kind === 'alter table' || kind === 'create index'
+  return KINDS_WITH_TEXT.includes(kind)
 }
 
 function read(dialect: Dialect): readonly ParsedShape[] {
