@@ -21,6 +21,7 @@
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --app              the statements of ORMs and queues, compared with PostgreSQL (app/app-bench.ts)
  *   npm run bench -- --vectors          exact vector search, compared with pgvector (vector-bench.ts)
+ *   npm run bench -- --search           GIN indexes on 200,000 documents, against PostgreSQL (search/search-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --shards           a USER table with and without shards, failover, idle shards (shards-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
@@ -33,6 +34,7 @@
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
+ * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  */
 
@@ -57,6 +59,7 @@ import { liveBench } from './bench/live-bench.ts'
 import { pgbenchBench } from './bench/pgbench-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { routinesBench } from './bench/routines-bench.ts'
+import { searchBench } from './bench/search/search-bench.ts'
 import { shardsBench } from './bench/shards-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
 import { tpcbBench } from './bench/tpcb-bench.ts'
@@ -90,6 +93,7 @@ const { values } = parseArgs({
     routines: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
+    search: { type: 'boolean', default: false },
     tpcb: { type: 'boolean', default: false },
     protocol: { type: 'string', default: 'simple' },
     scans: { type: 'boolean', default: false },
@@ -147,6 +151,7 @@ function bench(): Promise<readonly object[]> {
   if (values.pgbench) return pgbenchBench({ rounds, seconds }, print)
   if (values.copy) return copyBench({ rounds, rows: 5 * MILLION * share }, print)
   if (values.vectors) return vectorBench({ rounds, rows: 100_000 * share }, print)
+  if (values.search) return searchBench({ rounds, rows: quick ? 10_000 : 200_000, folder }, print)
   if (values.scans) return scanBench(sqlOptions, print)
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)

@@ -40,7 +40,10 @@ export function storedSource(
   const keyspace = TableKeyspace.visibleTo(owner, table)
   const source: RowSource = {
     rowCount,
-    read: ({ access, ranges, isDeleted, frame, memory, visitSpan, wanted, entries, onSwitch }, onRow) => {
+    read: (
+      { access, ranges, isDeleted, frame, memory, visitSpan, wanted, entries, onSwitch, onEntries },
+      onRow,
+    ) => {
       const row = isDeleted ? new DeletedRow() : new StoredRow(frame.context.meter)
       const visit: VisitBorrowedRow = (record) => {
         onRow(row instanceof StoredRow ? row.read(table, record) : row.set(table, record.key, record.value))
@@ -58,6 +61,7 @@ export function storedSource(
         visit,
         wanted,
         onSwitch,
+        onEntries,
         entries,
         isLogged: log !== null,
       }

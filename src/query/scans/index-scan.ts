@@ -5,7 +5,6 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EntryRow } from '../../sql/executor/entry-row.ts'
@@ -13,11 +12,13 @@ import type { AccessRange } from '../../sql/executor/key-ranges.ts'
 import { isInKeyOrder } from '../../sql/planner/access-path.ts'
 import { LOOKUP_COST } from '../../sql/planner/costs.ts'
 import type { IndexRanges } from '../../sql/planner/index-ranges.ts'
+import type { TokenCondition } from '../../sql/planner/token-matching.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
 import type { SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { KEY_BYTES } from './key-lookups.ts'
-import type { QueryExecution } from './query-task.ts'
+import { type ScanSteps, SteppedScan } from './scan-steps.ts'
 import type { AccessRead, TableReader } from './table-reader.ts'
+import { TokenScan } from './token-scan.ts'
 
 /** The entries whose rows a streaming scan fetches together. The first batch is what a LIMIT needs. */
 const BATCH = { least: 4, first: 256, second: 32, most: 1_024 }
@@ -33,20 +34,18 @@ const MAX_COPIED_LENGTH = 12
 
 const OPERATOR = 'An index scan'
 
-type ScanSteps<Result = void> = Generator<'again' | 'waiting' | Error, Result, void>
-
-export class IndexScan implements QueryExecution {
+export class IndexScan extends SteppedScan {
   readonly #read: AccessRead
   readonly #reader: TableReader
-  readonly #steps: ScanSteps
+  protected readonly steps: ScanSteps
   /** With more rows than this, a table scan is faster. */
   readonly #maxRows: number
   readonly #diveEntries: number
   /** The number of entries after which the rivals are tried. */
   #diveAfter: number
-  #slice: Slice = { shouldContinue: () => false }
 
   constructor(read: AccessRead, reader: TableReader) {
+    super()
     const { access, tableRows, isLogged } = read
     const { index, union, rowOrder, rivals } = access
     // P17 detects that a row has left a range by its primary key, which only a fetch logs.
@@ -61,28 +60,35 @@ export class IndexScan implements QueryExecution {
     const streams =
       rowOrder === 'index' || isInKeyOrder(access) || (rowOrder === 'any' && this.#read.entries?.isCovering)
     const parts = (index === null ? union : [access]).map((path) => ({ path, ranges: reader.rangesOf(path) }))
-    this.#steps =
-      index !== null && streams ? this.#stream(index, parts[0]?.ranges ?? []) : this.#sorted(parts)
+    const tokens = union.length === 1 && !access.isReverse ? union[0]?.tokens : undefined
+    if (tokens !== undefined) this.steps = this.#streamTokens(tokens)
+    else if (index !== null && streams) this.steps = this.#stream(index, parts[0]?.ranges ?? [])
+    else this.steps = this.#sorted(parts)
   }
 
-  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
-    this.#slice = slice
-    return this.#steps.next().value ?? 'done'
+  /** F20: visits the rows that GIN indexes select, in key order. */
+  *#streamTokens(conditions: readonly TokenCondition[]): ScanSteps {
+    const reader = this.#reader
+    const keys: ByteString[] = []
+    const scan = new TokenScan(this.#read, reader, conditions, (key) => keys.push(key))
+    for (let isRead = false, found = 0; !isRead; keys.length = 0) {
+      isRead = yield* this.run(scan, () => keys.length > 0)
+      found += keys.length
+      if (found > this.#diveAfter && (yield* this.#dive())) return
+      yield* this.run(reader.rowsAt(keys))
+      if (reader.isStopped) return
+      if (keys.length > 0) reader.continueAfter(keys.at(-1) as ByteString)
+    }
+    if (!scan.isComplete) yield* this.#withoutTokens()
   }
 
-  /** Returns true when `work` is done, and false as soon as `isEnough` holds. No step follows an error. */
-  *#run(work: SlicedRead, isEnough?: () => boolean): ScanSteps<boolean> {
-    const limited = isEnough && {
-      shouldContinue: () => !isEnough() && this.#slice.shouldContinue(),
-      weigh: (bytes: number) => this.#slice.weigh?.(bytes),
-      keep: (bytes: number) => this.#slice.keep?.(bytes),
-    }
-    for (;;) {
-      const outcome = work.step(limited ?? this.#slice)
-      if (outcome === 'done') return true
-      if (outcome === 'again' && isEnough?.() === true) return false
-      yield outcome
-    }
+  /** Without tokens the path is as wide as the table, so any rival is better. */
+  *#withoutTokens(): ScanSteps {
+    const { access, onSwitch } = this.#read
+    const path = access.rivals.find(({ tokens }) => tokens === undefined)
+    if (path?.index == null) return yield* this.#scanTable()
+    onSwitch?.(path.index)
+    yield* this.#sorted([{ path, ranges: this.#reader.rangesOf(path) }])
   }
 
   /** Visits the rows in index order. If that is also key order, another path can take over after any row. */
@@ -105,8 +111,8 @@ export class IndexScan implements QueryExecution {
     if (entries !== undefined) visit.span = ({ count }) => entries.takeUnseen(count)
     const scan = reader.records(index, ranges, access.isReverse, visit)
     for (let fetched = 0; ; ) {
-      const isRead = yield* this.#run(scan, () => left <= 0)
-      if (keys.length > 0) yield* this.#run(reader.rowsAt(keys))
+      const isRead = yield* this.run(scan, () => left <= 0)
+      if (keys.length > 0) yield* this.run(reader.rowsAt(keys))
       if (isRead || reader.isStopped) return
       fetched += keys.length
       if (maySwitch) {
@@ -140,7 +146,7 @@ export class IndexScan implements QueryExecution {
     const isTooMany = (): boolean => count > this.#maxRows || bytes > maxBytes
     for (const { path, ranges } of parts) {
       const scan = this.#keys(path, ranges, add)
-      while (!(yield* this.#run(scan, () => count > this.#diveAfter || isTooMany()))) {
+      while (!(yield* this.run(scan, () => count > this.#diveAfter || isTooMany()))) {
         if (count > this.#diveAfter && (yield* this.#dive())) return
         if (!isTooMany()) continue
         keys = null
@@ -148,10 +154,15 @@ export class IndexScan implements QueryExecution {
         const isNarrow = access.rowOrder === 'any' && count <= this.#maxRows
         return yield* isNarrow && path.index !== null ? this.#stream(path.index, ranges) : this.#scanTable()
       }
+      if (isIncomplete(scan)) {
+        keys = null
+        memory.take(-bytes, OPERATOR)
+        return yield* this.#withoutTokens()
+      }
     }
     for (;;) {
-      const sorted = keys.finish(this.#slice)
-      if (sorted !== null && (yield* this.#run(this.#reader.rowsAt(sorted)))) return
+      const sorted = keys.finish(this.slice)
+      if (sorted !== null && (yield* this.run(this.#reader.rowsAt(sorted)))) return
       yield 'again'
     }
   }
@@ -164,18 +175,18 @@ export class IndexScan implements QueryExecution {
     for (const rival of access.rivals) {
       const keys: ByteString[] = []
       const scan = this.#keys(rival, reader.rangesOf(rival), (key) => keys.push(key))
-      if (!(yield* this.#run(scan, () => keys.length > this.#diveEntries))) continue
-      onSwitch?.(rival.index)
-      return yield* this.#run(reader.rowsAt(keys.sort(reader.compareKeys)))
+      if (!(yield* this.run(scan, () => keys.length > this.#diveEntries)) || isIncomplete(scan)) continue
+      onSwitch?.(rival.tokens?.[0]?.key.index ?? rival.index)
+      return yield* this.run(reader.rowsAt(keys.sort(reader.compareKeys)))
     }
     return false
   }
 
   *#scanTable(): ScanSteps {
     const { access, onSwitch } = this.#read
-    const byKey = access.rivals.find(({ index }) => index === null)
+    const byKey = access.rivals.find(({ index, tokens }) => index === null && tokens === undefined)
     onSwitch?.(null)
-    yield* this.#run(
+    yield* this.run(
       this.#reader.rowsIn(byKey === undefined ? [{ from: '', to: null }] : this.#reader.rangesOf(byKey)),
     )
   }
@@ -187,6 +198,8 @@ export class IndexScan implements QueryExecution {
     add: (key: ByteString, size: number) => void,
   ): SlicedRead {
     const { access, keyspace, entries } = this.#read
+    if (path.tokens !== undefined)
+      return new TokenScan(this.#read, this.#reader, path.tokens, (key) => add(key, key.length))
     const entry = path.index && this.#entryRow(path.index)
     const start = keyspace.row('').length
     return this.#reader.records(path.index, ranges, false, (record) => {
@@ -200,4 +213,8 @@ export class IndexScan implements QueryExecution {
   #entryRow(index: IndexDefinition): EntryRow {
     return new EntryRow(this.#read.table, index, this.#read.keyspace.index(index.id).length)
   }
+}
+
+function isIncomplete(scan: SlicedRead): boolean {
+  return scan instanceof TokenScan && !scan.isComplete
 }

@@ -16,7 +16,7 @@ import { RangeScan } from './range-scan.ts'
 
 export interface AccessRead
   extends Pick<ScanNode, 'table' | 'access'>,
-    Pick<ReadRequest, 'wanted' | 'entries' | 'onSwitch'> {
+    Pick<ReadRequest, 'wanted' | 'entries' | 'onSwitch' | 'onEntries'> {
   /** If absent, they follow from `access` and `frame`. */
   readonly ranges?: readonly AccessRange[] | undefined
   readonly keyspace: TableKeyspace
@@ -30,7 +30,7 @@ export interface AccessRead
   readonly visit: VisitBorrowedRow
 }
 
-const ascending = (a: ByteString, b: ByteString): number => (a < b ? -1 : a > b ? 1 : 0)
+export const ascending = (a: ByteString, b: ByteString): number => (a < b ? -1 : a > b ? 1 : 0)
 const descending = (a: ByteString, b: ByteString): number => ascending(b, a)
 
 export class TableReader {
@@ -39,16 +39,16 @@ export class TableReader {
   /** The visitor has stopped rowsAt(). */
   isStopped = false
   readonly #read: AccessRead
-  readonly #state: ReadableState
-  readonly #ready: () => void
+  readonly state: ReadableState
+  readonly ready: () => void
   /** Rows with other primary keys are skipped. */
   #rest: AccessRange
 
   constructor(read: AccessRead, pinned: ReadableState, ready: () => void) {
     this.compareKeys = read.access.isReverse ? descending : ascending
     this.#read = read
-    this.#state = guardKeyspace(read.keyspace, pinned)
-    this.#ready = ready
+    this.state = guardKeyspace(read.keyspace, pinned)
+    this.ready = ready
     this.#rest = { from: read.from ?? '', to: null }
   }
 
@@ -76,7 +76,7 @@ export class TableReader {
       index === null
         ? keyspace.range(kinds.row)
         : { from: keyspace.index(index.id), to: keyspace.index(index.id + 1) }
-    return new RangeScan(this.#state, storageRanges(all, ranges, reverse), visit, this.#ready)
+    return new RangeScan(this.state, storageRanges(all, ranges, reverse), visit, this.ready)
   }
 
   /** Visits the rows in ranges of the primary key. */
@@ -90,14 +90,10 @@ export class TableReader {
   /** Visits the rows with these primary keys, in that order. A key that repeats the one before it is skipped. */
   rowsAt(keys: readonly ByteString[]): SlicedRead {
     const { keyspace, visit } = this.#read
-    return lookUp(
-      { state: this.#state, ready: this.#ready },
-      rowKeys(keyspace.row(''), keys, this.#rest),
-      (row) => {
-        this.isStopped = !visit(row)
-        return !this.isStopped
-      },
-    )
+    return lookUp(this, rowKeys(keyspace.row(''), keys, this.#rest), (row) => {
+      this.isStopped = !visit(row)
+      return !this.isStopped
+    })
   }
 }
 

@@ -3,6 +3,7 @@
  * index lookups. It also hides tombstones.
  */
 
+import type { ByteString } from '../../lib/bytes.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
 import type { SlicedRead, VisitValue } from '../../storage/lsm/types.ts'
@@ -13,8 +14,9 @@ const NOTHING: SlicedRead = { step: () => 'done' }
 /** Rows up to `expiredSeq` have expired. */
 export function withoutExpiredRows(state: ReadableState, expiredSeq: number): ReadableState {
   const isLive = (bytes: Buffer, start: number): boolean => seqOf(bytes, start) > expiredSeq
-  const onlyLive = (visit: VisitValue): VisitValue => {
-    return (value, at) => visit(value === null || isLive(value, 0) ? value : null, at)
+  const onlyLive = (keys: readonly ByteString[], visit: VisitValue): VisitValue => {
+    const isEntry = (at: number): boolean => kindAt(keys[at] as ByteString) === kinds.index
+    return (value, at) => visit(value === null || isEntry(at) || isLive(value, 0) ? value : null, at)
   }
   return {
     walk: (range, visit, ready) => {
@@ -23,6 +25,6 @@ export function withoutExpiredRows(state: ReadableState, expiredSeq: number): Re
       if (kind !== kinds.row) return state.walk(range, visit, ready)
       return state.walk(range, (row) => !isLive(row.bytes, row.start) || visit(row), ready)
     },
-    get: (keys, visit, ready) => state.get(keys, onlyLive(visit), ready),
+    get: (keys, visit, ready) => state.get(keys, onlyLive(keys, visit), ready),
   }
 }

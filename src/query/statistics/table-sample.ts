@@ -11,15 +11,24 @@ import { retainValue } from '../../sql/executor/pipeline/retained-values.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import { immutableContext } from '../../sql/expression/row-context.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
-import { type ColumnStatistics, statisticsKey, type TableStatistics } from '../../sql/planner/statistics.ts'
+import {
+  type ColumnStatistics,
+  statisticsKey,
+  type TableStatistics,
+  tokenStatisticsKey,
+} from '../../sql/planner/statistics.ts'
+import { ginKeysOf } from '../../sql/planner/token-matching.ts'
+import type { GinKey } from '../../sql/planner/token-tree.ts'
+import { tokensOf } from '../../sql/rows/gin-tokens.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { liveColumns, type StoredExpression, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type StoredExpression, storedColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow, PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type SampledValue, summarize } from './summary.ts'
+import { TokenCounts } from './token-counts.ts'
 
 const SAMPLE_ROWS = 3_000
 /** About one block for each row of the sample. */
@@ -40,6 +49,9 @@ const MIN_VALUES = 30
 /** What decoding a value, and starting a range, weigh in a time slice. */
 const VALUE_WEIGHT = 32
 const RANGE_WEIGHT = 4_096
+
+/** The most keys of GIN indexes whose tokens are counted, and the most tokens for all of them. */
+const [MAX_GIN_KEYS, MAX_TOKENS] = [32, 32_000]
 
 /** A column, or an expression or the predicate of an index. */
 interface Field {
@@ -63,6 +75,8 @@ export class TableSample {
   readonly #row = new StoredRow(this.#meter)
   readonly #columns: Field[] = []
   readonly #predicates: Field[] = []
+  /** By tokenStatisticsKey(). */
+  readonly #tokens = new Map<number, TokenCounts>()
   readonly #fields: readonly Field[]
   /** The number of rows that it expects to pass. */
   #expected = 0
@@ -88,7 +102,7 @@ export class TableSample {
         if (expression !== undefined) this.#columns.push(this.#computed(statisticsKey(index, at), expression))
       if (index.predicate !== undefined) this.#predicates.push(this.#computed(index.id, index.predicate))
     }
-    const columns = liveColumns(table).toSorted(
+    const columns = storedColumns(table).toSorted(
       (a, b) => Number(indexed.has(b.id)) - Number(indexed.has(a.id)),
     )
     for (const { id, type } of columns) {
@@ -98,7 +112,11 @@ export class TableSample {
       )
     }
     this.#columns.splice(MAX_COLUMNS)
-    this.#fields = [...this.#columns, ...this.#predicates]
+    const searched = ginKeysOf(table)
+      .filter(({ extractor }) => extractor !== 'scalar')
+      .slice(0, MAX_GIN_KEYS)
+    const counted = searched.map((key) => this.#counted(key, MAX_TOKENS / searched.length))
+    this.#fields = [...this.#columns, ...this.#predicates, ...counted]
   }
 
   /** Returns null if it finds no rows. Throws the errors of the snapshot. `ready` is called after 'waiting'. */
@@ -117,6 +135,10 @@ export class TableSample {
       // Equal values often lie together, as the items of an order do, and a sample then has no two of them.
       const runs = (this.#rows * (changes + 1)) / (this.#pairs + 1)
       columns.set(key, summarize(type, values, this.#rows, runs))
+    }
+    for (const [key, counts] of this.#tokens) {
+      yield 'again'
+      columns.set(key, counts.summarize())
     }
     const indexes = new Map(
       usable(this.#predicates).map(({ key, values }) => [key, values.filter(Boolean).length / values.length]),
@@ -196,6 +218,22 @@ export class TableSample {
       this.#isPairDue = false
     }
     this.#next = Math.max(this.#position, Math.floor(this.#strideStart + this.#random.float() * this.#stride))
+  }
+
+  /** A field that only counts the tokens of the rows that it reads. */
+  #counted({ index, position, extractor, type }: GinKey, capacity: number): Field {
+    const key = tokenStatisticsKey(index, position)
+    const counts = new TokenCounts(capacity)
+    const stored = index.keys?.[position]?.expression
+    const evaluate = compile(
+      stored?.expression ?? { kind: 'column', type, column: index.columns[position] as number },
+    )
+    const frame = { values: stored?.values ?? [], context: immutableContext(this.#meter) }
+    this.#tokens.set(key, counts)
+    return fieldOf(key, type, (row) => {
+      counts.add(tokensOf(extractor, evaluate(row, frame), type, this.#meter))
+      return null
+    })
   }
 
   #computed(key: number, { expression, values }: StoredExpression): Field {

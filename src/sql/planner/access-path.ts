@@ -8,7 +8,7 @@ import { columnsOf, type Expression, nodesOf, type SortKey } from '../expression
 import { branchesOf, conjunctsOf, isOr, usesOuterValue } from '../expression-binder/conditions.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
-import { isPlainIndex } from '../schema/index-keys.ts'
+import { isGinIndex, isPlainIndex } from '../schema/index-keys.ts'
 import {
   type ColumnConstraints,
   constraintsOf,
@@ -29,10 +29,15 @@ import {
   rangesOf,
   WHOLE_TABLE,
 } from './index-ranges.ts'
-import { DEFAULT_ESTIMATOR, type Estimator } from './selectivity.ts'
+import { DEFAULT_ESTIMATOR, defaultOfPoints, type Estimator, SEARCH } from './selectivity.ts'
+import { ginKeysOf, matchTokens, type TokenCondition } from './token-matching.ts'
+import { TOKEN_EQUALITY } from './token-operators.ts'
 
 export interface AccessPath extends IndexRanges {
-  /** If there are any, the path reads the rows in at least one of them, and its own ranges are the whole table. */
+  /**
+   * If there are any, the path reads the rows in at least one of them, and its own ranges are the whole table. A GIN
+   * scan is a union of one part, so `index` is always a B-tree.
+   */
   readonly union: readonly IndexRanges[]
   /** The order in which an index scan must return its rows: that of the index, that of the primary key, or any. */
   readonly rowOrder: 'index' | 'key' | 'any'
@@ -105,6 +110,9 @@ const MAX_SHARED_SIZE = 64
 /** Each estimate is repeated whenever the cached plan is used, so a longer OR gets the default ones. */
 const MAX_ESTIMATED_BRANCHES = 8
 
+/** Only this many conditions are compared with the keys of GIN indexes. */
+const MAX_SEARCHED_CONDITIONS = 64
+
 /** What is assumed without statistics. */
 const GUESS = {
   /** The most that a list selects, because a long one suggests many distinct values. */
@@ -124,6 +132,11 @@ export function chooseAccessPath(table: TableDefinition, request: AccessRequest)
 /** Whether the path reads less than the whole table or index. */
 export function isNarrowed({ points, low, high, skipsNulls, union }: AccessPath): boolean {
   return points.length > 0 || low !== null || high !== null || skipsNulls || union.length > 0
+}
+
+/** Whether a value of an outer row selects the tokens of a GIN scan. */
+export function isCorrelatedSearch({ union }: AccessPath): boolean {
+  return union.some(({ tokens }) => tokens?.some(({ operands }) => operands.some(usesOuterValue)))
 }
 
 /** A scan of the whole table in primary key order. */
@@ -161,12 +174,20 @@ interface PathCandidate {
   readonly used: ReadonlySet<number>
 }
 
+/** `path` is not a union of several parts. */
+function rangesOfPath(path: AccessPath): IndexRanges {
+  return path.union[0] ?? path
+}
+
 class PathSearch {
   readonly #table: TableDefinition
   readonly #request: AccessRequest
   readonly #conditions: readonly Expression[]
   readonly #estimator: Estimator
   readonly #constraints: ReturnType<typeof constraintsOf>
+  /** The conditions that GIN indexes serve, and what they add to the cost of a row on any path. */
+  readonly #tokens: readonly TokenCondition[]
+  readonly #recheckCost: number
   #matchingRows: number | null = null
 
   constructor(table: TableDefinition, request: AccessRequest, conditions: readonly Expression[]) {
@@ -175,6 +196,8 @@ class PathSearch {
     this.#conditions = conditions
     this.#estimator = request.estimator ?? DEFAULT_ESTIMATOR
     this.#constraints = constraintsOf(conditions, request)
+    this.#tokens = this.#matchTokens()
+    this.#recheckCost = this.#tokens.reduce((most, { operator }) => Math.max(most, operator.cost), 0)
   }
 
   choose(): AccessPath {
@@ -198,17 +221,63 @@ class PathSearch {
       return [byKey]
     const isUsable = (index: IndexDefinition): boolean =>
       index.state === 'ready' &&
+      !isGinIndex(index) &&
       (isPlainIndex(index) || (holds !== undefined && coversRows(index, this.#conditions, holds)))
     const all = [
       byKey,
       ...this.#table.indexes.filter(isUsable).map((index) => this.#candidate(index, stated)),
     ]
-    if (withImplied === null) return all
+    const searches = this.#tokens.length === 0 ? [] : [this.#tokenCandidate()]
+    if (withImplied === null) return all.concat(searches)
     // What an OR implies is often wide, so without statistics it may narrow a path but does not displace one.
     const best = this.#estimator.hasStatistics ? null : this.#cheapest(all)
-    return (best !== null && isNarrowed(best.path) ? [best] : all).map(({ path }) =>
-      this.#candidate(path.index, withImplied),
+    return (best !== null && isNarrowed(best.path) ? [best] : all)
+      .map(({ path }) => this.#candidate(path.index, withImplied))
+      .concat(searches)
+  }
+
+  #matchTokens(): readonly TokenCondition[] {
+    const { holds, allows, joinKeys } = this.#request
+    const all = ginKeysOf(this.#table)
+    if (all.length === 0 || holds === undefined || allows === undefined || joinKeys !== undefined) return []
+    const covering = new Set(
+      [...new Set(all.map(({ index }) => index))].filter((index) =>
+        coversRows(index, this.#conditions, holds),
+      ),
     )
+    const keys = all.filter(({ index }) => covering.has(index))
+    return this.#conditions
+      .slice(0, MAX_SEARCHED_CONDITIONS)
+      .flatMap((one) => matchTokens(one, keys, holds) ?? [])
+  }
+
+  /** F20: one path merges the tokens of all GIN indexes, because its scan finds out which are the rarest. */
+  #tokenCandidate(): PathCandidate {
+    const { tableRows, order } = this.#request
+    const tokens = this.#tokens
+    const conditions = tokens.map(({ condition }) => condition)
+    const { hasStatistics } = this.#estimator
+    const guesses = tokens.map(({ operator, operands }) =>
+      operator === TOKEN_EQUALITY ? defaultOfPoints(operands.length) : SEARCH,
+    )
+    const rows = Math.max(
+      1,
+      tableRows * (hasStatistics ? this.#estimator.ofConditions(conditions) : Math.min(...guesses)),
+    )
+    const ordering = this.#ordering(WHOLE_TABLE, this.#constraints.stated, order, false, false)
+    const seeks = SEEK_COST * tokens.length
+    return {
+      path: {
+        ...tableScan(tableRows),
+        ...ordering,
+        rowOrder: 'key',
+        union: [{ ...WHOLE_TABLE, tokens }],
+        rows,
+        cost: seeks + rows * (LOOKUP_COST + this.#recheckCost),
+        startCost: seeks + (ordering.isReverse ? rows * (ENTRY_COST + SORT_COST) : 0),
+      },
+      used: new Set(conditions.map((one) => this.#conditions.indexOf(one))),
+    }
   }
 
   #cheapest(all: readonly PathCandidate[]): PathCandidate {
@@ -298,7 +367,7 @@ class PathSearch {
             ? ENTRY_COST
             : LOOKUP_COST
     const seeks = isGuess ? 0 : (rangeCount(points) - 1) * (index === null ? LOOKUP_COST : SEEK_COST)
-    const cost = rows * rowCost + seeks
+    const cost = rows * (rowCost + this.#recheckCost) + seeks
     const path: AccessPath = {
       index,
       points,
@@ -408,7 +477,10 @@ class PathSearch {
       .map((other) => other.path)
       .filter(({ points }) => rangeCount(points) <= MAX_RIVAL_RANGES)
     if (rivals.length === 0 || this.#request.allows?.('index dives') !== true) return []
-    return rivals.sort((a, b) => a.rows - b.rows).slice(0, MAX_RIVALS)
+    return rivals
+      .sort((a, b) => a.rows - b.rows)
+      .slice(0, MAX_RIVALS)
+      .map(rangesOfPath)
   }
 
   /** A union for each OR whose branches all have ranges. */
@@ -423,7 +495,7 @@ class PathSearch {
       if (!isOr(condition) || isRangeCondition(condition)) return []
       const branches = branchesOf(condition).map(conjunctsOf)
       const pairs = branches.reduce((sum, { length }) => sum + length + others.length, 0)
-      const work = pairs * (1 + this.#table.indexes.length)
+      const work = pairs * (1 + this.#table.indexes.length + ginKeysOf(this.#table).length)
       if (work > unionWork.left) return []
       unionWork.left -= work
       const union = this.#union(branches, others, at)
@@ -463,7 +535,7 @@ class PathSearch {
         ...tableScan(tableRows),
         ...ordering,
         rowOrder: 'key',
-        union,
+        union: union.map(rangesOfPath),
         rows: Math.min(rows, tableRows),
         cost,
         startCost: seeks + rows * (ENTRY_COST + SORT_COST),

@@ -25,6 +25,7 @@ import type { LateralNode } from './plan.ts'
 import { planScan } from './plan-scan.ts'
 import { outerValue, type PlanScope } from './planning.ts'
 import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest } from './sources.ts'
+import { ginKeysOf, isSearch } from './token-matching.ts'
 
 /** A keyset condition has one branch for each sort key. */
 const MAX_KEYSET_BRANCHES = 8
@@ -51,7 +52,7 @@ export function withComputedKeys(
   const where = [...written, ...bounds]
   const keys = new Map<Expression, ComputedKey>()
   for (const conjunct of where) {
-    const key = computedKeyOf(conjunct, scope)
+    const key = computedKeyOf(conjunct, from, scope)
     if (key !== null) keys.set(conjunct, key)
   }
   if (keys.size === 0) return { conjuncts: where, parameters: [] }
@@ -114,8 +115,16 @@ function isInAnyKey(from: Source, column: number): boolean {
   return [primaryKey, ...indexes.map(({ columns }) => columns)].some((ids) => ids.includes(indexOf(column)))
 }
 
-function computedKeyOf(conjunct: Expression, { planning }: PlanScope): ComputedKey | null {
-  const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
+/** F20: the operands of a condition that a GIN index might serve. */
+function searchOf(conjunct: Expression, from: Source) {
+  if (!isSearch(conjunct)) return null
+  const [left, ...right] = (conjunct as CallExpression).args
+  const isIndexed = leavesOf(from).some((leaf) => leaf.kind === 'table' && ginKeysOf(leaf.table).length > 0)
+  return isIndexed ? { operator: 'search', left, right } : null
+}
+
+function computedKeyOf(conjunct: Expression, from: Source, { planning }: PlanScope): ComputedKey | null {
+  const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? searchOf(conjunct, from) ?? {}
   const [column, expression] =
     left !== undefined && columnsOf(left).size > 0 ? [left, right[0]] : [right[0], left]
   if (operator === 'in' || operator === '<>' || column === undefined || expression?.kind !== 'call')
@@ -150,6 +159,8 @@ function usedValues(
   const computed = conjuncts.map((one) => keys.get(one)?.conjunct ?? one)
   const before = planScan(source, conjuncts.filter(isMovable), request, scope.planning).access
   const after = planScan(source, computed, request, scope.planning).access
+  const tokens = after.union.length === 1 ? after.union[0]?.tokens : undefined
+  if (tokens !== undefined) return tokens.flatMap(({ operands }) => operands)
   const isHashed =
     !before.points.flat().some(usesOuterValue) &&
     isWorthHashing(before.tableRows, scope) &&

@@ -296,7 +296,7 @@ const ENDS = [
 ] as const
 
 /** Whether every value of `type` can be encoded exactly as a key of the column. */
-function isExact(type: SqlType, column: SqlType): boolean {
+export function isExact(type: SqlType, column: SqlType): boolean {
   if (type.kind === 'decimal' && column.kind === 'decimal') return type.scale <= column.scale
   return isSameRepresentation(type.kind, column.kind)
 }

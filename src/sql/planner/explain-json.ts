@@ -7,7 +7,7 @@ import { columnNumber, renumbered } from '../binder/column-numbers.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { PrintedValue } from '../printer/expression.ts'
 import { primaryKeyName } from '../schema/definition.ts'
-import { accessTexts, type ExplainedNode, explainSelect, sortText } from './explain.ts'
+import { accessTexts, type ExplainedNode, explainSelect, indexesOf, sortText } from './explain.ts'
 import type { PlanNode, QueryPlan, ScanNode } from './plan.ts'
 
 /** JSON leaves out those that are undefined. */
@@ -102,9 +102,12 @@ function propertiesOf({ node, print }: ExplainedNode, plan: QueryPlan): Properti
 
 function scanProperties(
   { table, access, filter, relation }: ScanNode,
-  print: ExplainedNode['print'],
+  printNumbered: ExplainedNode['print'],
   { labels }: QueryPlan,
 ): Properties {
+  const print: ExplainedNode['print'] = (expression) =>
+    printNumbered(renumbered(expression, (id) => columnNumber(relation, id)))
+  const [only, other] = access.union.flatMap(indexesOf)
   const conditions = accessTexts(table, access, print).join(' AND ')
   const union = access.union
     .map((part) => `(${accessTexts(table, part, print).join(' AND ') || part.index?.name})`)
@@ -122,12 +125,15 @@ function scanProperties(
     'Recheck Cond': union || undefined,
     'Relation Name': table.name,
     Alias: labels.get(relation)?.name ?? table.name,
+    ...(only !== undefined &&
+      other === undefined &&
+      access.union.length === 1 && { 'Index Name': only.name }),
     ...(isIndexed && {
       'Scan Direction': access.isReverse ? 'Backward' : 'Forward',
       'Index Name': access.index?.name ?? primaryKeyName(table),
       'Index Cond': conditions || undefined,
     }),
-    ...(filter !== null && { Filter: print(renumbered(filter, (id) => columnNumber(relation, id))) }),
+    ...(filter !== null && { Filter: print(filter) }),
   }
 }
 

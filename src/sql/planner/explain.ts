@@ -182,15 +182,15 @@ class Explainer {
 
   #addScan(node: ScanNode, depth: number): void {
     const { filter, relation, access } = node
-    if (filter !== null) {
-      const numbered = renumbered(filter, (id) => columnNumber(relation, id))
-      this.#line(`Filter ${this.#print(numbered)}, ${this.#rows(node, node.rows, 'rows')}`, depth)
-    }
+    const print: Print = (expression) =>
+      this.#print(renumbered(expression, (id) => columnNumber(relation, id)))
+    const { switchedTo, entries } = this.#counts?.get(node) ?? {}
+    if (filter !== null) this.#line(`Filter ${print(filter)}, ${this.#rows(node, node.rows, 'rows')}`, depth)
     const { name = '' } = this.#plan.labels.get(relation) ?? {}
     const alias = name.toLowerCase() === node.table.name.toLowerCase() ? '' : name
-    this.#reach(node, depth, scanText(node, this.#print, alias))
+    this.#reach(node, depth, scanText(node, print, alias))
     this.#line(
-      `${scanText(node, this.#print, alias)}${switchText(this.#counts?.get(node)?.switchedTo)}, ${this.#rows(node, access.rows, 'read')}`,
+      `${scanText(node, print, alias)}${switchText(switchedTo)}, ${this.#rows(node, access.rows, 'read')}${entries === undefined ? '' : `, index entries: ${entries}`}`,
       filter === null ? depth : depth + 1,
     )
   }
@@ -430,8 +430,8 @@ export function scanText(
 ): string {
   const name = `${tableText(table)}${alias === '' ? '' : ` as ${printName(alias)}`}`
   const ranges =
-    access.union.length === 0
-      ? rangesText(table, access, print)
+    access.union.length <= 1
+      ? rangesText(table, access.union[0] ?? access, print)
       : ` by a union of ${access.union.map((part) => `(${rangesText(table, part, print).trim()})`).join(', ')}`
   const notes = `${access.isReverse ? ', backwards' : ''}${access.isIndexOnly ? ', index only' : ''}`
   return `${ranges === '' ? 'Scan' : 'Read'} ${isDeleted ? 'deleted rows of ' : ''}${name}${ranges}${notes}`
@@ -439,8 +439,13 @@ export function scanText(
 
 function rangesText(table: TableDefinition, ranges: IndexRanges, print: Print): string {
   const conditions = accessTexts(table, ranges, print)
-  const index = ranges.index === null ? '' : ` using ${indexLabel(ranges.index)}`
+  const labels = indexesOf(ranges).map(indexLabel)
+  const index = labels.length === 0 ? '' : ` using ${labels.join(' and ')}`
   return conditions.length === 0 ? index : `${index} where ${conditions.join(' AND ')}`
+}
+
+export function indexesOf({ index, tokens = [] }: IndexRanges): readonly IndexDefinition[] {
+  return index === null ? [...new Set(tokens.map(({ key }) => key.index))] : [index]
 }
 
 /** What EXPLAIN ANALYZE says of a scan that has left its path (O4). */
@@ -452,8 +457,9 @@ export function rowsText(count: number): string {
   return count === 1 ? '1 row' : `${count} rows`
 }
 
-/** The conditions that determine the scanned ranges. */
+/** The conditions that determine the scanned ranges. `print` takes columns by id. */
 export function accessTexts(table: TableDefinition, access: IndexRanges, print: Print): string[] {
+  if (access.tokens !== undefined) return access.tokens.map(({ condition }) => print(condition))
   const columns = [...(access.index?.columns ?? []), ...table.primaryKey]
   const keyText = (at: number): string =>
     access.index?.keys?.[at]?.expression?.source ?? nameOf(table, columns[at] as number)

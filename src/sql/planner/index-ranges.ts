@@ -11,6 +11,7 @@ import {
 } from './constraints.ts'
 import { keyColumns } from './index-matching.ts'
 import { isNullable } from './index-order.ts'
+import type { TokenCondition } from './token-matching.ts'
 
 export interface IndexRanges {
   /** Null for the primary key. The columns of a non-unique index continue with those of the primary key. */
@@ -22,6 +23,8 @@ export interface IndexRanges {
   readonly high: RangeBound | null
   /** That column has no bounds, but is not NULL. */
   readonly skipsNulls: boolean
+  /** F20: GIN indexes select the rows, and the other fields are those of WHOLE_TABLE. */
+  readonly tokens?: readonly TokenCondition[]
 }
 
 export const WHOLE_TABLE: IndexRanges = { index: null, points: [], low: null, high: null, skipsNulls: false }

@@ -2,13 +2,14 @@
 
 import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
-import { conjunctsOf, isOr } from '../expression-binder/conditions.ts'
-import { uniqueKeysOf } from '../schema/index-keys.ts'
+import { branchesOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
+import { isGinIndex, uniqueKeysOf } from '../schema/index-keys.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import { inputsOf, type JoinKey, type JoinNode, type PlanNode, type ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
-import { selectivityOf } from './selectivity.ts'
+import { SEARCH, selectivityOf } from './selectivity.ts'
 import { fixedColumn } from './table-estimator.ts'
+import { isSearch } from './token-matching.ts'
 
 const OR_SELECTIVITY = 0.5
 const ROWS_PER_INDEXED_VALUE = 20
@@ -27,7 +28,8 @@ export function joinedRows(
   )
   // Most of what an OR discards is gone already, because the inputs are filtered by what it implies.
   const selectivity = rest.reduce(
-    (product, one) => product * (isOr(one) ? OR_SELECTIVITY : selectivityOf(one)),
+    (product, one) =>
+      product * (isOr(one) ? OR_SELECTIVITY : isIndexedSearch(one, planning) ? SEARCH : selectivityOf(one)),
     1,
   )
   const distinct = distinctKeys(keys, planning)
@@ -42,6 +44,14 @@ export function joinedRows(
     anti: Math.max(found === null ? DEFAULT_UNMATCHED : MIN_UNMATCHED, 1 - matched),
   }
   return Math.min(MAX_ROWS, Math.max(1, left.rows * perRow[type], type === 'full' ? right.rows : 0))
+}
+
+/** Whether a join condition searches a table that has a GIN index (F20). */
+export function isIndexedSearch(condition: Expression, planning: Planning): boolean {
+  if (isOr(condition)) return branchesOf(condition).every((branch) => isIndexedSearch(branch, planning))
+  const isIndexed = (relation: number): boolean =>
+    planning.sizes.get(relation)?.table?.indexes.some(isGinIndex) === true
+  return isSearch(condition) && relationsIn(condition).some(isIndexed)
 }
 
 /** The rows that `access` reads for one value of the keys, which alone select the fraction `ofKeys`. */
@@ -117,7 +127,7 @@ export function distinctKeys(keys: readonly JoinKey[], planning: Planning): numb
   const atLeast = (side: Expression): number => {
     const indexes = side.kind === 'column' ? sizes.get(relationOf(side.column))?.table?.indexes : undefined
     const isIndexed = indexes?.some(
-      ({ columns }) => side.kind === 'column' && columns[0] === indexOf(side.column),
+      (index) => !isGinIndex(index) && side.kind === 'column' && index.columns[0] === indexOf(side.column),
     )
     return isIndexed === true ? mostRows(side) / ROWS_PER_INDEXED_VALUE : 1
   }

@@ -1,17 +1,21 @@
 /**
  * Parameterized joins (P9). A lookup join needs a table on its right side. A join, grouping or union there is planned a
  * second time, with the columns of the left row as parameters, so that it reads only the rows of one key in each run.
- * EXISTS over a table gains too, if a key has many rows, because each run stops at the first.
+ * EXISTS over a table gains too, if a key has many rows, because each run stops at the first. So does a table
+ * whose GIN index serves the join condition (F20).
  */
 
 import type { Source } from '../binder/bound-query.ts'
 import type { Expression } from '../expression/expression.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
+import { isCorrelatedSearch } from './access-path.ts'
 import { hasVolatileParts, joinConditions, relationsOfSource } from './conjuncts.ts'
 import { RUN_COST } from './costs.ts'
+import { isIndexedSearch } from './join-estimates.ts'
 import { hasWith, type LateralNode, type PlanNode, someNode } from './plan.ts'
 import type { Planning } from './planning.ts'
 import { withFallback } from './restarts.ts'
+import { ginKeysOf } from './token-matching.ts'
 
 /** Nested sources would otherwise be planned an exponential number of times. */
 const MAX_PARAMETERIZED_PLANS = 24
@@ -31,7 +35,8 @@ export function parameterizer(
   planning: Planning,
 ): Parameterize {
   const needsOneRow = type === 'semi' || type === 'anti'
-  if (whole.kind === 'scan' && !needsOneRow) return (join) => join
+  const needsSearch = whole.kind === 'scan' && !needsOneRow
+  if (needsSearch && ginKeysOf(whole.table).length === 0) return (join) => join
   const known: { readonly on: readonly Expression[]; readonly plan: ParameterizedPlan | null }[] = []
   const planOf = (on: readonly Expression[]): ParameterizedPlan | null => {
     const found = known.find(
@@ -39,7 +44,8 @@ export function parameterizer(
     )
     if (found !== undefined) return found.plan
     const isPossible =
-      joinConditions(on, relationsOfSource(source)).keys.length > 0 &&
+      ((!needsSearch && joinConditions(on, relationsOfSource(source)).keys.length > 0) ||
+        on.some((one) => isIndexedSearch(one, planning))) &&
       !hasVolatileParts(source, on, planning) &&
       !hasWith(whole) &&
       planning.parameterizedPlans++ < MAX_PARAMETERIZED_PLANS &&
@@ -71,7 +77,10 @@ export function parameterizer(
 }
 
 function isKeyedScan(node: PlanNode): boolean {
-  return node.kind === 'scan' && node.access.points.flat().some(usesOuterValue)
+  return (
+    node.kind === 'scan' &&
+    (node.access.points.flat().some(usesOuterValue) || isCorrelatedSearch(node.access))
+  )
 }
 
 /** Whether the node returns the first rows of a key before it has read the others. */

@@ -9,6 +9,8 @@ import type { Distribution } from './statistics.ts'
 const EQUAL = 0.05
 const INEQUALITY = 0.33
 export const PATTERN = 0.1
+/** A GIN index is made for searches that find few rows. */
+export const SEARCH = 0.005
 const OTHERS = 0.5
 
 export function selectivityOf(condition: Expression): number {

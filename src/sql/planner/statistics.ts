@@ -52,6 +52,11 @@ export function statisticsKey({ id, columns }: IndexDefinition, at: number): num
   return columns[at] || -(id * 2 ** 8 + at)
 }
 
+/** The same for the tokens of a key of a GIN index. */
+export function tokenStatisticsKey({ id }: IndexDefinition, at: number): number {
+  return -(id * 2 ** 8 + 2 ** 7 + at)
+}
+
 /** As in PostgreSQL, a column with this many values for each row is expected to get more as the table grows. */
 export const GROWING_DISTINCT = 0.1
 
@@ -98,6 +103,15 @@ export class Distribution {
     const at = countBelow(common, value, false)
     const isCommon = at < common.length && compareValues(common[at] as Value, value) === 0
     return isCommon ? (frequencies[at] as number) : this.rare
+  }
+
+  /** The fraction of rows with a token, for statistics whose common values are tokens (F20). */
+  withToken(token: string, isPrefix: boolean): number {
+    const { common, frequencies } = this.column
+    const end = countBelow(common, isPrefix ? `${token}\u0100` : token, true)
+    let without = 1 - this.unseen
+    for (let at = countBelow(common, token, false); at < end; at++) without *= 1 - (frequencies[at] as number)
+    return 1 - without
   }
 
   below(value: Value, orEqual: boolean, nowMicros: number): number {

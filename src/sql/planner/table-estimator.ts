@@ -3,7 +3,9 @@
  * be independent. The statistics are requested only when an estimate needs them, which one for a unique key does not.
  */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { type CallExpression, columnsOf, type EvalFrame, type Expression } from '../expression/expression.ts'
+import { immutableContext } from '../expression/row-context.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { likePrefix } from '../functions/like.ts'
@@ -13,7 +15,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
 import { allBounds, IS_NULL, type RangeBound } from './constraints.ts'
-import { EstimateBasis, type FractionOf } from './estimate-basis.ts'
+import { EstimateBasis, type FractionOf, OperandMeter } from './estimate-basis.ts'
 import { isStored, testOfValues, type ValueTest } from './index-matching.ts'
 import {
   DEFAULT_ESTIMATOR,
@@ -23,6 +25,7 @@ import {
   type Estimator,
   PARTIAL,
   PATTERN,
+  SEARCH,
   selectivityOf,
 } from './selectivity.ts'
 import {
@@ -30,8 +33,12 @@ import {
   type EstimateSource,
   statisticsKey,
   type TableStatistics,
+  tokenStatisticsKey,
   unseenFraction,
 } from './statistics.ts'
+import { ginKeysOf, matchTokens, type TokenCondition, treeOfValues } from './token-matching.ts'
+import { TOKEN_EQUALITY } from './token-operators.ts'
+import { fractionOfTree } from './token-tree.ts'
 
 /** The values that the conditions of a statement refer to. */
 export interface EstimatedValues {
@@ -58,6 +65,7 @@ const MAX_ITEMS = 32
 const MAX_BOUNDS = 4
 /** Limits the comparisons of a statement's expressions with those of indexes. */
 const MAX_MATCHES = 1_000
+const MAX_SEARCHES = 256
 
 /** For a plan that is used once, with these values. */
 export function estimatorOfValues(
@@ -80,6 +88,7 @@ export class TableEstimator implements Estimator {
   #known: TableStatistics | null | undefined
   #frame: EvalFrame | undefined
   #matches = 0
+  #searches = 0
   /** Ordering joins asks for the same estimates hundreds of times. */
   readonly #conditions = new Map<Expression, ColumnBound | ConditionFraction>()
   readonly #assumed = new Map<string, number>()
@@ -160,10 +169,21 @@ export class TableEstimator implements Estimator {
   }
 
   #analyze(condition: Expression): ColumnBound | ConditionFraction {
-    const found = this.#ofCondition(condition) ?? selectivityOf(condition)
+    const found = this.#ofSearch(condition) ?? this.#ofCondition(condition) ?? selectivityOf(condition)
     if (typeof found !== 'number') return found
     const [column, other] = columnsOf(condition)
     return { column: other === undefined ? column : undefined, fraction: found }
+  }
+
+  /** F20: the rows that have the tokens of a condition. Returns null unless a GIN index has such tokens. */
+  #ofSearch(condition: Expression): number | null {
+    const keys = ginKeysOf(this.#table)
+    if (keys.length === 0 || ++this.#searches > MAX_SEARCHES) return null
+    const found = matchTokens(condition, keys, this.#values.holds)
+    if (found === null || found.operator === TOKEN_EQUALITY) return null
+    const column = tokenStatisticsKey(found.key.index, found.key.position)
+    if (this.#distribution(column) === null || found.operands.length > MAX_ITEMS) return SEARCH
+    return this.#assume(column, `search ${this.#searches}`, found.operands, withTokens(found), true)
   }
 
   /** Returns null if the statistics say nothing about it. */
@@ -246,7 +266,13 @@ export class TableEstimator implements Estimator {
   }
 
   /** `name` identifies `fractionOf`, which the plan keeps, so it must not be a closure over this estimator. */
-  #assume(column: number, name: string, values: readonly Expression[], fractionOf: FractionOf): number {
+  #assume(
+    column: number,
+    name: string,
+    values: readonly Expression[],
+    fractionOf: FractionOf,
+    isSearch = false,
+  ): number {
     const names = values.map((one) =>
       one.kind === 'value' ? one.index : one.kind === 'constant' ? `=${one.value}` : '',
     )
@@ -254,7 +280,9 @@ export class TableEstimator implements Estimator {
     let fraction = this.#assumed.get(key)
     if (fraction !== undefined) return fraction
     const distribution = this.#distribution(column) as Distribution
-    const operands = values.map((value) => this.#operandOf(value, distribution.column.type))
+    const operands = values.map((value) =>
+      isSearch ? this.#beforeExecution(value) : this.#operandOf(value, distribution.column.type),
+    )
     if (this.#basis.isFull || operands.every((operand) => operand === null)) {
       fraction = fractionOf(
         distribution,
@@ -277,7 +305,10 @@ export class TableEstimator implements Estimator {
       return time && { kind: 'call', type, function: FUNCTION.cast, args: [time] }
     }
     const isDecimal = [kind, type.kind].every((one) => one === 'decimal' || one === 'numeric')
-    if (!isDecimal && !isSameRepresentation(kind, type.kind)) return null
+    return isDecimal || isSameRepresentation(kind, type.kind) ? this.#beforeExecution(value) : null
+  }
+
+  #beforeExecution(value: Expression): Expression | null {
     const { taken } = this.#values
     // The plan of a searched write has not hoisted NOW().
     if (taken === null || value.kind === 'constant') return value
@@ -346,6 +377,19 @@ function inList(count: number): FractionOf {
     for (const item of items)
       fraction += item === null || isList(item) ? distribution.average : distribution.equalTo(item)
     return Math.min(1, Math.max(Number.EPSILON, fraction))
+  }
+}
+
+function withTokens(condition: TokenCondition): FractionOf {
+  return (distribution, values) => {
+    if (values.includes(null)) return SEARCH
+    try {
+      const tree = treeOfValues(condition, values, immutableContext(new OperandMeter()))
+      return fractionOfTree(tree, ({ token, isPrefix }) => distribution.withToken(token, isPrefix))
+    } catch (error) {
+      if (error instanceof SqlFailure) return SEARCH
+      throw error
+    }
   }
 }
 

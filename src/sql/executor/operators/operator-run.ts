@@ -77,6 +77,8 @@ export interface NodeCounts {
   runs: number
   rows: number
   read: number
+  /** The entries of GIN indexes that a scan has read or searched for. */
+  entries?: number
   /** The index on which a scan has continued, or null for the primary key. */
   switchedTo?: IndexDefinition | null
 }

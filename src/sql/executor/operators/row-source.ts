@@ -23,6 +23,8 @@ export interface ReadRequest {
   readonly entries?: EntryVisitor | undefined
   /** Is told the index on which a scan continues, or null for the table (O4). */
   readonly onSwitch?: ((index: IndexDefinition | null) => void) | undefined
+  /** Is told how many entries of GIN indexes a scan has read or searched for (F20). */
+  readonly onEntries?: ((count: number) => void) | undefined
 }
 
 /** O6: a source may offer the entries in the ranges of the path's index here, and so avoid fetching their rows. */

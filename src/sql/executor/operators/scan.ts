@@ -10,7 +10,7 @@ import { compileOutput } from '../../expression/compile.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { comparisonOf, conjunctsOf } from '../../expression-binder/conditions.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
-import { GET_COST, LOOKUP_COST } from '../../planner/costs.ts'
+import { ENTRY_COST, GET_COST, LOOKUP_COST } from '../../planner/costs.ts'
 import type { NodeOf, ScanNode } from '../../planner/plan.ts'
 import { StoredRow } from '../../rows/row-codec.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
@@ -64,6 +64,10 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
       entries: entryPlan === null ? undefined : new EntryScan(operator, scan.out, entryPlan),
       onSwitch: (index) => {
         if (counts !== null) counts.switchedTo = index
+      },
+      onEntries: (count) => {
+        if (counts !== null) counts.entries = (counts.entries ?? 0) + count
+        operator.spend(ENTRY_COST * count)
       },
       ranges: scanned?.ranges,
       isDeleted,

@@ -1,0 +1,246 @@
+/**
+ * Posting lists (F20): the ascending primary keys of the rows that have a token of a GIN index, or a combination of
+ * tokens. They are merged one window of keys at a time. In each window the sparsest lists supply the candidates, and
+ * the others are only searched for those. The keys that a list is asked about must never decrease.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { coveringCount } from '../../sql/planner/token-tree.ts'
+import { KEY_BYTES } from './key-lookups.ts'
+import type { ScanSteps } from './scan-steps.ts'
+
+/** Sorts after every ByteString. */
+export const END_OF_KEYS = '\u0100'
+/** Lists are compared by how far this many entries reach. */
+export const SAMPLE_ENTRIES = 16
+/** Searching for one key takes as long as reading this many entries. */
+const SEARCH_ENTRIES = 8
+/** A read of longer keys gets fewer of them. */
+const USUAL_KEY_BYTES = 64
+
+type Keys = readonly ByteString[]
+
+export interface PostingList {
+  /**
+   * Reads about `count` entries of each token that it needs, and returns the key below which it then knows all rows.
+   * That is `from` if it knows nothing yet.
+   */
+  reach(from: ByteString, count: number): ScanSteps<ByteString>
+  /** The keys in [from, to), which the last call of reach() must have covered. */
+  keysIn(from: ByteString, to: ByteString): ScanSteps<Keys>
+  /** Those of `keys` that it has or may have. */
+  filter(keys: Keys): ScanSteps<Keys>
+}
+
+export interface PostingSource {
+  /** Visits the keys that follow a token's `prefix` in its entries, starting at `from`, until `visit` returns false. */
+  read(prefix: ByteString, from: ByteString, visit: (key: ByteString) => boolean): ScanSteps
+  /** Appends the keys that have an entry to `found`. */
+  search(prefix: ByteString, keys: Keys, found: ByteString[]): ScanSteps
+  /** Counts memory, or with a negative number releases it. */
+  hold(bytes: number): void
+  /** Counts work on this many keys, and returns whether the time slice has ended. */
+  mustPause(keys: number): boolean
+}
+
+/** The entries of one token, which are stored in key order. */
+export class TokenList implements PostingList {
+  readonly #source: PostingSource
+  readonly #prefix: ByteString
+  readonly #maxEntries: number
+  /** All keys from the last one that was asked about up to #end. */
+  #keys: ByteString[] = []
+  #end: ByteString = ''
+  #bytes = 0
+
+  constructor(source: PostingSource, prefix: ByteString, maxEntries: number) {
+    this.#source = source
+    this.#prefix = prefix
+    this.#maxEntries = maxEntries
+  }
+
+  *reach(from: ByteString, count: number): ScanSteps<ByteString> {
+    const left = this.#keys.length - countBelow(this.#keys, from)
+    if (this.#end !== END_OF_KEYS && left < Math.max(SAMPLE_ENTRIES, count / 2))
+      yield* this.#load(from, count)
+    return this.#keys[countBelow(this.#keys, from) + count] ?? this.#end
+  }
+
+  *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
+    const keys = this.#keys.slice(countBelow(this.#keys, from), countBelow(this.#keys, to))
+    if (this.#source.mustPause(keys.length)) yield 'again'
+    return keys
+  }
+
+  /** Reads on while that passes enough of the keys, and then searches for each of the others. */
+  *filter(keys: Keys): ScanSteps<Keys> {
+    const found: ByteString[] = []
+    let at = this.#match(keys, 0, found)
+    for (let count = 4 * SEARCH_ENTRIES; keys.length - at > SEARCH_ENTRIES; count *= 8) {
+      const before = at
+      yield* this.#load(keys[at] as ByteString, Math.min(count, this.#maxEntries, 4 * (keys.length - at)))
+      at = this.#match(keys, at, found)
+      if (SEARCH_ENTRIES * (at - before) < this.#keys.length) break
+    }
+    if (at < keys.length) yield* this.#source.search(this.#prefix, keys.slice(at), found)
+    return found
+  }
+
+  /** Decides the keys from position `first` on that lie below #end, and returns the position after them. */
+  #match(keys: Keys, first: number, found: ByteString[]): number {
+    const own = this.#keys
+    const end = countBelow(keys, this.#end)
+    let ownAt = countBelow(own, keys[first] ?? '')
+    for (let at = first; at < end; at++) {
+      const key = keys[at] as ByteString
+      while (ownAt < own.length && (own[ownAt] as ByteString) < key) ownAt++
+      if (own[ownAt] === key) found.push(key)
+    }
+    return end
+  }
+
+  *#load(from: ByteString, count: number): ScanSteps {
+    const keys = this.#keys.slice(countBelow(this.#keys, from))
+    const start = from > this.#end ? from : this.#end
+    let length = keys.reduce((sum, key) => sum + key.length, 0)
+    this.#keys = keys
+    this.#end = END_OF_KEYS
+    yield* this.#source.read(this.#prefix, start, (key) => {
+      if (keys.length >= count || (keys.length >= SAMPLE_ENTRIES && length > USUAL_KEY_BYTES * count)) {
+        this.#end = key
+        return false
+      }
+      keys.push(key)
+      length += key.length
+      return true
+    })
+    const bytes = length + KEY_BYTES * keys.length
+    this.#source.hold(bytes - this.#bytes)
+    this.#bytes = bytes
+  }
+}
+
+/** The entries of many tokens, such as those with a prefix. It knows nothing until all have been read and sorted. */
+export class SortedList implements PostingList {
+  /** A row appears once for each of its tokens. */
+  keys: Keys | null = null
+  readonly #source: PostingSource
+
+  constructor(source: PostingSource) {
+    this.#source = source
+  }
+
+  *reach(from: ByteString, count: number): ScanSteps<ByteString> {
+    if (this.#source.mustPause(1)) yield 'again'
+    if (this.keys === null) return from
+    const last = this.keys[countBelow(this.keys, from) + count]
+    return last === undefined ? END_OF_KEYS : `${last}\0`
+  }
+
+  *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
+    const all = this.keys ?? []
+    const keys = all.slice(countBelow(all, from), countBelow(all, to))
+    if (this.#source.mustPause(keys.length)) yield 'again'
+    return keys.filter((key, at) => key !== keys[at + 1])
+  }
+
+  *filter(keys: Keys): ScanSteps<Keys> {
+    const all = this.keys
+    if (this.#source.mustPause(keys.length)) yield 'again'
+    return all === null ? keys : keys.filter((key) => all[countBelow(all, key)] === key)
+  }
+}
+
+/** The rows that are in at least `needed` of several lists. */
+export class MergedList implements PostingList {
+  readonly #source: PostingSource
+  readonly #needed: number
+  /** The sparsest come first. The first #covering of them supply the candidates. */
+  #parts: readonly PostingList[]
+  readonly #covering: number
+
+  constructor(source: PostingSource, needed: number, parts: readonly PostingList[]) {
+    this.#source = source
+    this.#needed = needed
+    this.#parts = parts
+    this.#covering = coveringCount({ needed, parts })
+  }
+
+  *reach(from: ByteString, count: number): ScanSteps<ByteString> {
+    if (this.#needed > 1) {
+      const sampled = yield* this.#rank(from)
+      if (count === SAMPLE_ENTRIES || sampled === END_OF_KEYS) return sampled
+    }
+    let least = END_OF_KEYS
+    for (const part of this.#parts.slice(0, this.#covering)) {
+      const reach = yield* part.reach(from, count)
+      if (reach < least) least = reach
+    }
+    return least
+  }
+
+  *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
+    const all: ByteString[] = []
+    for (const part of this.#parts.slice(0, this.#covering))
+      for (const key of yield* part.keysIn(from, to)) all.push(key)
+    if (this.#covering > 1) all.sort()
+    const keys: ByteString[] = []
+    const counts: number[] = []
+    for (let at = 0, first = 0; at < all.length; at++) {
+      if (all[at] === all[at + 1]) continue
+      keys.push(all[at] as ByteString)
+      counts.push(at + 1 - first)
+      first = at + 1
+    }
+    return yield* this.#narrow(keys, counts, this.#covering)
+  }
+
+  filter(keys: Keys): ScanSteps<Keys> {
+    return this.#narrow([...keys], new Array<number>(keys.length).fill(0), 0)
+  }
+
+  /** Orders the parts, and returns how far the samples of the covering ones reach. */
+  *#rank(from: ByteString): ScanSteps<ByteString> {
+    const ranked: { readonly part: PostingList; readonly reach: ByteString }[] = []
+    let ended = 0
+    for (const part of this.#parts) {
+      const reach = ended < this.#covering ? yield* part.reach(from, SAMPLE_ENTRIES) : from
+      if (reach === END_OF_KEYS) ended++
+      ranked.push({ part, reach })
+    }
+    ranked.sort((a, b) => (a.reach > b.reach ? -1 : a.reach < b.reach ? 1 : 0))
+    this.#parts = ranked.map(({ part }) => part)
+    return ranked[this.#covering - 1]?.reach ?? from
+  }
+
+  /** Discards keys as soon as too many parts lack them. `counts` says how many of the first `asked` parts have each. */
+  *#narrow(keys: ByteString[], counts: number[], asked: number): ScanSteps<Keys> {
+    for (let next = asked; next < this.#parts.length && keys.length > 0; next++) {
+      if (this.#source.mustPause(keys.length)) yield 'again'
+      const found = yield* (this.#parts[next] as PostingList).filter(keys)
+      const least = this.#needed - (this.#parts.length - next - 1)
+      let kept = 0
+      for (let at = 0, foundAt = 0; at < keys.length; at++) {
+        const hit = Number(found[foundAt] === keys[at])
+        const count = (counts[at] as number) + hit
+        foundAt += hit
+        if (count < least) continue
+        keys[kept] = keys[at] as ByteString
+        counts[kept++] = count
+      }
+      keys.length = kept
+    }
+    return keys
+  }
+}
+
+function countBelow(sorted: Keys, key: ByteString): number {
+  let low = 0
+  let high = sorted.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((sorted[middle] as ByteString) < key) low = middle + 1
+    else high = middle
+  }
+  return low
+}

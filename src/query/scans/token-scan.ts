@@ -1,0 +1,183 @@
+/** TokenScan (F20): finds the primary keys of the rows in a token tree, in ascending order. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { StepSort } from '../../lib/step-sort.ts'
+import { limits } from '../../protocol/limits.ts'
+import { MAX_RANGES } from '../../sql/planner/index-ranges.ts'
+import { type TokenCondition, treeOfConditions } from '../../sql/planner/token-matching.ts'
+import { coveringLeaves, leafCount, type TokenLeaf, type TokenTree } from '../../sql/planner/token-tree.ts'
+import { encodeToken, encodeTokenPrefix, primaryKeyOfEntry } from '../../sql/rows/gin-tokens.ts'
+import { endOfPrefix } from '../../sql/rows/storage-keys.ts'
+import type { BorrowedRow, ScanRange, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { KEY_BYTES, lookUp } from './key-lookups.ts'
+import {
+  END_OF_KEYS,
+  MergedList,
+  type PostingList,
+  type PostingSource,
+  SAMPLE_ENTRIES,
+  SortedList,
+  TokenList,
+} from './posting-lists.ts'
+import { RangeScan } from './range-scan.ts'
+import { type ScanSteps, SteppedScan } from './scan-steps.ts'
+import { type AccessRead, ascending, type TableReader } from './table-reader.ts'
+
+/** The most lists in a merge. The tokens of a larger tree are sorted together. */
+const MAX_LISTS = 256
+/** The entries that one list reads for the first window, and the most that all lists read for any. */
+const WINDOW_ENTRIES = { first: 256, most: 16_384 }
+/** A list that must be sorted may read this many entries for each candidate that it could discard. */
+const SORTED_ENTRIES_PER_KEY = 4
+/** What merging a key weighs in a time slice. */
+const KEY_WEIGHT = 8
+
+/** A sorted list whose entries are still being read. */
+interface PendingList {
+  readonly list: SortedList
+  readonly scan: SlicedRead
+  readonly sort: StepSort<ByteString>
+  count: number
+  bytes: number
+}
+
+export class TokenScan extends SteppedScan implements PostingSource {
+  /** False if it has ended early, because no token is required or too many entries must be sorted. */
+  isComplete = false
+  protected readonly steps: ScanSteps
+  readonly #read: AccessRead
+  readonly #reader: TableReader
+  readonly #pending = new Set<PendingList>()
+  #maxEntries = 0
+  #heldBytes = 0
+
+  constructor(
+    read: AccessRead,
+    reader: TableReader,
+    conditions: readonly TokenCondition[],
+    add: (key: ByteString) => void,
+  ) {
+    super()
+    this.#read = read
+    this.#reader = reader
+    this.steps = this.#scan(conditions, add)
+  }
+
+  *read(prefix: ByteString, from: ByteString, visit: (key: ByteString) => boolean): ScanSteps {
+    const { state, ready } = this.#reader
+    const range = { from: prefix + from, to: endOfPrefix(prefix), reverse: false }
+    let count = 0
+    const visitEntry: VisitBorrowedRow = (entry) => {
+      count++
+      return visit(keyAfter(entry, prefix.length))
+    }
+    yield* this.run(state.walk(range, visitEntry, ready))
+    this.#read.onEntries?.(count)
+  }
+
+  *search(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): ScanSteps {
+    const entries = keys.map((key) => [prefix, key].join(''))
+    this.#read.onEntries?.(keys.length)
+    yield* this.run(lookUp(this.#reader, entries, ({ key }) => found.push(key.slice(prefix.length)) > 0))
+  }
+
+  hold(bytes: number): void {
+    this.#read.memory.take(bytes, 'An index scan')
+    this.#heldBytes += bytes
+  }
+
+  mustPause(keys: number): boolean {
+    this.slice.weigh?.(KEY_WEIGHT * keys)
+    return !this.slice.shouldContinue()
+  }
+
+  *#scan(conditions: readonly TokenCondition[], add: (key: ByteString) => void): ScanSteps {
+    const { frame } = this.#read
+    frame.context.beginRow?.()
+    const tree = treeOfConditions(conditions, frame)
+    if (tree === null) return
+    this.#maxEntries = Math.floor(WINDOW_ENTRIES.most / Math.min(MAX_LISTS, 1 + leafCount(tree)))
+    const root = this.#listOf(tree, MAX_LISTS)
+    let from = this.#read.from ?? ''
+    let count = Math.min(WINDOW_ENTRIES.first, Math.max(SAMPLE_ENTRIES, 2 * (this.#read.wanted ?? Infinity)))
+    for (; from !== END_OF_KEYS; count *= 8) {
+      count = Math.min(count, this.#maxEntries)
+      for (const pending of this.#pending) yield* this.#collect(pending, SORTED_ENTRIES_PER_KEY * count)
+      const to = yield* root.reach(from, count)
+      if (to !== from) for (const key of yield* root.keysIn(from, to)) add(key)
+      else if (this.#pending.size === 0) break
+      from = to
+      if (from !== END_OF_KEYS && this.mustPause(count)) yield 'again'
+    }
+    this.isComplete = from === END_OF_KEYS
+    this.#pending.clear()
+    this.hold(-this.#heldBytes)
+  }
+
+  /** The result consists of at most `maxLists` lists, and may have more rows than the tree. */
+  #listOf(tree: TokenTree, maxLists: number): PostingList {
+    if (!('parts' in tree))
+      return tree.isPrefix
+        ? this.#sortedList([tree])
+        : new TokenList(this, this.#prefixOf(tree), this.#maxEntries)
+    const { needed, parts } = tree
+    if (parts.length > maxLists) return this.#sortedList(coveringLeaves(tree))
+    const share = leafCount(tree) <= maxLists ? maxLists : maxLists / parts.length
+    return new MergedList(
+      this,
+      needed,
+      parts.map((part) => this.#listOf(part, share)),
+    )
+  }
+
+  #prefixOf({ key, token, isPrefix }: TokenLeaf): ByteString {
+    return (
+      this.#read.keyspace.index(key.index.id) +
+      (isPrefix ? encodeTokenPrefix : encodeToken)(key.position, token)
+    )
+  }
+
+  #sortedList(leaves: readonly TokenLeaf[]): SortedList {
+    const list = new SortedList(this)
+    if (leaves.length > MAX_RANGES) return list
+    const { state, ready } = this.#reader
+    const prefixes = [...new Set(leaves.map((leaf) => this.#prefixOf(leaf)))].sort()
+    this.hold(prefixes.reduce((sum, { length }) => sum + 2 * (KEY_BYTES + length), 0))
+    const ranges = prefixes.map((from): ScanRange => ({ from, to: endOfPrefix(from), reverse: false }))
+    const start = this.#read.keyspace.index(0).length
+    const visit: VisitBorrowedRow = ({ key }) => {
+      pending.sort.add(primaryKeyOfEntry(key, start))
+      pending.count++
+      pending.bytes += KEY_BYTES + key.length
+      this.hold(KEY_BYTES + key.length)
+      return true
+    }
+    const scan = new RangeScan(state, ranges, visit, ready)
+    const pending: PendingList = { list, scan, sort: new StepSort(ascending), count: 0, bytes: 0 }
+    this.#pending.add(pending)
+    return list
+  }
+
+  /** Reads more entries of a sorted list. It gives up on a list that would leave too little memory for the query. */
+  *#collect(pending: PendingList, entries: number): ScanSteps {
+    const { list, scan, sort, count } = pending
+    const isTooLarge = (): boolean => this.#heldBytes > limits.queryBytes / 4
+    const isRead = yield* this.run(scan, () => pending.count >= count + entries || isTooLarge())
+    this.#read.onEntries?.(pending.count - count)
+    if (!isRead && !isTooLarge()) return
+    this.#pending.delete(pending)
+    if (!isRead) return this.hold(-pending.bytes)
+    for (list.keys = sort.finish(this.slice); list.keys === null; list.keys = sort.finish(this.slice))
+      yield 'again'
+  }
+}
+
+function keyAfter(entry: BorrowedRow, skipped: number): ByteString {
+  const { bytes, keyStart = -1, keyEnd = 0 } = entry
+  if (keyStart < 0) return entry.key.slice(skipped)
+  const at = keyStart + skipped
+  if (keyEnd - at !== 8) return bytes.toString('latin1', at, keyEnd)
+  // Most keys are integers, and this is several times faster than a call into native code.
+  const byte = (offset: number): number => bytes[at + offset] as number
+  return String.fromCharCode(byte(0), byte(1), byte(2), byte(3), byte(4), byte(5), byte(6), byte(7))
+}

@@ -1,0 +1,149 @@
+/** GIN operators (F20): the operators that each token extractor serves, and the tokens that their operands require. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import type { StatementContext } from '../expression/expression.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { thresholdOf } from '../functions/postgres/similarity.ts'
+import { patternTrigrams } from '../functions/trigrams.ts'
+import { existenceToken, tokensOf, trigramToken } from '../rows/gin-tokens.ts'
+import type { TokenExtractor } from '../schema/definition-parts.ts'
+import type { TsNode, TsQuery } from '../types/text-search/tsquery.ts'
+import type { Value } from '../types/value.ts'
+import { MAX_RANGES } from './index-ranges.ts'
+import { jsonPathTree } from './json-path-tokens.ts'
+import { allOf, anyOf, atLeast, type GinKey, NO_ROWS, type TokenTree } from './token-tree.ts'
+
+export interface TokenRequest {
+  readonly key: GinKey
+  readonly meter: Meter
+  readonly context: StatementContext
+  /** The escape character of LIKE. */
+  readonly escapeChar: Value
+}
+
+export interface TokenOperator {
+  /** `operand` is not NULL. */
+  readonly treeOf: (operand: Value, request: TokenRequest) => TokenTree | null
+  /** What evaluating the operator adds to the cost of a row (costs.ts). */
+  readonly cost: number
+}
+
+/** Building a tree cannot pause, so a larger operand does not use the index. */
+const MAX_QUERY_NODES = 2_000
+const MAX_PATTERN_LENGTH = 10_000
+/** Units of the cost meter for a token that tokensOf() does not extract. */
+const TOKEN_COST = 700
+
+function leavesOf(tokens: readonly ByteString[], { key }: TokenRequest): TokenTree[] {
+  return tokens.map((token) => ({ key, token, isPrefix: false }))
+}
+
+function extracted(
+  value: Value,
+  request: TokenRequest,
+  extractor = request.key.extractor,
+): TokenTree[] | null {
+  const tokens = tokensOf(extractor, value, request.key.type, request.meter)
+  return tokens.length > MAX_RANGES ? null : leavesOf(tokens, request)
+}
+
+const hasAllTokens: TokenOperator['treeOf'] = (value, request) => allOf(extracted(value, request) ?? [])
+
+const containsJson: TokenOperator['treeOf'] = (value, request) =>
+  allOf(extracted(value, request, 'jsonb path') ?? [])
+
+function hasNames(combine: typeof allOf): TokenOperator {
+  const treeOf: TokenOperator['treeOf'] = (value, request) => {
+    const names = [value as string | (string | null)[]].flat().filter((name) => name !== null)
+    if (names.length > MAX_RANGES) return null
+    request.meter.charge(TOKEN_COST * names.length)
+    return combine(leavesOf(names.map(existenceToken), request))
+  }
+  return { treeOf, cost: 10 }
+}
+
+function matchesPath(isPredicate: boolean): TokenOperator {
+  const treeOf: TokenOperator['treeOf'] = (path, request) => {
+    if (typeof path !== 'string' || path.length > MAX_PATTERN_LENGTH) return null
+    request.meter.charge(TOKEN_COST * path.length)
+    return jsonPathTree(path, isPredicate, (document) => containsJson(document, request))
+  }
+  return { treeOf, cost: 20 }
+}
+
+const matchesQuery: TokenOperator['treeOf'] = (value, { key, meter }) => {
+  const query = value as TsQuery
+  if (query.count > MAX_QUERY_NODES) return null
+  meter.charge(TOKEN_COST * query.count + 10 * query.count ** 2)
+  const treeOf = (node: TsNode): TokenTree | null => {
+    if (node.kind === 'lexeme') return { key, token: node.word.toString('latin1'), isPrefix: node.isPrefix }
+    if (node.kind === 'not') return null
+    return (node.kind === 'or' ? anyOf : allOf)([treeOf(node.left), treeOf(node.right)])
+  }
+  return query.root === null ? NO_ROWS : treeOf(query.root)
+}
+
+const matchesPattern: TokenOperator['treeOf'] = (pattern, request) => {
+  const { escapeChar, meter } = request
+  if (typeof pattern !== 'string' || pattern.length > MAX_PATTERN_LENGTH) return null
+  // ILIKE folds the case of its escape character, and an invalid escape must still fail for the first row.
+  if (typeof escapeChar !== 'string' || !/^[!-$&-/:-@[-^{-~]?$/.test(escapeChar)) return null
+  if (escapeChar !== '' && pattern.endsWith(escapeChar)) return null
+  meter.charge(TOKEN_COST * pattern.length)
+  const tokens = patternTrigrams(pattern, escapeChar).map(trigramToken)
+  return allOf(leavesOf(tokens, request))
+}
+
+/** Similarities are rounded to `real` before they are compared with their threshold. */
+const ROUNDING = 1 - 1e-6
+
+/** No similarity exceeds the share of the operand's trigrams that the row has. */
+function isSimilar(operator: number): TokenOperator {
+  const treeOf: TokenOperator['treeOf'] = (value, request) => {
+    const leaves = extracted(value, request)
+    const share = ROUNDING * thresholdOf(operator, request.context)
+    return leaves && atLeast(Math.ceil(share * Math.max(1, leaves.length)), leaves)
+  }
+  return { treeOf, cost: 15 }
+}
+
+export const TOKEN_EQUALITY: TokenOperator = { treeOf: hasAllTokens, cost: 0 }
+const LIKE: TokenOperator = { treeOf: matchesPattern, cost: 1 }
+const ON_JSON_VALUES = {
+  '@>': { treeOf: containsJson, cost: 15 },
+  '@?': matchesPath(false),
+  '@@': matchesPath(true),
+}
+
+/** By the operator's name when the indexed value is its left operand. */
+export const TOKEN_OPERATORS: Readonly<Record<TokenExtractor, Readonly<Record<string, TokenOperator>>>> = {
+  scalar: { '=': TOKEN_EQUALITY },
+  array: {
+    '=': { treeOf: hasAllTokens, cost: 3 },
+    '@>': { treeOf: hasAllTokens, cost: 3 },
+    '&&': { treeOf: (value, request) => anyOf(extracted(value, request) ?? [null]), cost: 3 },
+  },
+  jsonb: { ...ON_JSON_VALUES, '?': hasNames(anyOf), '?|': hasNames(anyOf), '?&': hasNames(allOf) },
+  'jsonb path': ON_JSON_VALUES,
+  tsvector: { '@@': { treeOf: matchesQuery, cost: 3 } },
+  trigram: {
+    '=': TOKEN_EQUALITY,
+    like: LIKE,
+    ilike: LIKE,
+    '%': isSimilar(FUNCTION.similar),
+    '%>': isSimilar(FUNCTION.wordSimilar),
+    '%>>': isSimilar(FUNCTION.strictWordSimilar),
+  },
+}
+
+/** The operators that give the same result with their operands swapped. */
+export const COMMUTATORS: Readonly<Record<string, string>> = {
+  '=': '=',
+  '<@': '@>',
+  '&&': '&&',
+  '@@': '@@',
+  '%': '%',
+  '<%': '%>',
+  '<<%': '%>>',
+}
