@@ -84,6 +84,7 @@ const NOT_FROZEN_SQL = [
   'schema/routine-signature.ts',
   'expression/routine-access.ts',
   'types/postgres/binary-form.ts',
+  'types/postgres/type-names.ts',
 ]
 
 /** The parts of query/, from the bottom. A part may import those of earlier lines, but none of its own line. */

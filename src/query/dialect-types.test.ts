@@ -73,3 +73,14 @@ test('P1: equal intervals are one value for DISTINCT in classic too', async () =
   const text = "SELECT COUNT(DISTINCT i) FROM (VALUES (INTERVAL '1 day'), (INTERVAL '24 hours')) t (i)"
   assert.equal(await dialects().classic(text), '1')
 })
+
+test('F17: classic stores a change of case in a citext, and a deleted row has its key in lower case', async () => {
+  const { postgres, classic } = dialects()
+  await postgres(
+    'CREATE EXTENSION citext; CREATE TABLE t (id citext PRIMARY KEY, name citext, tags citext[])',
+  )
+  await classic("INSERT INTO t VALUES ('Ärø', 'ann', '{a}')")
+  await classic("UPDATE t SET name = 'Ann' WHERE id = 'äRØ'; UPDATE t SET tags = '{A}' WHERE name LIKE 'AN%'")
+  assert.equal(await classic('SELECT id, name, tags FROM t'), 'Ärø|Ann|{A}')
+  assert.equal(await classic('DELETE FROM t; SELECT id FROM t WHERE _deleted = true'), 'ärø')
+})

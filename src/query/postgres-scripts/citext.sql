@@ -135,6 +135,9 @@ SELECT strpos('aB', 'b'), replace('aB', 'b', 'c'), regexp_split_to_table('1x2X3'
 SELECT CASE nick WHEN 'BOB' THEN 1 END, nullif(nick, 'BOB'), greatest(nick, 'Al'), coalesce(nick, note), nick IS DISTINCT FROM 'Bob', (nick, 1) = ('BOB', 1), array_position(tags, 'red'), to_jsonb(tags), format('%s %L', nick, nick) FROM members WHERE nick = 'bob';
 --> case integer | nullif user-defined | greatest user-defined | coalesce text | ?column? boolean | ?column? boolean | array_position integer | to_jsonb jsonb | format text
 --> 1 | NULL | bob | bob | f | t | 1 | ["RED"] | bob 'bob'
+SELECT 'a'::citext ~<~ 'B', 'a'::citext ~<=~ 'A', 'a'::citext ~>~ 'A', 'A'::citext ~>=~ 'a', 'a' ~<~ 'B';
+CREATE INDEX ON members (city citext_pattern_ops, mail public.citext_ops DESC);
+SELECT city FROM members WHERE city = 'bonn';
 
 -- Casts.
 SET TimeZone = 'Europe/Oslo';

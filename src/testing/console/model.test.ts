@@ -20,6 +20,7 @@ import {
 import { jsonTokens } from '../../console/text/json.ts'
 import { must } from '../../lib/assert.ts'
 import { FIXTURE_CODE } from '../postgres/fixture-code.ts'
+import { TYPE_SAMPLES } from '../postgres/type-samples.ts'
 import { type RowList, SqlNode } from '../queries/sql-node.ts'
 
 async function open(setup: string, table = 't') {
@@ -245,4 +246,14 @@ test('the key tree skips large folders, and finds every key when they are opened
   }
   assert.deepEqual(await walk(''), keys)
   assert(tree.isComplete)
+})
+
+test('F17: values of the types that JSON lacks are added, filtered and edited as text', async () => {
+  const columns = TYPE_SAMPLES.map(([type], at) => `c${at} ${type}`)
+  const { run, relation, first, cells } = await open(`CREATE EXTENSION citext; CREATE TABLE t (${columns})`)
+  const values = TYPE_SAMPLES.map(([, text], at) => [`c${at}`, text] as const)
+  await insertRow(run, relation, values)
+  assert.ok(await updateRow(run, relation, await first(), values))
+  const where = whereParam(values.map(([name, text]) => [name, '=', text]))
+  assert.deepEqual(await cells({ where }), [values.map(([, text]) => text)])
 })

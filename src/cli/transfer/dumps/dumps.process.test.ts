@@ -50,9 +50,9 @@ ALTER TABLE payment ATTACH PARTITION late DEFAULT; CREATE TABLE short () INHERIT
 INSERT INTO film VALUES (1, 2006, 'a b', 'Alien'); INSERT INTO short (id) VALUES (2);
 INSERT INTO payment VALUES (2, 1), (20, 1); REVOKE USAGE ON SCHEMA public FROM PUBLIC;`
 const LEDGER = `
-CREATE EXTENSION citext; CREATE TYPE pair AS (a int, b text); CREATE TABLE pairs OF pair (PRIMARY KEY (a));
+CREATE EXTENSION ltree; CREATE TYPE pair AS (a int, b text); CREATE TABLE pairs OF pair (PRIMARY KEY (a));
 CREATE TABLE entry (id serial PRIMARY KEY DEFERRABLE INITIALLY DEFERRED, n int DEFAULT 5 CHECK (n > 0),
-  mail citext NOT NULL DEFAULT '', " deferrable" int UNIQUE NULLS NOT DISTINCT, exclude citext[]);
+  mail ltree NOT NULL DEFAULT '', " deferrable" int UNIQUE NULLS NOT DISTINCT, exclude ltree[]);
 CREATE TABLE refund (n int NOT NULL, why text, PRIMARY KEY (id) INCLUDE (why)) INHERITS (entry);
 CREATE TABLE log (at int, url text, CHECK (at > 0)) PARTITION BY LIST (at); CREATE INDEX ON log (at);
 CREATE TABLE today PARTITION OF log (CONSTRAINT small CHECK (at < 9)) DEFAULT; CREATE INDEX own ON today (at DESC);

@@ -2,6 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import type { Evaluate } from '../../expression/expression.ts'
+import { compareTexts } from '../../types/compare.ts'
 import type { Value } from '../../types/value.ts'
 import { lowerCase, upperCase } from '../case-mapping.ts'
 import { define, ofExtension, type SqlFunction, signature } from '../function.ts'
@@ -68,6 +69,14 @@ function caselessSet(original: SetFunction): SetFunction {
   }
 }
 
+/** The operators of citext_pattern_ops. */
+const PATTERN_ORDERS: Readonly<Record<string, (order: number) => boolean>> = {
+  '~<~': (order) => order < 0,
+  '~<=~': (order) => order <= 0,
+  '~>~': (order) => order > 0,
+  '~>=~': (order) => order >= 0,
+}
+
 const TO_ARRAY = 'citext citext [text] -> text[]'
 
 export const citextSet: FunctionSet = {
@@ -95,6 +104,11 @@ export const citextSet: FunctionSet = {
     }),
     caseless(4706, 'translate', 'citext citext text -> text', (call, text, from, to) =>
       call('translate', call('translate', text, lowerCase(from), to), upperCase(from), to),
+    ),
+    ...Object.entries(PATTERN_ORDERS).map(([name, test], at) =>
+      caseless(4707 + at, name, 'citext citext -> boolean', (_call, a, b) =>
+        test(compareTexts(lowerCase(a), lowerCase(b))),
+      ),
     ),
   ]),
   setFunctions: regexSetFunctions.map(caselessSet),

@@ -1,0 +1,126 @@
+/** Tests that a value of each type, and an array of it, pass unchanged through every interface of a node (F17). */
+
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { promisify } from 'node:util'
+import { type Client, connect } from '../client/web.ts'
+import { must } from '../lib/assert.ts'
+import { TYPE_SAMPLES } from '../testing/postgres/type-samples.ts'
+import { int32 } from '../testing/postgres/wire-client.ts'
+import { openCluster, type TestCluster } from '../testing/processes/cluster.ts'
+import { until } from '../testing/processes/wait.ts'
+import { testDirectory } from '../testing/test-directory.ts'
+import { errorsOf, Workbench } from './transfer/testing/workbench.ts'
+
+const COLUMNS = TYPE_SAMPLES.flatMap(([type, text], at) => [
+  { name: `value${at}`, type, value: text },
+  { name: `array${at}`, type: `${type}[]`, value: [text, null] },
+])
+const ROW = { id: 1, ...Object.fromEntries(COLUMNS.map(({ name, value }) => [name, value])) }
+const INSERT = {
+  text: `INSERT INTO public.t VALUES (1, ${COLUMNS.map((_column, at) => `$${at + 1}`)}) RETURNING *`,
+  params: COLUMNS.map(({ value }) => value),
+}
+
+const BIN = '/usr/lib/postgresql/15/bin'
+
+const folder = testDirectory()
+let cluster: TestCluster
+let db: Client
+let files: Workbench
+let postgresUrl: string
+
+before(async () => {
+  cluster = await openCluster({ size: 1, flags: { 'postgres-port': 0 } })
+  const node = cluster.node(0)
+  const port = await until('the port is logged', () => /postgresPort\W+(\d+)/.exec(node.output)?.[1] ?? null)
+  postgresUrl = `postgres://root@127.0.0.1:${port}/kvorum`
+  files = new Workbench(folder, node.options.redisPort)
+  db = await connect(`http://127.0.0.1:${node.options.httpPort}`, { dialect: 'postgres', timeoutMs: 100_000 })
+  const columns = COLUMNS.map(({ name, type, value }) =>
+    typeof value === 'string'
+      ? `${name} ${type} DEFAULT $$${value}$$ CHECK (${name} = $$${value}$$)`
+      : `${name} ${type}`,
+  )
+  await db.query(`CREATE EXTENSION citext; CREATE TABLE t (id int PRIMARY KEY, ${columns})`)
+  await db.query(INSERT)
+})
+
+after(async () => {
+  await db?.close()
+  await cluster?.close()
+})
+
+async function run(program: string, ...args: string[]): Promise<void> {
+  await promisify(execFile)(`${BIN}/${program}`, ['-d', postgresUrl, ...args])
+}
+
+/** Removes the row with a statement, and checks that `restore` brings it back. */
+async function checkRestored(removal: string, restore: () => Promise<unknown>): Promise<void> {
+  await db.query(removal)
+  await restore()
+  assert.deepEqual(await db.query('TABLE t'), [ROW])
+}
+
+function withoutSystemColumns(row: object): object {
+  return Object.fromEntries(Object.entries(row).filter(([name]) => !name.startsWith('_')))
+}
+
+for (const dialect of ['postgres', 'classic'] as const) {
+  test(`F17: the client writes, compares and reads them in ${dialect}`, async () => {
+    await db.query('DELETE FROM t')
+    assert.deepEqual((await db.query(INSERT, { dialect })).map(withoutSystemColumns), [ROW])
+    const conditions = COLUMNS.map(({ name }, at) => `${name} = $${at + 1}`).join(' AND ')
+    const text = `SELECT DISTINCT ${Object.keys(ROW)} FROM public.t WHERE ${conditions}`
+    assert.deepEqual(await db.query({ ...INSERT, text }, { dialect }), [ROW])
+  })
+}
+
+for (const format of ['text', 'csv', 'binary']) {
+  test(`F17: COPY in the format ${format}`, async () => {
+    const copy = (direction: string) =>
+      run('psql', '-Xc', `\\copy t ${direction} '${files.path(format)}' (FORMAT ${format})`)
+    await copy('TO')
+    await checkRestored('DELETE FROM t', () => copy('FROM'))
+    if (format !== 'binary') return
+    const written = readFileSync(files.path(format), 'hex')
+    for (const [type, , hex] of TYPE_SAMPLES)
+      assert.equal(written.split(int32(hex.length / 2).toString('hex') + hex).length - 1, 2, type)
+  })
+}
+
+for (const format of ['csv', 'jsonl', 'parquet']) {
+  test(`F17: export and import as ${format}`, async () => {
+    const [name, options] = [`t.${format}`, { table: 'public.t' }]
+    await files.export(name, options)
+    await checkRestored('DELETE FROM t', async () =>
+      assert.deepEqual(errorsOf(await files.import(files.path(name), options)), []),
+    )
+  })
+}
+
+test('F17: dumps have the values, defaults and checks', async () => {
+  await files.export('export.sql')
+  await run('pg_dump', '--inserts', '-f', files.path('dump.sql'))
+  for (const name of ['export.sql', 'dump.sql'])
+    await checkRestored('DROP TABLE t; DROP EXTENSION citext', async () =>
+      assert.deepEqual(errorsOf(await files.import(files.path(name))), []),
+    )
+})
+
+test('F17: live queries and topics deliver them', async () => {
+  await db.query('DELETE FROM t')
+  await db.query('CREATE TOPIC feed')
+  await db.query("ALTER TOPIC feed ADD SOURCE t ON INSERT WITH (payload = 'full')")
+  const query = { text: 'SELECT * FROM t WHERE value0 = $1', params: [TYPE_SAMPLES[0][1].toLowerCase()] }
+  for await (const event of db.live(query)) {
+    if (event.type === 'rows') await db.query(INSERT)
+    if (event.type !== 'insert') continue
+    assert.deepEqual(withoutSystemColumns(event.row), ROW)
+    break
+  }
+  const [message] = await db.query<{ payload: Uint8Array }>('CONSUME FROM feed FROM EARLIEST')
+  assert.deepEqual(withoutSystemColumns(JSON.parse(`${Buffer.from(must(message, 'message').payload)}`)), ROW)
+})

@@ -1,0 +1,16 @@
+/** Sample values of the types that JSON shows as strings. */
+
+/** Each has its type, and the text and binary forms that PostgreSQL gives it. */
+export const TYPE_SAMPLES = [
+  ['citext', 'Ü, "b"\\', 'c39c2c202262225c'],
+  [
+    'tsvector',
+    String.raw`'a "b':1A,3 'it''s' 'ü\\':2`,
+    '0000000361202262000002c001000369742773000000c3bc5c0000010002',
+  ],
+  ['tsquery', "'a,b':*AB & !( 'c' <2> 'ü' )", '000000060202020102040002010000c3bc000100006300010c01612c6200'],
+  ['bit(5)', '00101', '0000000528'],
+  ['varbit', '000000011', '000000090180'],
+  ['numeric', '1.50', '000200000000000200011388'],
+  ['inet', '10.0.0.1/8', '020800040a000001'],
+] as const
