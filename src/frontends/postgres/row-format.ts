@@ -1,7 +1,9 @@
 /** RowFormat: the RowDescription and DataRow messages of one result, with the text or binary form of each column. */
+
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { descriptors } from '../../sql/types/descriptors.ts'
 import { postgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { builtinOf, modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
@@ -110,7 +112,11 @@ function isSameList(a: FormatCodes, b: FormatCodes): boolean {
 
 function writerOf({ kind }: SqlType, binary: boolean): WriteValue {
   if (binary) return kind === 'int' ? writeBinaryInt : writeBinary
-  return kind === 'int' || kind === 'bigint' || kind === 'smallint' ? writeInteger : writeText
+  if (kind === 'int' || kind === 'bigint' || kind === 'smallint') return writeInteger
+  if (kind === 'text' || kind === 'array' || kind === 'record') return writeText
+  const { text } = descriptors[kind]
+  return (out, value, type, { timeZone, intervalStyle }) =>
+    out.sizedText(text(value as NonNullable<Value>, type, timeZone, intervalStyle))
 }
 
 const writeInteger: WriteValue = (out, value) => out.sizedText(String(value))

@@ -2,7 +2,7 @@
 
 import { OPERATOR_CLASSES, operatorClassFor } from '../../sql/ddl/operator-classes.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
-import { installedExtension } from '../../sql/schema/extensions.ts'
+import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { builtinOf } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -11,15 +11,18 @@ import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
 export const ACCESS_METHODS = { heap: 2, btree: 403, hash: 405, gist: 783, gin: 2742, brin: 3580 } as const
 
-/** PostgreSQL's OIDs. */
+/** PostgreSQL's OIDs, except for citext. 0 means that the method has no such class. */
 const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
   Object.entries<readonly [type: number, btree: number, hash: number]>({
     array_ops: [2277, 10000, 10001],
+    bit_ops: [1560, 10002, 0],
     bool_ops: [16, 10003, 10048],
     bpchar_ops: [1042, 10004, 10005],
     bpchar_pattern_ops: [1042, 4219, 10058],
     bytea_ops: [17, 10006, 10049],
     char_ops: [18, 10007, 10008],
+    citext_ops: [8002, 10190, 10191],
+    citext_pattern_ops: [8002, 10192, 0],
     date_ops: [1082, 3122, 10011],
     enum_ops: [3500, 10069, 10070],
     float4_ops: [700, 10012, 10013],
@@ -41,6 +44,7 @@ const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
     timestamp_ops: [1114, 3128, 10046],
     timestamptz_ops: [1184, 3127, 10040],
     uuid_ops: [2950, 10065, 10066],
+    varbit_ops: [1562, 10043, 0],
     varchar_ops: [25, 10044, 10045],
     varchar_pattern_ops: [25, 4218, 10057],
   }),
@@ -53,8 +57,6 @@ const OTHER_INPUTS: Readonly<Record<string, number>> = {
   varchar: 1043,
   cidr: 650,
   tsvector: 3614,
-  bit: 1560,
-  varbit: 1562,
 }
 
 function defaultOperatorClass(type: SqlType): string {
@@ -70,22 +72,29 @@ export function operatorClassOid(index: IndexDefinition, key: number, type: SqlT
 }
 
 export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow> {
-  const opcnamespace = objects.namespaceOid(PG_CATALOG)
+  const { definitions, environment } = objects.reader
+  /** Null if the extension is not installed. */
+  const namespaceOf = (extension: ExtensionName | undefined): number | null => {
+    if (extension === undefined) return objects.namespaceOid(PG_CATALOG)
+    const installed = installedExtension(definitions, environment.database, extension)
+    return installed && objects.namespaceOid(installed.namespace)
+  }
   for (const [opcname, [opcintype = 0, btree = 0, hash = 0]] of CLASSES) {
+    const opcnamespace = namespaceOf(extensionOfOid(opcintype))
+    if (opcnamespace === null) continue
     const opcdefault = !/^varchar|pattern/.test(opcname)
     const common = { opcname, opcnamespace, opcowner: ROOT_OID, opcintype, opcdefault }
     yield { ...common, oid: btree, opcmethod: ACCESS_METHODS.btree }
-    yield { ...common, oid: hash, opcmethod: ACCESS_METHODS.hash }
+    if (hash !== 0) yield { ...common, oid: hash, opcmethod: ACCESS_METHODS.hash }
   }
-  const { definitions, environment } = objects.reader
   for (const [at, { method, name, input, isDefault, extension }] of OPERATOR_CLASSES.entries()) {
-    const installed = installedExtension(definitions, environment.database, extension)
-    if (extension !== undefined && installed === null) continue
+    const opcnamespace = namespaceOf(extension)
+    if (opcnamespace === null) continue
     yield {
       oid: FIRST_METHOD_CLASS + at,
       opcmethod: ACCESS_METHODS[method],
       opcname: name,
-      opcnamespace: installed === null ? opcnamespace : objects.namespaceOid(installed.namespace),
+      opcnamespace,
       opcowner: ROOT_OID,
       opcintype: OTHER_INPUTS[input] ?? CLASSES.get(`${input}_ops`)?.[0] ?? 0,
       opcdefault: isDefault,

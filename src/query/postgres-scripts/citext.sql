@@ -197,6 +197,7 @@ SELECT public.strpos(nick, 'B'), public.regexp_matches(nick, 'O') FROM public.me
 --> 1 | {o}
 EXECUTE find('BOB');
 --> error 42P01
+SELECT pg_get_indexdef('public.members_city_mail_idx'::regclass);
 RESET search_path;
 SELECT data_type, udt_schema, udt_name, column_default FROM information_schema.columns WHERE table_name = 'members' AND column_name IN ('city', 'tags');
 --> data_type character varying | udt_schema name | udt_name name | column_default character varying

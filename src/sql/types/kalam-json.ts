@@ -51,6 +51,12 @@ export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string
   }
 }
 
+/** Like jsonCell(), for the many values of one column. */
+export function jsonCellWriter(type: SqlType, dialect?: Dialect): (value: Value) => string {
+  const { json = jsonCell } = descriptors[type.kind]
+  return (value) => (value === null ? 'null' : json(value, type, dialect))
+}
+
 const [NEWLINE, SPACE, QUOTE, BACKSLASH] = [0x0a, 0x20, 0x22, 0x5c] as const
 
 /** An upper bound on the bytes that JSON escapes add to `text`. */

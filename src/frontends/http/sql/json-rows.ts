@@ -4,7 +4,7 @@
  */
 import type { ResultColumn, RowSink } from '../../../api/sql.ts'
 import type { Dialect } from '../../../sql/environment.ts'
-import { jsonCell, typeMembers } from '../../../sql/types/kalam-json.ts'
+import { jsonCellWriter, typeMembers } from '../../../sql/types/kalam-json.ts'
 import type { Value } from '../../../sql/types/value.ts'
 
 /** The amount of text that is sealed into one buffer. */
@@ -16,6 +16,7 @@ export class JsonRows implements RowSink {
   readonly #columns: readonly ResultColumn[]
   /** Charges additional bytes. Returns false if they do not fit. */
   readonly #grow: (bytes: number) => boolean
+  readonly #writers: readonly ((value: Value) => string)[]
   readonly #dialect: Dialect | undefined
   #chunks: Buffer[] = []
   #text = ''
@@ -24,6 +25,7 @@ export class JsonRows implements RowSink {
   #isOver = false
 
   constructor(columns: readonly ResultColumn[], grow: (bytes: number) => boolean, dialect?: Dialect) {
+    this.#writers = columns.map(({ type }) => jsonCellWriter(type, dialect))
     this.#dialect = dialect
     this.#columns = columns
     this.#grow = grow
@@ -37,9 +39,9 @@ export class JsonRows implements RowSink {
   add(row: readonly Value[]): number {
     let before = this.#text === '' && this.#chunkBytes === 0 ? '[' : ',['
     let bytes = 0
-    for (const [at, { type }] of this.#columns.entries()) {
+    for (const [at, write] of this.#writers.entries()) {
       if (this.#isOver) break
-      bytes += this.#append(before + jsonCell(row[at] as Value, type, this.#dialect))
+      bytes += this.#append(before + write(row[at] as Value))
       before = ','
     }
     bytes += this.#append(before === ',' ? ']' : `${before}]`)
