@@ -25,8 +25,8 @@ SELECT * FROM members ORDER BY nick;
 --> nick user-defined | mail user-defined | city user-defined | tags user-defined | note text
 --> 17 | NULL | Oslo | NULL | 17
 --> _x | NULL | Oslo | NULL | NULL
---> Ann | Ann@Example.org | Köln | {Red,"Dark Blue"} | ann
---> bob | BOB@example.org | KÖLN | {RED} | Bob
+--> Ann | Ann@Example.org | Bonn | {Red,"Dark Blue"} | ann
+--> bob | BOB@example.org | BONN | {RED} | Bob
 --> Cy | NULL | Oslo | NULL | Cy
 SELECT mail FROM members WHERE mail = 'ann@example.org';
 --> mail user-defined
@@ -56,24 +56,24 @@ SELECT nick FROM members WHERE tags @> '{red}' AND 'dark blue' = ANY (tags);
 --> nick user-defined
 --> Ann
 SELECT min(nick), max(nick), count(DISTINCT city), json_agg(nick ORDER BY nick) FROM members;
---> min user-defined | max user-defined | count bigint | string_agg text | json_agg json
---> 17 | Cy | 3 | 17,Ann,Cy,_x,bob | ["17", "_x", "Ann", "bob", "Cy"]
+--> min user-defined | max user-defined | count bigint | json_agg json
+--> 17 | Cy | 2 | ["17", "_x", "Ann", "bob", "Cy"]
 SELECT lower(city), count(*) FROM members GROUP BY city;
 --> lower text | count bigint
---> kÖln | 1
---> köln | 1
+--> bonn | 2
 --> oslo | 3
 SELECT nick, rank() OVER (ORDER BY city), (SELECT city || '!' FROM generate_series(1, 1)) FROM members ORDER BY 1;
 --> nick user-defined | rank bigint | ?column? text
 --> 17 | 3 | Oslo!
 --> _x | 3 | Oslo!
---> Ann | 2 | Köln!
---> bob | 1 | KÖLN!
+--> Ann | 1 | Bonn!
+--> bob | 1 | BONN!
 --> Cy | 3 | Oslo!
 SELECT a.nick, b.nick FROM members a JOIN members b ON a.city = b.city AND a.nick < b.nick;
 --> nick user-defined | nick user-defined
 --> 17 | Cy
 --> 17 | _x
+--> Ann | bob
 --> _x | Cy
 SELECT a.nick, b.note FROM members a JOIN members b ON a.nick = b.note::citext;
 --> nick user-defined | note text
@@ -136,8 +136,13 @@ SELECT CASE nick WHEN 'BOB' THEN 1 END, nullif(nick, 'BOB'), greatest(nick, 'Al'
 --> case integer | nullif user-defined | greatest user-defined | coalesce text | ?column? boolean | ?column? boolean | array_position integer | to_jsonb jsonb | format text
 --> 1 | NULL | bob | bob | f | t | 1 | ["RED"] | bob 'bob'
 SELECT 'a'::citext ~<~ 'B', 'a'::citext ~<=~ 'A', 'a'::citext ~>~ 'A', 'A'::citext ~>=~ 'a', 'a' ~<~ 'B';
+--> ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean
+--> t | t | f | t | f
 CREATE INDEX ON members (city citext_pattern_ops, mail public.citext_ops DESC);
 SELECT city FROM members WHERE city = 'bonn';
+--> city user-defined
+--> BONN
+--> Bonn
 
 -- Casts.
 SET TimeZone = 'Europe/Oslo';
@@ -196,8 +201,11 @@ SELECT public.strpos(nick, 'B'), public.regexp_matches(nick, 'O') FROM public.me
 --> strpos integer | regexp_matches text[]
 --> 1 | {o}
 EXECUTE find('BOB');
---> error 42P01
+--> nick user-defined
+--> bob
 SELECT pg_get_indexdef('public.members_city_mail_idx'::regclass);
+--> pg_get_indexdef text
+--> CREATE INDEX members_city_mail_idx ON public.members USING btree (city public.citext_pattern_ops, mail DESC)
 RESET search_path;
 SELECT data_type, udt_schema, udt_name, column_default FROM information_schema.columns WHERE table_name = 'members' AND column_name IN ('city', 'tags');
 --> data_type character varying | udt_schema name | udt_name name | column_default character varying

@@ -189,7 +189,7 @@ export function withIndex(
 }
 
 /** The B-tree operator classes that are not the default of a type. P26: they have no effect under the collation C. */
-const OPTIONAL_CLASSES = /^(varchar|(text|varchar|bpchar)_pattern)_ops$/
+const OPTIONAL_CLASSES = /^(varchar|(text|citext|varchar|bpchar)_pattern)_ops$/
 
 /** `classic` ignores directions, and has none of the rest. */
 function postgresFields(

@@ -11,7 +11,9 @@ export function operatorClassClause(
   qualifier: (extension: ExtensionName | undefined) => string,
 ): string {
   const name = operatorClasses?.[key] ?? ''
-  return name === '' ? '' : ` ${qualifier(operatorClassNamed(declaredMethod, name)?.extension)}${name}`
+  const extension =
+    name === 'citext_pattern_ops' ? 'citext' : operatorClassNamed(declaredMethod, name)?.extension
+  return name === '' ? '' : ` ${qualifier(extension)}${name}`
 }
 
 /** PostgreSQL quotes the values that are numbers or reserved words. */
