@@ -20,7 +20,7 @@ const COLUMNS = TYPE_SAMPLES.flatMap(([type, text], at) => [
 ])
 const ROW = { id: 1, ...Object.fromEntries(COLUMNS.map(({ name, value }) => [name, value])) }
 const INSERT = {
-  text: `INSERT INTO public.t VALUES (1, ${COLUMNS.map((_column, at) => `$${at + 1}`)}) RETURNING *`,
+  text: `INSERT INTO t VALUES (1, ${COLUMNS.map((_column, at) => `$${at + 1}`)}) RETURNING *`,
   params: COLUMNS.map(({ value }) => value),
 }
 
@@ -73,7 +73,7 @@ for (const dialect of ['postgres', 'classic'] as const) {
     await db.query('DELETE FROM t')
     assert.deepEqual((await db.query(INSERT, { dialect })).map(withoutSystemColumns), [ROW])
     const conditions = COLUMNS.map(({ name }, at) => `${name} = $${at + 1}`).join(' AND ')
-    const text = `SELECT DISTINCT ${Object.keys(ROW)} FROM public.t WHERE ${conditions}`
+    const text = `SELECT DISTINCT ${Object.keys(ROW)} FROM t WHERE ${conditions}`
     assert.deepEqual(await db.query({ ...INSERT, text }, { dialect }), [ROW])
   })
 }

@@ -36,6 +36,7 @@ import {
   indexesOf,
   relationsOf,
 } from './objects.ts'
+import { operatorClassesOf } from './operator-classes.ts'
 import { isPortable } from './portability.ts'
 
 type Address = readonly [catalog: CatalogName, oid: number, column?: number]
@@ -62,6 +63,8 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
     const schema: Address = ['pg_namespace', objects.namespaceOid(namespace)]
     if (member.kind === 'extension') {
       yield dependency(['pg_extension', oid], schema)
+      for (const each of operatorClassesOf(member.name))
+        yield dependency(['pg_opclass', each], ['pg_extension', oid], 'e')
       const type = typeOfExtension(member)
       if (type === null) continue
       yield dependency(['pg_type', declaredOid(type)], ['pg_extension', oid], 'e')

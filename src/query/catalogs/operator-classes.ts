@@ -50,7 +50,7 @@ const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
   }),
 )
 
-/** The classes of the other methods are numbered from here. pg_dump takes such low OIDs for built-in objects. */
+/** The classes of the other methods are numbered from here. */
 const FIRST_METHOD_CLASS = 10_200
 /** The OIDs of the types that CLASSES lacks. */
 const OTHER_INPUTS: Readonly<Record<string, number>> = {
@@ -69,6 +69,14 @@ export function operatorClassOid(index: IndexDefinition, key: number, type: SqlT
   const found = index.declaredMethod && operatorClassFor(index.declaredMethod, name, type)
   if (found !== undefined) return FIRST_METHOD_CLASS + OPERATOR_CLASSES.indexOf(found)
   return CLASSES.get(name || defaultOperatorClass(type))?.[index.isHash ? 2 : 1] ?? 0
+}
+
+/** The OIDs of the classes that an extension adds. pg_dump would dump them if pg_depend did not list them. */
+export function operatorClassesOf(name: string): number[] {
+  return [
+    ...[...CLASSES.values()].flatMap(([type = 0, ...oids]) => (extensionOfOid(type) === name ? oids : [])),
+    ...OPERATOR_CLASSES.map(({ extension }, at) => (extension === name ? FIRST_METHOD_CLASS + at : 0)),
+  ].filter((oid) => oid !== 0)
 }
 
 export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow> {

@@ -153,6 +153,9 @@ SELECT '12'::citext::int, 'Abc'::citext::varchar(2), '{"A": 1}'::citext::jsonb, 
 --> int4 integer | varchar character varying(2) | jsonb jsonb | timestamptz timestamp with time zone | text text[] | regclass regclass
 --> 12 | Ab | {"A": 1} | 2030-01-01 00:00:00+01 | {A} | posts
 RESET TimeZone;
+SELECT citext('a') = 'A';
+--> ?column? boolean
+--> t
 SELECT 'a'::citext = 1;
 --> error 42883
 PREPARE find(citext) AS SELECT nick FROM public.members WHERE nick OPERATOR(public.=) $1;

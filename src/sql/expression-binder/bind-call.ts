@@ -16,6 +16,7 @@ import { variadicForms } from '../functions/postgres/strings.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import { typeOfExtension } from '../schema/extensions.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
@@ -258,9 +259,12 @@ function castByName(
   inputs: StatementInputs,
 ): Expression | null {
   if (inputs.environment.dialect !== 'postgres' || arg === undefined || other !== undefined) return null
-  const type = builtinNamed({ name, isExact: true, parameters: [], isArray: false, at })
+  const owner = lookUpType({ name, at }, inputs)?.member
+  const type =
+    builtinNamed({ name, isExact: true, parameters: [], isArray: false, at }) ??
+    (owner?.kind === 'extension' && owner.name === name ? typeOfExtension(owner) : null)
   if (type !== null) checkTypeVersion(type, inputs.environment, at)
-  else if (lookUpType({ name, at }, inputs)?.member.kind === 'domain')
+  else if (owner?.kind === 'domain')
     throw new SqlFailure('NOT_SUPPORTED', ['a cast to a domain that is written as a call', 'use CAST'], at)
   return type !== null && canCast(arg.type, type, 'explicit')
     ? coerce(arg, type, 'explicit', at, inputs)
