@@ -206,11 +206,9 @@ INSERT INTO copied VALUES (1, 2) ON CONFLICT ((id + 1)) DO UPDATE SET added = 3 
 --> pg_typeof regtype
 --> small
 CREATE TABLE letters (sender mail);
---> refused
 CREATE TABLE lists (items positive[]);
 --> refused
 ALTER DOMAIN small ADD CHECK (VALUE::text ~ '.');
---> refused
 ALTER DOMAIN mail ADD CHECK ((VALUE || '')::mail <> '');
 --> refused
 -- The checks of a domain follow the fields of its base type.

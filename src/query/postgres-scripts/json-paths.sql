@@ -75,7 +75,7 @@ TABLE rule;
 CREATE INDEX ON rule (p);
 --> error 42704
 ALTER TABLE cart ADD CHECK (j @@ '$.a like_regex "b"');
---> refused
+--> error 23514
 SELECT jsonb_path_query('"2026-01-01"', '$.datetime()');
 --> refused
 SELECT jsonb_path_exists('1', 'strict $.a', silent => true), jsonb_path_query('1', vars => '{"n": 2}', path => '$ + $n');

@@ -261,9 +261,7 @@ CREATE VIEW attribute_call AS SELECT item.doubled FROM item;
 SELECT array_agg(loose());
 --> refused
 ALTER TABLE counter ADD CHECK (lower(n) > -9);
---> refused
 ALTER TABLE counter ALTER n SET DEFAULT lower(1);
---> refused
 -- The built-in functions that print their arguments take a VARIADIC array.
 CREATE VIEW spread AS SELECT concat(VARIADIC a), concat_ws('-', VARIADIC a), format('x', VARIADIC a) FROM (VALUES (ARRAY[true, NULL, false]), ('{}'), (NULL)) v (a);
 TABLE spread;

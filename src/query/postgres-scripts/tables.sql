@@ -110,7 +110,6 @@ CREATE TABLE c (id int PRIMARY KEY);
 ALTER INDEX c_pkey1 RENAME TO new_key;
 ALTER TABLE old_c DROP CONSTRAINT only_a, DROP CONSTRAINT above, DROP CONSTRAINT IF EXISTS missing;
 ALTER TABLE old_c ADD CHECK (now() > '2020-01-01');
---> refused
 
 -- Partial and expression indexes.
 CREATE TABLE u (id int PRIMARY KEY, email varchar(50), gone boolean NOT NULL DEFAULT false, data jsonb, j json);

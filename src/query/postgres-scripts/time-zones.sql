@@ -92,7 +92,6 @@ CREATE INDEX ON mixed ((t::timestamptz));
 CREATE INDEX ON mixed (t) WHERE z > t;
 --> error 42P17
 ALTER TABLE mixed ADD CHECK (z > t);
---> refused
 
 -- The words for the current time follow the transaction and the session's zone. Definitions fix them.
 SET TIME ZONE 'Pacific/Kiritimati';
