@@ -162,6 +162,7 @@ export interface SessionExecutor
   endTransaction: EndTransaction | null
   /** What names mean now. */
   readonly resolution: NameResolution
+  readonly definitions: NameResolution['definitions']
   /** Throws SqlFailure if the actor may not use the objects that the statement's names mean in `resolution`. */
   authorizeNames(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
   /** An executor for one statement inside the current one. Throws SqlFailure if that is nested too deeply. */

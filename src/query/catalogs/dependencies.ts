@@ -191,6 +191,6 @@ function* onObjects(
     if (objects.routine(oid) !== null) yield dependency(from, ['pg_proc', oid])
     const kind = objects.owner(oid)?.kind
     if (kind !== undefined && kind !== 'extension')
-      yield dependency(from, [isUserType({ kind }) ? 'pg_type' : 'pg_class', oid, column])
+      yield dependency(from, isUserType({ kind }) ? ['pg_type', oid] : ['pg_class', oid, column])
   }
 }

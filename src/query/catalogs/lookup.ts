@@ -312,7 +312,7 @@ export class SchemaLookup implements CatalogLookup {
 
   /** Null if the name means nothing in `environment`, or needs no schema anywhere. */
   #objectName(name: string, type: SqlType, environment: SqlEnvironment): string | null {
-    if (type.kind !== 'oid' || (type.variant !== 'regclass' && type.variant !== 'regtype')) return null
+    if (type.kind !== 'oid' || type.variant === undefined) return null
     const { reader, meter } = this.#objects
     const there = new SchemaLookup(new CatalogObjects({ ...reader, environment }, meter))
     try {

@@ -2,26 +2,18 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, RoutinePart } from '../../sql/expression/catalog-lookup.ts'
-import type { Expression } from '../../sql/expression/expression.ts'
-import { bind } from '../../sql/expression-binder/bind.ts'
-import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import { isMissingFunction } from '../../sql/expression-binder/missing-functions.ts'
-import { emptyScope } from '../../sql/expression-binder/scope.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../../sql/functions/function-table.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { setFunctionsNamed } from '../../sql/functions/set-returning.ts'
 import { parseObjectName } from '../../sql/names/object-name.ts'
-import { parseExpressionText, splitSignature } from '../../sql/parser/name-text.ts'
-import { walkSyntax } from '../../sql/parser/walk.ts'
-import { BoundText, unprintable } from '../../sql/printer/deparse/bound-text.ts'
-import { ExpressionPrinter } from '../../sql/printer/deparse/expression-printer.ts'
-import { render } from '../../sql/printer/deparse/layout.ts'
-import type { PrintStyle } from '../../sql/printer/deparse/term-builder.ts'
+import { splitSignature } from '../../sql/parser/name-text.ts'
+import { printRoutineSource } from '../../sql/printer/deparse/routine-body.ts'
+import type { ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { RoutinePrinter } from '../../sql/printer/routine-text.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { inputKey, isInput, visibleRoutines } from '../../sql/schema/routines.ts'
-import { typeByOid } from '../../sql/schema/user-types.ts'
 import type { CatalogObjects } from './objects.ts'
 import { PROCEDURES } from './type-rows.ts'
 
@@ -86,7 +78,7 @@ export class RoutineLookup {
     return PROCEDURES.some((each) => each.oid === oid) || null
   }
 
-  text(oid: number, part: RoutinePart, style: PrintStyle): string | null {
+  text(oid: number, part: RoutinePart, style: ViewStyle): string | null {
     const routine = this.#objects.routine(oid)
     if (routine === null) return null
     const printer = this.#printer(routine, style)
@@ -96,53 +88,13 @@ export class RoutineLookup {
     return parameters.flatMap((parameter) => printer.default(parameter) ?? []).join(', ') || null
   }
 
-  #printer(routine: RoutineDefinition, style: PrintStyle): RoutinePrinter {
+  #printer(routine: RoutineDefinition, style: ViewStyle): RoutinePrinter {
     return new RoutinePrinter(routine, {
       name: this.#qualified(routine),
       type: (oid) => this.#typeText(oid),
-      expression: (text, typeOid) => {
-        try {
-          return this.#deparse(routine, text, typeOid, style) ?? text
-        } catch (error) {
-          // The stored text has qualified names, so it is valid as it is.
-          if (error instanceof SqlFailure) return text
-          throw error
-        }
-      },
+      source: (source) =>
+        printRoutineSource(routine, source, this.#objects.reader, this.#objects.meter, style),
     })
-  }
-
-  #deparse(routine: RoutineDefinition, text: string, typeOid: number, style: PrintStyle): string | null {
-    const { reader, meter } = this.#objects
-    const { definitions } = reader
-    const { searchPath, dependsOn } = routine
-    const { expression, literals } = parseExpressionText(text)
-    walkSyntax(expression, null, ({ kind }) => (kind === 'parameter' ? unprintable() : null))
-    const source = new BoundText(
-      text,
-      inputsOf(literals, [], meter, { ...reader.environment, searchPath, dependsOn }, definitions),
-    )
-    const inputs = routine.parameters.filter(isInput)
-    const column = (table: string, name: string): Expression => {
-      const at = inputs.findIndex((input) => table === '' && input.name === name)
-      return {
-        kind: 'column',
-        column: at + 1,
-        type: typeByOid(definitions, inputs[at]?.typeOid ?? 0) ?? unprintable(),
-      }
-    }
-    const bound = bind(expression, { ...emptyScope(source.inputs), column, subquery: unprintable })
-    const printer = new ExpressionPrinter(source, style, {
-      column: (syntax) => ({
-        kind: 'column',
-        type: source.bound(syntax).type,
-        text: syntax.kind === 'column' ? quoteIdentifier(syntax.name) : unprintable(),
-      }),
-      star: unprintable,
-      subquery: unprintable,
-    })
-    const type = typeByOid(definitions, typeOid) ?? bound.type
-    return type.kind === 'unknown' ? null : render(printer.typed(expression, type).text)
   }
 
   #onPath({ name }: RoutineDefinition): readonly RoutineDefinition[] {

@@ -7,7 +7,6 @@ import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
-import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import type { StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { checkedRoutine } from '../routines/routine-check.ts'
@@ -46,7 +45,7 @@ export function performFunctionAction({ change }: SyntaxOf<'temporary routine'>,
 function withCreated(
   call: StatementCall,
   statement: SyntaxOf<'create routine'>,
-  clock: SessionClock,
+  context: GatewayContext,
 ): readonly RoutineDefinition[] {
   const { session } = call
   const known = temporaryRoutinesOf(call)
@@ -63,7 +62,7 @@ function withCreated(
   const old = known.find((other) => other.name === defined.name && inputKey(other) === inputKey(defined))
   if (old !== undefined && !statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [old.name])
   // A copy does not keep the whole message in memory, as a part of its text would.
-  const routine = structuredClone(checkedRoutine(call, defined, clock))
+  const routine = structuredClone(checkedRoutine(call, defined, context))
   // Nothing depends on a temporary routine, so its replacement may have another result.
   return [...known.filter((other) => other !== old), routine]
 }

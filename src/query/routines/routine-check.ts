@@ -1,9 +1,11 @@
 /** The validation of a routine's defaults and body when the routine is created. */
 
 import { must } from '../../lib/assert.ts'
-import { RoutineSources } from '../../sql/ddl/routine-sources.ts'
+import { NameRecorder } from '../../sql/binder/name-recorder.ts'
 import { withChange } from '../../sql/ddl/schema-draft.ts'
+import { withFixedLiterals } from '../../sql/ddl/source-text.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Expression } from '../../sql/expression/expression.ts'
 import { bind, binderOf } from '../../sql/expression-binder/bind.ts'
 import { coerce } from '../../sql/expression-binder/coerce.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
@@ -15,15 +17,23 @@ import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts
 import { invalidRoutine } from '../../sql/parser/routine-statements.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { programOf } from '../../sql/plpgsql/programs.ts'
-import type { RoutineDefinition, RoutineParameter } from '../../sql/schema/objects.ts'
+import type {
+  Dependency,
+  RoutineDefinition,
+  RoutineParameter,
+  StoredNames,
+} from '../../sql/schema/objects.ts'
 import { isPolymorphic } from '../../sql/schema/routine-signature.ts'
 import { inputKey, isInput, routineOf, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
 import { typeByOid } from '../../sql/schema/user-types.ts'
-import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
+import { declaredOid, regVariant } from '../../sql/types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
+import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
 import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
+import { elementOf } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
+import type { GatewayContext } from '../gateway-context.ts'
 import { checkDeclaredTypes } from './plpgsql/declared-types.ts'
-import { sqlBodyOf } from './sql-body.ts'
 import { checkSqlBody } from './sql-function.ts'
 
 const SELECT = 'SELECT '
@@ -32,26 +42,34 @@ const SELECT = 'SELECT '
 export function checkedRoutine(
   call: StatementCall,
   routine: RoutineDefinition,
-  clock: SessionClock,
+  context: GatewayContext,
 ): RoutineDefinition {
   const { session } = call
-  const sources = new RoutineSources(call, clock)
   const meter = new QueryMeter()
+  const used = new Map<string, Dependency>()
+  const recorded = (text: string, bindText: (recorder: NameRecorder) => void): [string, StoredNames] => {
+    const recorder = new NameRecorder(call)
+    bindText(recorder)
+    recorder.recordConstants(context.catalogs)
+    for (const each of recorder.dependencies) used.set(`${each.oid} ${each.column}`, each)
+    return [withCheckedLiterals(text, recorder, call, context), recorder.names]
+  }
   try {
-    const parameters = routine.parameters.map((parameter) =>
-      withBoundDefault(call, parameter, sources, meter),
-    )
-    checkDefaultTypes(call, { ...routine, parameters, dependsOn: sources.dependencies }, meter)
+    const parameters = routine.parameters.map((parameter) => {
+      if (parameter.default === undefined) return parameter
+      const [text, defaultNames] = recorded(SELECT + parameter.default, (recorder) =>
+        checkDefault(call, parameter, recorder, meter),
+      )
+      return { ...parameter, default: text.slice(SELECT.length).trim(), defaultNames }
+    })
+    checkDefaultTypes(call, { ...routine, parameters }, meter)
     const isQuoted = routine.bodyForm === 'string'
-    const body = isQuoted ? routine.body : boundBody(call, routine, sources)
-    const namedInText = sources.dependencies
-    const after = {
-      ...routine,
-      parameters,
-      body,
-      namedInText,
-      dependsOn: [...routine.dependsOn, ...namedInText],
-    }
+    const [body, bodyNames] = isQuoted
+      ? [routine.body]
+      : recorded(routine.body, (recorder) => checkSqlBody(call, routine, recorder))
+    const namedInText = [...used.values()]
+    const dependsOn = [...routine.dependsOn, ...namedInText]
+    const after = { ...routine, parameters, body, ...(bodyNames && { bodyNames }), namedInText, dependsOn }
     if (isQuoted && session.setting('check_function_bodies') === 'on') {
       if (after.language === 'plpgsql') checkDeclaredTypes(programOf(after), call)
       else checkSqlBody(knowing(call, after), after)
@@ -78,43 +96,50 @@ function knowing(call: StatementCall, routine: RoutineDefinition): StatementCall
   return { ...call, environment: { ...environment, temporaryRoutines: [...others, routine] } }
 }
 
-function boundBody(call: StatementCall, routine: RoutineDefinition, sources: RoutineSources): string {
-  checkSqlBody(call, routine, sources)
-  // The binder sees parameter.field as a parameter of its own.
-  const types = routine.parameters
-    .filter(isInput)
-    .flatMap(({ typeOid }) => typeByOid(call.definitions, typeOid) ?? [])
-  for (const { slot, field } of sqlBodyOf(routine, types).fields) sources.noteField(types[slot], field)
-  return sources.qualify(routine.body)
+/** The text in a form that depends on no session. Throws SqlFailure if a literal is invalid. */
+function withCheckedLiterals(
+  text: string,
+  { literals }: NameRecorder,
+  { environment }: StatementCall,
+  clock: SessionClock,
+): string {
+  const settings = { ...environment, clock }
+  for (const [at, { literal, type }] of literals) {
+    // The binder leaves the conversion to the first call.
+    if (regVariant(type) === null) readPostgresText(literal, withoutModifiers(type), 'UTC', settings)
+    literals.set(at, { literal, type, isInstant: elementOf(type).kind === 'datetime' })
+  }
+  return withFixedLiterals(text, literals, settings)
 }
 
-function withBoundDefault(
+function checkDefault(
   call: StatementCall,
   parameter: RoutineParameter,
-  sources: RoutineSources,
+  recorder: NameRecorder,
   meter: QueryMeter,
-): RoutineParameter {
-  if (parameter.default === undefined) return parameter
+): void {
   const { definitions, environment, actor, executor } = call
   const parsed = must(parse(SELECT + parameter.default, 'postgres')[0], 'default')
   if (parsed.parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parsed.parameters}`])
   executor.authorizeNames({ actor, parsed }, call)
   const { items } = (queryOf(parsed.statement) as QuerySyntax).body as SelectSyntax
-  const inputs = {
-    ...inputsOf(parsed.literals, [], meter, environment, definitions),
-    ...sources.observe(parsed),
-  }
   const subquery = (): never => {
     throw new SqlFailure('NOT_SUPPORTED', ['a subquery in DEFAULT', ''])
   }
-  const value = bind(must(items[0], 'default').expression, {
-    ...emptyScope(inputs),
-    hasClock: true,
-    subquery,
+  const observe = (part: Expression): void => {
+    recorder.expression(part)
+    if (part.kind === 'call') part.args.forEach(observe)
+  }
+  recorder.record(items, parsed.literals, (hooks) => {
+    const inputs = { ...inputsOf(parsed.literals, [], meter, environment, definitions), ...hooks }
+    const value = bind(must(items[0], 'default').expression, {
+      ...emptyScope(inputs),
+      hasClock: true,
+      subquery,
+    })
+    const type = typeByOid(definitions, parameter.typeOid)
+    observe(type === null ? value : coerce(value, type, 'assignment', -1, inputs))
   })
-  const type = typeByOid(definitions, parameter.typeOid)
-  if (type !== null) coerce(value, type, 'assignment', -1, inputs)
-  return { ...parameter, default: sources.qualify(parsed.text).slice(SELECT.length).trim() }
 }
 
 /** The default of a polymorphic parameter can decide the type of a view's column, so OR REPLACE keeps its type. */
@@ -127,9 +152,7 @@ function checkDefaultTypes(
   if (old === null) return
   const binder = binderOf(emptyScope(inputsOf([], [], meter, environment, definitions)))
   const typeIn = (owner: RoutineDefinition, at: number): number =>
-    declaredOid(
-      bindDefault(binder, owner, must(owner.parameters.filter(isInput)[at]?.default, 'default'), -1).type,
-    )
+    declaredOid(bindDefault(binder, owner, must(owner.parameters.filter(isInput)[at], 'parameter'), -1).type)
   for (const [at, { typeOid, default: text }] of old.parameters.filter(isInput).entries())
     if (text !== undefined && isPolymorphic(typeOid) && typeIn(old, at) !== typeIn(routine, at))
       throw invalidRoutine('cannot change data type of existing parameter default value')

@@ -71,66 +71,6 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
   assert.deepEqual(await Promise.all(waiting), ['42723', '2BP01', '2BP01'])
 })
 
-test('F1: a column, field or label is not renamed if its meaning in a routine is uncertain', async () => {
-  const run = sessionOn(new SqlNode())
-  await run(`CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TYPE c AS (a int);
-    CREATE TABLE t (a int, other int); CREATE TABLE u (a int); CREATE TABLE w (x int);
-    CREATE FUNCTION all_t() RETURNS SETOF t LANGUAGE sql AS 'TABLE t'`)
-  const [column, label] = ['TABLE t RENAME a TO x', "TYPE mood RENAME VALUE 'sad' TO 'x'"]
-  for (const [change, query] of [
-    ['TABLE t RENAME other TO n', 'SELECT n FROM t'],
-    ['TABLE t ADD n int', 'DELETE FROM t WHERE a = n'],
-    ['TABLE t ADD n int', 'SELECT n FROM all_t()'],
-    ['TABLE t ADD n int', 'SELECT p.n FROM t p'],
-    ['TYPE c ADD ATTRIBUTE n int', 'SELECT n FROM unnest(ARRAY[r])'],
-    [column, 'SELECT (SELECT a FROM all_t()) FROM u'],
-    ['TABLE t ADD x serial', 'SELECT (SELECT x FROM t) FROM w'],
-    ['TABLE t RENAME other TO x', 'SELECT (SELECT x FROM t) FROM w'],
-    [column, 'SELECT 1 FROM t NATURAL JOIN u'],
-    [column, 'SELECT a FROM t, w'],
-    [column, 'SELECT (SELECT a FROM u) FROM t'],
-    [column, 'SELECT t.a FROM t NATURAL JOIN u'],
-    [column, 'SELECT 1 FROM t JOIN u USING (a)'],
-    [column, 'SELECT to_json(s) FROM (SELECT * FROM t) s'],
-    [column, 'WITH s AS (SELECT a FROM t) SELECT to_json(s) FROM s'],
-    [column, 'SELECT other AS a FROM t ORDER BY a'],
-    [column, 'SELECT other AS x FROM t ORDER BY a'],
-    [column, 'SELECT r.a FROM t ORDER BY a'],
-    [column, 'SELECT r.* FROM t ORDER BY a'],
-    ['TYPE c DROP ATTRIBUTE a, ADD ATTRIBUTE x int', 'SELECT r.a'],
-    [label, "SELECT '{sad}'::mood[]"],
-    [label, "SELECT coalesce(NULL::mood, 'sad')"],
-  ]) {
-    assert.equal(await run(`CREATE OR REPLACE PROCEDURE p(n int, r c) BEGIN ATOMIC ${query}; END`), '', query)
-    assert.equal(await run(`ALTER ${change}`), '0A000', query)
-  }
-  await run('CREATE FUNCTION f() RETURNS record BEGIN ATOMIC SELECT a, 1 FROM t; END')
-  assert.equal(await run(`ALTER ${column}`), '0A000')
-  await run('CREATE FUNCTION g(n int) RETURNS int RETURN (SELECT g.n + count(*) FROM t)')
-  assert.equal(await run('ALTER TABLE t ADD n int; SELECT g(7)'), '7')
-  assert.equal(await run("ALTER TABLE t RENAME other TO x; ALTER TYPE mood RENAME VALUE 'fine' TO 'x'"), '')
-})
-
-test('F1: a rename is refused if it could change what the stored text of a routine means', async () => {
-  const run = sessionOn(new SqlNode())
-  await run(`CREATE TABLE t (a int); CREATE FUNCTION g(int) RETURNS int RETURN 1;
-    CREATE FUNCTION g(text) RETURNS int RETURN 2; CREATE FUNCTION h(text) RETURNS int RETURN 3`)
-  for (const [object, query] of [
-    ['PROCEDURE p', 'SELECT p.n'],
-    ['TABLE t', 'TABLE t'],
-    ['TABLE t', 'SELECT public.t.a FROM t'],
-    ['TABLE t', "SELECT 'public.t' FROM t"],
-    ['TABLE t', 'SELECT NULL::_t'],
-    ['FUNCTION g(int)', "SELECT g(1) + g('1')"],
-    ['FUNCTION g(int)', "SELECT g(1) + h('1')"],
-    ['FUNCTION g(int)', 'SELECT g FROM g(1)'],
-    ['FUNCTION g(int)', 'SELECT to_json(s) FROM (SELECT g(1)) s'],
-  ]) {
-    assert.equal(await run(`CREATE OR REPLACE PROCEDURE p(n int) BEGIN ATOMIC ${query}; END`), '', query)
-    assert.equal(await run(`ALTER ${object} RENAME TO h`), '0A000', query)
-  }
-})
-
 test('R20: the length, inputs and overloads of a routine are limited', async () => {
   const run = sessionOn(new SqlNode())
   const create = (inputs: number, body = ''): string =>

@@ -1,5 +1,6 @@
 /** SqlRoutineBody: the statements of a routine in the language `sql`, with its arguments as their parameters (F1). */
 
+import { parseStored } from '../../sql/binder/stored-syntax.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
@@ -11,6 +12,7 @@ import {
 } from '../../sql/plpgsql/embedded-sql.ts'
 import { parsedBodyOf } from '../../sql/plpgsql/programs.ts'
 import type { EmbeddedSql, PlProgram, PlReference, PlVariable } from '../../sql/plpgsql/syntax.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
@@ -21,16 +23,23 @@ export interface SqlRoutineBody extends Pick<PlProgram, 'parameters' | 'found' |
   readonly statements: readonly (EmbeddedSql & { readonly parsed: ParsedStatement })[]
   /** Whether a.b is a field of an argument depends on its type, which can differ between calls. */
   readonly fields: readonly { readonly slot: number; readonly field: string; readonly exists: boolean }[]
+  /** If its fields or constants are those of one schema: a set of just that, which does not keep it in memory. */
+  readonly schema: WeakSet<Definitions> | null
 }
 
 const TRANSACTION_CONTROL = /^(?:begin|commit|rollback|savepoint|release)/
 
 /** Throws SqlFailure. */
-export function sqlBodyOf(routine: RoutineDefinition, types: readonly SqlType[]): SqlRoutineBody {
+export function sqlBodyOf(
+  routine: RoutineDefinition,
+  types: readonly SqlType[],
+  definitions: Definitions,
+): SqlRoutineBody {
   return parsedBodyOf(
     routine,
-    () => parseBody(routine, types),
-    ({ fields }) =>
+    () => parseBody(routine, types, definitions),
+    ({ fields, schema }) =>
+      schema?.has(definitions) !== false &&
       fields.every(({ slot, field, exists }) => exists === (fieldType(types[slot], field) !== undefined)),
   )
 }
@@ -46,11 +55,19 @@ export function fieldType(type: SqlType | undefined, field: string | null): SqlT
   return type?.kind === 'record' ? type.fields.find(({ name }) => name === field)?.type : undefined
 }
 
-function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlRoutineBody {
+function parseBody(
+  routine: RoutineDefinition,
+  types: readonly SqlType[],
+  definitions: Definitions,
+): SqlRoutineBody {
+  const { body, bodyNames } = routine
   const parameters = routine.parameters.filter(isInput).map(({ name }, slot) => variableAt(name, slot))
   const fields = new Map<string, SqlRoutineBody['fields'][number]>()
   const find = ([name, field, other]: readonly string[]): PlReference | null => {
-    const variable = parameters.find((one) => one.name === name || `$${one.slot + 1}` === name)
+    // In stored syntax, every parameter has its number already.
+    const variable = parameters.find(
+      (one) => (!bodyNames && one.name === name) || `$${one.slot + 1}` === name,
+    )
     if (variable === undefined || other !== undefined) return null
     if (field === undefined || field === '*') return { variable, field: null }
     const { slot } = variable
@@ -58,7 +75,7 @@ function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlRo
     fields.set(`${slot} ${field}`, { slot, field, exists })
     return exists ? { variable, field } : null
   }
-  const all = parse(routine.body, 'postgres')
+  const all = bodyNames ? parseStored(body, bodyNames, definitions) : parse(body, 'postgres')
   const resultKind = typeOfOid(routine.typeOid)?.kind
   // An untyped record takes the names of its fields from the columns, which a bare expression lacks.
   const needsNames = resultKind === 'record' && !routine.parameters.some(isOutput)
@@ -84,7 +101,10 @@ function parseBody(routine: RoutineDefinition, types: readonly SqlType[]): SqlRo
     }
   })
   const found = variableAt('found', parameters.length)
-  return { parameters, found, slots: found.slot + 1, statements, fields: [...fields.values()] }
+  const schema = bodyNames?.references?.some((each) => each.fields ?? each.constant)
+    ? new WeakSet([definitions])
+    : null
+  return { schema, parameters, found, slots: found.slot + 1, statements, fields: [...fields.values()] }
 }
 
 function variableAt(name: string, slot: number): PlVariable {

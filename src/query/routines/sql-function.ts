@@ -1,8 +1,9 @@
 /** The language `sql` (F5): runs the statements of a body, and converts the rows of the last one to the result. */
 
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { bindStatement } from '../../sql/binder/bind-query.ts'
-import type { RoutineSources } from '../../sql/ddl/routine-sources.ts'
+import { type BoundStatement, bindStatement } from '../../sql/binder/bind-query.ts'
+import type { BindingHooks, NameRecorder } from '../../sql/binder/name-recorder.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
@@ -10,7 +11,8 @@ import { resultTypeOf } from '../../sql/expression-binder/bind-routine-call.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
-import { queryOf } from '../../sql/parser/walk.ts'
+import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
+import { queryOf, walkSyntax } from '../../sql/parser/walk.ts'
 import { DATA_STATEMENTS } from '../../sql/plpgsql/embedded-sql.ts'
 import type { EmbeddedSql } from '../../sql/plpgsql/syntax.ts'
 import { SYNTAX_BYTES } from '../../sql/plpgsql/syntax.ts'
@@ -51,7 +53,7 @@ export function* runSqlFunction(
   const context = (): string =>
     `SQL function "${name}" ${number === 0 ? 'during startup' : `statement ${number}`}`
   try {
-    const body = sqlBodyOf(definition, argumentTypes)
+    const body = sqlBodyOf(definition, argumentTypes, run.executor.definitions)
     const { statements } = body
     run.memory.take(SYNTAX_BYTES * definition.body.length, MEMORY_OWNER)
     for (const { parsed } of statements) refuseTransactionControl(parsed)
@@ -121,15 +123,11 @@ function* converted(
 }
 
 /** Binds the queries and writes of a new body. With polymorphic arguments, it can only be parsed. Throws SqlFailure. */
-export function checkSqlBody(
-  call: StatementCall,
-  routine: RoutineDefinition,
-  sources?: RoutineSources,
-): void {
+export function checkSqlBody(call: StatementCall, routine: RoutineDefinition, observer?: NameRecorder): void {
   const { definitions, namespace, actor, executor } = call
   const signature = signatureOf(definitions, routine)
   const types = signature.inputs.flatMap(({ type }) => (type.kind === 'pseudo' ? [] : type))
-  const { statements } = sqlBodyOf(routine, types)
+  const { statements } = sqlBodyOf(routine, types, definitions)
   if (types.length < signature.inputs.length) return
   const path =
     routine.bodyForm === 'string' ? routine.settings.find(({ name }) => name === 'search_path') : undefined
@@ -163,14 +161,33 @@ export function checkSqlBody(
       type: fieldType(types[variable.slot], field) as SqlType,
       value: null,
     }))
-    const inputs = {
-      ...inputsOf(literals, values, meter, environment, definitions),
-      ...sources?.observe(parsed),
-    }
-    const { query } = bindStatement(queryOf(statement), { definitions, namespace, inputs, rowsOf: () => 0 })
+    const inputs = inputsOf(literals, values, meter, environment, definitions)
+    const context = { definitions, namespace, rowsOf: () => 0, ...(observer && { observer }) }
+    const bind = (hooks?: BindingHooks): BoundStatement =>
+      bindStatement(queryOf(statement), { ...context, inputs: { ...inputs, ...hooks } })
+    const { query } = observer?.record(statement, literals, bind) ?? bind()
+    if (observer !== undefined) recordParameters(statement, references, types, observer)
     nodes += 1 + inputs.bound.nodes
     if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns
   }
   const result = resultTypeOf(routine, signature, (type) => type as SqlType)
   if (result.kind !== 'void') resultForm(columns, result, routine.isProcedure)
+}
+
+/** Records the names for which the binder has found no column, and which therefore mean parameters. */
+function recordParameters(
+  statement: object,
+  references: EmbeddedSql['references'],
+  types: readonly SqlType[],
+  recorder: NameRecorder,
+): void {
+  walkSyntax(statement, null, (node) => {
+    const syntax = node as ExpressionSyntax
+    if (syntax.kind !== 'parameter' || !syntax.variable || recorder.boundOf(syntax)?.kind !== 'value')
+      return null
+    const { variable, field } = must(references[syntax.number - 1], 'parameter')
+    recorder.reference({ kind: 'parameter', at: syntax.at, oid: 0, number: variable.slot + 1 })
+    if (field !== null) recorder.fields(syntax.at, types[variable.slot], field)
+    return null
+  })
 }

@@ -8,7 +8,6 @@ import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
-import { withRoutineSources } from '../../sql/ddl/routine-renames.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { withTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -59,8 +58,8 @@ export function changeSchema(
   try {
     const committed = transaction && host.group.state.tables.definitions
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
-    // The domains and routines keep their meaning, so rewriting them requires no privilege.
-    change = withRoutineSources(definitions, withTypeUsers(call, change), parsed.statement)
+    // The domains keep their meaning, so rewriting them requires no privilege.
+    change = withTypeUsers(call, change)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

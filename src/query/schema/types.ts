@@ -34,7 +34,7 @@ export const createType: RunnerOf<'create type'> = (host, call, statement, done)
     'labels' in statement
       ? { kind: 'enum', ...named, labels: newLabels(statement.labels) }
       : withAttributes(
-          { kind: 'composite', ...named, columns: [] },
+          { kind: 'composite', ...named, columns: [], lastId: 0 },
           statement.attributes.map((attribute) => ({ kind: 'add', ...attribute })),
           call,
         )
@@ -47,7 +47,15 @@ export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }, 
   if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
   if (after.kind === 'domain') return replaceDomain(host, call, after, done)
   if (after.kind === 'enum') return replaceEnum(host, call, old, after, done)
-  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${old.name} altered`, done)
+  const isCascade = change.kind === 'attributes' && change.isCascade
+  changeObjects(
+    host,
+    call,
+    { objects: [{ oid: after.oid, after }] },
+    `Type ${old.name} altered`,
+    done,
+    isCascade,
+  )
 }
 
 function alteredType(

@@ -544,6 +544,10 @@ export class StatementExecutor implements SessionExecutor {
     )
   }
 
+  get definitions(): NameResolution['definitions'] {
+    return this.#tables.definitions
+  }
+
   get #tables(): CatalogView {
     return this.routine?.snapshot?.tables ?? this.transaction?.tables ?? this.#host.hosts.tables
   }

@@ -23,6 +23,9 @@ export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope:
   const unique = table.indexes.filter(
     ({ isUnique, state, isAfterSnapshot }) => isUnique && (state === 'ready' || isAfterSnapshot),
   )
+  const { arbiter } = syntax
+  if (arbiter === PRIMARY_KEY ? table.primaryKey.length > 0 : unique.some(({ id }) => id === arbiter))
+    return arbiter as number
   if (constraint !== '') {
     const key = { ...table, name: primaryKeyName(table) }
     if (table.primaryKey.length > 0 && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY

@@ -21,20 +21,12 @@ export interface BoundStatement {
   readonly uses: StatementUses
 }
 
-/** `viewSource` is for the stored text of a view. Throws SqlFailure. */
-export function bindStatement(
-  syntax: QuerySyntax | WriteSyntax,
-  context: PlanContext,
-  viewSource?: Environment['viewSource'],
-): BoundStatement {
+/** Throws SqlFailure. */
+export function bindStatement(syntax: QuerySyntax | WriteSyntax, context: PlanContext): BoundStatement {
   const environment = statementEnvironment(context)
   const { statement } = environment
   const omitsSystemColumns = syntax.kind === 'query' && syntax.omitsSystemColumns === true
-  const { query } = bindQuery(syntax, {
-    ...environment,
-    omitsSystemColumns,
-    ...(viewSource && { viewSource }),
-  })
+  const { query } = bindQuery(syntax, { ...environment, omitsSystemColumns })
   const isKalam = (table: TableDefinition): boolean =>
     table.kind !== 'system' && !isPostgresCompatible(table, context)
   const isRenamed = statement.labels.size > 1 && tablesIn(statement.used).some(isKalam)

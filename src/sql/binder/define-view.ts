@@ -3,37 +3,21 @@
 import { limits } from '../../protocol/limits.ts'
 import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
 import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
-import { type SqlEnvironment, USER_TYPES_LEVEL, VIEW_ROWS_LEVEL } from '../environment.ts'
+import { type SqlEnvironment, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
-import { extensionDependency } from '../expression-binder/extension-calls.ts'
-import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
-import { lookUpType } from '../expression-binder/named-type.ts'
+import type { StatementContext } from '../expression/expression.ts'
+import { inputsOf } from '../expression-binder/inputs.ts'
 import { localName } from '../names/name-match.ts'
 import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
-import type { QuerySyntax } from '../parser/query-syntax.ts'
-import { typesNamedIn } from '../parser/walk.ts'
-import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
-import { typeDependency } from '../schema/needed-objects.ts'
-import type {
-  Dependency,
-  FunctionRow,
-  RoutineDefinition,
-  ViewColumn,
-  ViewDefinition,
-  ViewReference,
-  ViewSource,
-} from '../schema/objects.ts'
-import { isTypeOwner, type TypeOwner, typeReference } from '../schema/user-types.ts'
-import type { SessionClock } from '../types/postgres/text-settings.ts'
-import { builtinNamed } from '../types/postgres/type-names.ts'
-import { elementOf, hasPart, isComposite } from '../types/sql-type.ts'
+import type { Definitions } from '../schema/definition.ts'
+import type { Dependency, ViewColumn, ViewDefinition } from '../schema/objects.ts'
+import { typeReference } from '../schema/user-types.ts'
+import { elementOf, isComposite } from '../types/sql-type.ts'
 import { bindStatement } from './bind-query.ts'
-import { indexOf, relationOf } from './column-numbers.ts'
+import { NameRecorder } from './name-recorder.ts'
 import { qualifiedRelation, relationInLiteral } from './relation-literals.ts'
-import type { BindingObserver } from './statement.ts'
-import { foldViews, sourceColumns } from './view-inputs.ts'
+import { foldViews } from './view-inputs.ts'
 import { ambiguousStars } from './view-stars.ts'
 
 export type ViewQuery = Pick<
@@ -62,7 +46,7 @@ export function defineView(
   statement: CreateViewSyntax,
   context: ViewContext,
   replaced: ViewDefinition | null,
-  clock?: SessionClock,
+  { clock, catalogs }: Pick<StatementContext, 'clock' | 'catalogs'>,
 ): ViewQuery {
   const { text, textAt } = statement
   const { dialect, searchPath, timeZone, intervalStyle, clusterVersion } = context.environment
@@ -72,13 +56,15 @@ export function defineView(
       ['characters in a view', `${limits.sqlViewLength}`, 'sqlViewLength'],
       textAt,
     )
-  const bound = bindText(statement, context, false)
-  const final = withCurrentRows(bound, statement, context) ?? bound
-  const { columns, sources, references, functionRows, typed } = final
+  const recorder = new NameRecorder(context, dialect === 'postgres' && clusterVersion >= VIEW_ROWS_LEVEL)
+  const { columns, hasSideEffects } = bindText(statement, context, recorder)
+  if (recorder.hasReferences) recorder.recordConstants(catalogs)
+  const { sources, references, functionRows } = recorder.names
+  const typed = new Map([...recorder.literals].map(([at, each]) => [at, withQualifiedName(each, context)]))
   // A view may name itself in a constant.
   const isSource = sources.some(({ oid }) => oid === replaced?.oid)
-  const dependsOn = final.dependsOn.filter(({ oid }) => isSource || oid !== replaced?.oid)
-  const hasComposites = bound.hasRecords && dialect === 'postgres' && clusterVersion >= USER_TYPES_LEVEL
+  const dependsOn = recorder.dependencies.filter(({ oid }) => isSource || oid !== replaced?.oid)
+  const hasComposites = recorder.hasRecords && recorder.hasReferences
   const named = withNames(columns, statement, context.environment)
   checkNesting(context.definitions, dependsOn, replaced, statement.view.at)
   return {
@@ -88,12 +74,11 @@ export function defineView(
     ...(timeZone !== (replaced?.timeZone ?? 'UTC') && { timeZone }),
     ...(expandsStars(statement, context.environment) && { expandsStars: true }),
     columns: replaced === null ? named : inPlaceOf(replaced.columns, named),
-    sources: hasComposites ? sources.map((source) => ({ ...source, hasRowType: true })) : sources,
+    sources,
     ...(hasComposites && { hasComposites }),
-    ...((references.length > 0 || replaced?.references !== undefined) && { references }),
-    ...((functionRows.length > 0 || replaced?.functionRows !== undefined) && { functionRows }),
+    ...((references ?? replaced?.references) && { references, functionRows }),
     dependsOn,
-    hasSideEffects: bound.hasSideEffects,
+    hasSideEffects,
   }
 }
 
@@ -108,107 +93,28 @@ function expandsStars(
   throw new SqlFailure('NOT_SUPPORTED', ['this use of a star in a view', hint], textAt + star.at)
 }
 
-interface BoundViewText extends Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn' | 'hasSideEffects'> {
-  readonly references: readonly ViewReference[]
-  readonly functionRows: readonly FunctionRow[]
-  readonly hasRecords: boolean
-  readonly typed: ReadonlyMap<number, TypedLiteral>
-}
-
-/**
- * Lets the whole rows in a view follow their tables, if the view neither takes them apart nor returns them. That is so
- * if it also binds with opaque rows, which then shows the columns that it really needs. Otherwise returns null.
- */
-function withCurrentRows(
-  bound: BoundViewText,
-  statement: CreateViewSyntax,
-  context: ViewContext,
-): BoundViewText | null {
-  const { dialect, clusterVersion } = context.environment
-  if (!bound.hasRecords || dialect !== 'postgres' || clusterVersion < VIEW_ROWS_LEVEL) return null
-  const shape = ({ columns }: BoundViewText): string =>
-    JSON.stringify(columns.map(({ name, type }) => [name, declaredType(type)]))
-  try {
-    const opaque = bindText(statement, context, true)
-    const sources = opaque.sources.map((source) => ({ ...source, hasCurrentRow: true }))
-    return shape(opaque) === shape(bound) ? { ...opaque, sources } : null
-  } catch (error) {
-    if (error instanceof SqlFailure) return null
-    throw error
-  }
-}
-
 /** The text is parsed by itself, as it will be for every use, because sources are identified by token numbers. */
 function bindText(
   { text, textAt }: CreateViewSyntax,
   { definitions, environment, namespace }: ViewContext,
-  hasOpaqueRows: boolean,
-): BoundViewText {
-  let hasRecords = false
-  const typed = new Map<number, TypedLiteral>()
-  const sources = new Map<number, ViewSource>()
-  const references = new Map<number, ViewReference>()
-  const functionRows: FunctionRow[] = []
-  const returned = new Map<number, Dependency & { readonly inWholeRow: Expression }>()
-  const tables = new Map<number, number>()
-  const dependencies = new Map<string, Dependency>()
-  const depend = (oid: number, column: number): void => {
-    if (oid !== 0) dependencies.set(`${oid} ${column}`, { oid, column })
-  }
-  const refer = (at: number, oid: number): void => {
-    references.set(at, { at, oid })
-    depend(oid, 0)
-  }
-  const observer: BindingObserver = {
-    hasOpaqueRows,
-    source: ({ at }, input, relation) => {
-      const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
-      const columns = sourceColumns(input)
-      sources.set(at, { at, oid, namespace: input.namespace, name: input.name, columns })
-      if (input.kind !== 'view') tables.set(relation, oid)
-      depend(oid, 0)
-    },
-    functionRow: (row) => functionRows.push(row),
-    functionColumn: (inWholeRow, origin) => returned.set(inWholeRow.column, { ...origin, inWholeRow }),
-    expression: (expression) => {
-      const origin = expression.kind === 'column' ? returned.get(expression.column) : undefined
-      if (origin !== undefined && origin.inWholeRow !== expression) depend(origin.oid, origin.column)
-      hasRecords ||= hasPart(expression.type, ({ kind }) => kind === 'record')
-      depend(typeDependency(expression.type), 0)
-      if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
-        depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
-      depend(extensionDependency(expression) || sequenceIn(expression, definitions), 0)
-    },
-  }
+  observer: NameRecorder,
+): Pick<ViewQuery, 'columns' | 'hasSideEffects'> {
   try {
     const { query, literals } = parseViewQuery(text, environment.dialect)
-    const inputs: StatementInputs = {
-      ...inputsOf(literals, [], undefined, environment, definitions),
-      onRoutine: ({ at }, { definition }) => refer(at, storedOid(definition, at)),
-      onLiteral: ({ index, at = -1 }, type) => {
-        const literal = literals[index]
-        if (literal?.kind !== 'text') return
-        const isRelation = type.kind === 'oid' && type.variant === 'regclass'
-        const named = isRelation ? relationInLiteral({ definitions, environment }, literal.text) : null
-        const qualified = named === null ? undefined : qualifiedRelation(definitions, named)
-        typed.set(at, { literal: literal.text, type, qualified })
-        const isRecorded = environment.dialect === 'postgres' && environment.clusterVersion >= VIEW_ROWS_LEVEL
-        if (isRecorded && named?.oid !== undefined && named.kind !== 'system') refer(at, named.oid)
-      },
-    }
-    const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, observer }
-    const bound = bindStatement(query, context)
-    const types = namedTypeOwners(query, inputs)
-    for (const { oid = 0 } of types) depend(oid, 0)
+    const bound = observer.record(query, literals, (hooks) => {
+      const inputs = { ...inputsOf(literals, [], undefined, environment, definitions), ...hooks }
+      return bindStatement(query, {
+        definitions,
+        namespace,
+        inputs,
+        rowsOf: () => 0,
+        isInView: true,
+        observer,
+      })
+    })
     return {
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
-      sources: [...sources.values()].sort((a, b) => a.at - b.at),
-      references: [...references.values()],
-      functionRows,
-      dependsOn: [...dependencies.values()],
-      hasRecords: hasRecords || types.some(({ kind }) => kind !== 'enum'),
-      hasSideEffects: inputs.uses.sideEffects === true,
-      typed,
+      hasSideEffects: bound.uses.sideEffects === true,
     }
   } catch (error) {
     if (!(error instanceof SqlFailure) || error.at < 0) throw error
@@ -216,23 +122,12 @@ function bindText(
   }
 }
 
-/** The OID of the sequence that a constant names, or 0. */
-function sequenceIn(expression: Expression, definitions: Definitions): number {
-  const oid = expression.kind === 'constant' && expression.type.kind === 'oid' ? Number(expression.value) : 0
-  return definitions.objectByOid(oid)?.kind === 'sequence' ? oid : 0
-}
-
-/** A cast or a column definition can name a type that no bound expression has. */
-function namedTypeOwners(query: QuerySyntax, inputs: StatementInputs): readonly TypeOwner[] {
-  return (inputs.environment.dialect === 'postgres' ? typesNamedIn(query) : [])
-    .flatMap((name) => (builtinNamed(name) === null && lookUpType(name, inputs)?.member) || [])
-    .filter(isTypeOwner)
-}
-
-function storedOid({ oid, namespace }: RoutineDefinition, at: number): number {
-  if (namespace === 'pg_temp')
-    throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a view', ''], at)
-  return oid
+/** A regclass constant without a reference must not depend on the search path of the reader. */
+function withQualifiedName(typed: TypedLiteral, context: ViewContext): TypedLiteral {
+  const { type, literal } = typed
+  const named =
+    type.kind === 'oid' && type.variant === 'regclass' ? relationInLiteral(context, literal) : null
+  return named === null ? typed : { ...typed, qualified: qualifiedRelation(context.definitions, named) }
 }
 
 function withNames(

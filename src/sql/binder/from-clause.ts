@@ -91,7 +91,7 @@ class FromBinder {
   }
 
   #table(syntax: Of<'table'>): BoundSource {
-    const { statement, commonTable, viewSource } = this.#environment
+    const { statement, commonTable } = this.#environment
     const { context } = statement
     const { namespace, name } = syntax.table
     const alias = syntax.alias || name
@@ -102,7 +102,7 @@ class FromBinder {
     if (hint !== undefined)
       throw new SqlFailure('NOT_SUPPORTED', [`system.${name.toLowerCase()}`, hint], syntax.at)
     const { definitions, inputs } = context
-    const former = viewSource?.(syntax.table)
+    const former = syntax.stored?.()
     const table =
       former === undefined
         ? findRelation(
@@ -125,6 +125,7 @@ class FromBinder {
           ['a sequence in the FROM of a view', 'read pg_sequences instead'],
           syntax.at,
         )
+      context.observer?.reference({ kind: 'sequence', at: syntax.table.at, oid: table.oid })
       return this.#query(
         { ...syntax, kind: 'query', query: sequenceQuery(table, syntax.at), isLateral: false, alias },
         NO_NAMES,
@@ -134,12 +135,13 @@ class FromBinder {
       throw new SqlFailure('NOT_SUPPORTED', ['a sequence in FROM', 'use the postgres dialect'], syntax.at)
     const relation = statement.newRelation()
     context.observer?.source(syntax.table, table, relation)
+    if (former !== undefined) statement.noteDropped(table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
     const source = { kind: 'table', relation, table, isDeleted: false } as const
     const names = tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns)
     statement.rowTypes.set(
       names,
-      rowTypeOf(syntax.table, table, relation, () => tableFields(table, relation), this.#environment),
+      rowTypeOf(syntax, table, () => tableFields(table, relation), this.#environment),
     )
     return this.#labeled(source, alias, names)
   }
@@ -149,9 +151,9 @@ class FromBinder {
    * view, it is the schema that the table was in when the view was created.
    */
   #reference(input: ViewInput, syntax: Of<'table'>): TableReference {
-    const { statement, viewSource } = this.#environment
+    const { statement } = this.#environment
     if (syntax.table.namespace !== '') return syntax
-    let { namespace } = viewSource?.(syntax.table) ?? input
+    let { namespace } = syntax.stored?.() ?? input
     if (statement.dialect === 'postgres') {
       const wasPublic = namespace === DEFAULT_NAMESPACE && namespace !== input.namespace
       namespace = wasPublic ? PUBLIC_SCHEMA : schemaName(statement.context.definitions, namespace)
@@ -178,7 +180,7 @@ class FromBinder {
     const names = referencedNames(view, this.#reference(view, syntax), renamed(columns, syntax))
     statement.rowTypes.set(
       names,
-      rowTypeOf(syntax.table, view, relation, () => viewFields(view, all), this.#environment),
+      rowTypeOf(syntax, view, () => viewFields(view, all), this.#environment),
     )
     return this.#labeled({ kind: 'query', relation, query }, syntax.alias || syntax.table.name, names)
   }
@@ -215,14 +217,15 @@ class FromBinder {
       name: shown.name,
       expression: { ...expression },
     }))
+    statement.context.observer?.wholeRow(fields)
     const visible = known.map(({ name, index, origin }): NamedColumn => {
-      const [column, field] = [columns[index], fields[index]]
+      const column = columns[index]
       if (column === undefined) {
         const expression = columnAt({ kind: 'text' }, columnNumber(relation, columns.length))
         statement.droppedColumns.set(expression.column, name)
         return { shown: { name, type: expression.type, ...COMPUTED }, expression, isSystem: false }
       }
-      if (origin && field) statement.context.observer?.functionColumn(field.expression, origin)
+      if (origin) statement.context.observer?.functionColumn(column.expression, origin)
       return { ...column, shown: { ...column.shown, name } }
     })
     const names = Object.assign(relationNames(alias, renamed(visible, syntax)), { returned: columns })
@@ -231,10 +234,14 @@ class FromBinder {
   }
 
   #vectorSearch(syntax: Of<'vector search'>): BoundSource {
-    const { definitions, namespace, inputs, isInView } = this.#environment.statement.context
-    // A view could not follow a renamed table or column, because their names are strings.
-    if (isInView === true)
-      throw new SqlFailure('NOT_SUPPORTED', ['VECTOR_SEARCH(…) in a view', ''], syntax.at)
+    const { definitions, namespace, inputs, isInView, observer } = this.#environment.statement.context
+    // Stored text could not follow a renamed table or column, because their names are strings.
+    if (observer !== undefined)
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        [`VECTOR_SEARCH(…) in ${isInView ? 'a view' : 'an unquoted body'}`, ''],
+        syntax.at,
+      )
     const query = searchQuery(
       syntax,
       findRelation({ definitions, namespace, environment: inputs.environment }, syntax.table),

@@ -24,7 +24,7 @@ import { isPolymorphic } from '../schema/routine-signature.ts'
 import { isOutput } from '../schema/routines.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { isAnyRecord } from '../types/postgres/cast-rules.ts'
-import type { RowType } from '../types/sql-type.ts'
+import { isComposite, type RowType } from '../types/sql-type.ts'
 import { type BoundQuery, blockOver, type NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import { type FunctionColumn, knownColumns } from './function-columns.ts'
@@ -62,7 +62,7 @@ export function bindFunction(
     syntax.isRowsFrom === true || calls.some(({ columns }) => columns[0]?.type.kind === 'record')
   if (
     isNewForm &&
-    statement.context.observer !== undefined &&
+    statement.context.observer?.hasReferences === false &&
     scope.inputs.environment.clusterVersion < ROUTINES_LEVEL
   )
     throw new SqlFailure(
@@ -82,7 +82,7 @@ export function bindFunction(
       type: call.callee.columns.length === 1 ? call.columns[0]?.type : undefined,
       columns: columns.map((column) => ({ name: column.name, index: width++ })),
     }
-    if (result.type) scope.inputs.onFunctionSource?.(result.type, alias || syntax.name)
+    if (result.type && isComposite(result.type)) statement.context.observer?.wholeRow(columns)
     known.push(...knownColumns(syntax, i, result, statement.context))
     return columns
   })

@@ -4,11 +4,10 @@
  */
 
 import type { RelationRowType, WholeRow } from '../expression-binder/scope.ts'
-import type { QualifiedName } from '../names/object-name.ts'
-import { columnType, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import type { NamedTable } from '../parser/query-syntax.ts'
+import { columnType, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { rowIdentityIn } from '../schema/user-types.ts'
-import { OPAQUE_FIELD } from '../types/sql-type.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { NamedColumn } from './source-names.ts'
 import type { Environment } from './statement.ts'
@@ -23,23 +22,24 @@ export function tableFields(table: TableDefinition, relation: number): Fields {
 }
 
 export function viewFields(view: ViewDefinition, outputs: readonly NamedColumn[]): Fields {
-  return view.columns.map(({ name }, at) => ({ name, expression: (outputs[at] as NamedColumn).expression }))
+  return view.columns.map(({ name }, at) => ({
+    name,
+    expression: { ...(outputs[at] as NamedColumn).expression },
+  }))
 }
 
 /** `current` returns the fields that the relation has now. */
 export function rowTypeOf(
-  written: QualifiedName,
+  { table: { name }, stored }: NamedTable,
   owner: TableDefinition | ViewDefinition,
-  relation: number,
   current: () => Fields,
-  { statement, viewSource }: Environment,
+  { statement }: Environment,
 ): RelationRowType {
-  const isNamed = viewSource === undefined || viewSource(written).hasRowType === true
-  const named = isNamed ? rowIdentityIn(statement.context.inputs.environment, owner) : undefined
-  const own = { name: written.name, named }
-  if (statement.context.observer?.hasOpaqueRows === true) {
-    const expression = columnAt({ kind: 'bigint' }, columnNumber(relation, SEQ_COLUMN))
-    return { ...own, fields: [{ name: OPAQUE_FIELD, expression }] }
-  }
-  return viewSource?.(written).hasCurrentRow === true ? { ...own, fields: current() } : own
+  const { inputs, observer } = statement.context
+  if (stored !== undefined && stored().hasCurrentRow !== true) return { name }
+  const named = rowIdentityIn(inputs.environment, owner)
+  if (stored === undefined && !observer?.hasReferences) return { name, named }
+  const fields = current()
+  observer?.wholeRow(fields)
+  return { name, named, fields }
 }

@@ -137,7 +137,10 @@ export function tableNames(
 }
 
 /** A dropped column keeps its position, which a list of aliases relies on. The view does not use its values. */
-function formerColumns(table: TableDefinition, former: readonly SourceColumn[]): readonly ColumnDefinition[] {
+export function formerColumns(
+  table: TableDefinition,
+  former: readonly SourceColumn[],
+): readonly ColumnDefinition[] {
   const byId = new Map(table.columns.map((column) => [column.id, column]))
   return former.map(({ id, name, dialect = 'classic' }) => ({
     ...must(byId.get(id), 'column of a view'),

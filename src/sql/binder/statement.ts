@@ -6,13 +6,13 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
-import type { NameScope, RelationRowType } from '../expression-binder/scope.ts'
+import type { NameScope, RelationRowType, WholeRow } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { EstimateSource } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
-import type { Dependency, FunctionRow, ViewSource } from '../schema/objects.ts'
+import type { Dependency, FunctionRow, NameReference } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import {
   type BoundQuery,
@@ -23,7 +23,7 @@ import {
   type Source,
   type Subquery,
 } from './bound-query.ts'
-import { type ColumnExpression, relationOf } from './column-numbers.ts'
+import { type ColumnExpression, columnNumber, relationOf } from './column-numbers.ts'
 import type { Rewrite } from './rewrites.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
@@ -50,14 +50,18 @@ export interface PlanContext extends EstimateSource {
   readonly onGroupedByKey?: (table: TableDefinition, relation: number) => void
 }
 
-/** Learns what a query uses, for the dependencies of a view. It is not told what the views in that query use. */
+/** Learns what the text of a new view or routine uses. It is not told what the views in that text use. */
 export interface BindingObserver {
-  /** The whole rows of tables and views are bound without their columns. Such a query cannot be planned. */
-  readonly hasOpaqueRows: boolean
+  /** False if only the sources are stored, so that whole rows keep the columns that they have now. */
+  readonly hasReferences: boolean
   source(name: QualifiedName, input: ViewInput, relation: number): void
+  reference(reference: NameReference): void
+  depend(oid: number | undefined, column: number): void
   functionRow(row: FunctionRow): void
-  /** A function in FROM returns a column of a table. The view needs it unless it only uses `inWholeRow`. */
-  functionColumn(inWholeRow: ColumnExpression, origin: Dependency): void
+  /** A function in FROM returns a field of a table or composite type as this column. */
+  functionColumn(column: ColumnExpression, origin: Dependency): void
+  /** These expressions occur only in a whole row, which follows its type and so needs none of its columns. */
+  wholeRow(fields: WholeRow['fields']): void
   expression(expression: Expression): void
 }
 
@@ -82,8 +86,6 @@ export interface Environment {
   readonly commonTable: (name: string, at: number) => CommonTableUse | null
   /** `*` omits _seq and _deleted, because the rows are going to be compared with others. */
   readonly omitsSystemColumns: boolean
-  /** Within a view: what a table name meant when the view was created. */
-  readonly viewSource?: (name: QualifiedName) => ViewSource
 }
 
 /** How EXPLAIN names the columns of a relation in FROM. */
@@ -111,7 +113,7 @@ export class StatementBinding {
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
   readonly markers = new Map<number, ColumnExpression>()
   readonly rowTypes = new Map<SourceNames, RelationRowType>()
-  /** The fields that a function in a view no longer returns. A view that uses one must fail to bind. */
+  /** The columns that stored text knows, but that no longer exist. A text that uses one must fail to bind. */
   readonly droppedColumns = new Map<number, string>()
   /** The number of relations so far. */
   relations = 0
@@ -159,6 +161,13 @@ export class StatementBinding {
     if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
     if (relation.kind === 'system' && relation.name === 'pg_stat_statements')
       inputs.uses.statementStatistics = true
+  }
+
+  /** Nothing keeps a column that a temporary routine uses from being dropped, but old rows still have its values. */
+  noteDropped({ columns }: TableDefinition, relation: number): void {
+    if (this.#context.isInView) return
+    for (const { id, name, isDropped } of columns)
+      if (isDropped) this.droppedColumns.set(columnNumber(relation, id), name)
   }
 
   /** A relation that the planner will not see costs nothing. */

@@ -1,6 +1,5 @@
 /** Stored views (P10), bound by themselves to learn what their definitions do not record. */
 
-import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -27,13 +26,12 @@ export function bindStoredView(
   const { text, namespace } = view
   const groupingKeys = new Set<number>()
   const onGroupedByKey = ({ oid = 0 }: TableDefinition): void => void groupingKeys.add(oid)
-  const sources = new Map(view.sources.map((source) => [source.at, source]))
   meter?.charge(CHARACTER_COST * text.length)
   try {
     const { query, literals } = parseStoredView(view, definitions)
     const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), definitions)
     const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
-    const bound = bindStatement(query, context, ({ at }) => must(sources.get(at), 'source of a view'))
+    const bound = bindStatement(query, context)
     return { columns: bound.query.columns, groupingKeys }
   } catch (error) {
     if (!(error instanceof SqlFailure) || (meter && ['CPU_LIMIT', 'MEMORY_LIMIT'].includes(error.code)))

@@ -1,16 +1,25 @@
 /** Views (P10): what they read, and their text as it would be written today. */
 
+import type { Dialect } from '../environment.ts'
 import { type Named, namedIn } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
 import { SqlTokens } from '../parser/lexer.ts'
-import { parseViewQuery } from '../parser/parse.ts'
-import type { SourceSyntax } from '../parser/query-syntax.ts'
+import { parse, parseViewQuery } from '../parser/parse.ts'
+import type { NamedTable } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
+import { DdlPrinter } from '../printer/expression-ddl.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
-import type { SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
-import { qualifiedRelation, withCurrentLiterals } from './relation-literals.ts'
-import { recordStars, routinesOfView } from './view-stars.ts'
+import type {
+  NameReference,
+  SourceColumn,
+  StoredNames,
+  ViewDefinition,
+  ViewSource,
+} from '../schema/objects.ts'
+import { numberedFields, typeByOid } from '../schema/user-types.ts'
+import { withCurrentConstants } from './stored-constants.ts'
+import { recordStars } from './view-stars.ts'
 
 export type ViewInput = TableDefinition | ViewDefinition
 
@@ -65,30 +74,43 @@ export const isIntact = foldViews(
 
 /** The view's query with the current, qualified name of each table. Creating a view from it gives the same view. */
 export function viewText(definitions: Definitions, view: ViewDefinition): string {
-  const { queryDialect } = view
-  const text = withCurrentLiterals(view, definitions)
-  const aliased = new Set<number>()
-  const { query } = parseViewQuery(text, queryDialect)
-  walkSyntax(query, null, (node) => {
-    const source = node as SourceSyntax
-    if (source.kind === 'table' && source.alias !== '') aliased.add(source.table.at)
-    return null
-  })
+  const { text, queryDialect } = view
+  const stars = recordStars(view, parseViewQuery(text, queryDialect).query)
+  return withCurrentSources(text, view, definitions, queryDialect, stars)
+}
+
+/** Stored text in its author's spelling, with today's names. `stars` are those that must not be expanded. */
+export function withCurrentSources(
+  written: string,
+  names: StoredNames,
+  definitions: Definitions,
+  queryDialect: Dialect = 'postgres',
+  stars: readonly { readonly at: number }[] = [],
+): string {
+  const text = withCurrentConstants(written, names, definitions)
+  const [aliased, targets] = [new Set<number>(), new Set<number>()]
+  for (const { statement } of parse(text, queryDialect))
+    walkSyntax(statement, null, (node) => {
+      const { table, alias } = node as Partial<NamedTable>
+      if (table && alias) aliased.add(table.at)
+      if (table && 'returning' in node) targets.add(table.at)
+      return null
+    })
   const tokens = new SqlTokens()
   tokens.read(text, queryDialect)
-  const edits = recordStars(view, query).map(({ at }) => {
+  const edits = stars.map(({ at }) => {
     let last = at
     while (tokens.slice(last) !== '*') last++
     return { first: last, last, replacement: '*::record' }
   })
-  for (const source of view.sources) {
+  for (const source of names.sources) {
     const input = inputOf(definitions, source)
     if (input === null) continue
     let last = source.at
     while (last + 1 < tokens.count && tokens.slice(last + 1) === '.') last += 2
     const schema = queryDialect === 'postgres' ? schemaName(definitions, input.namespace) : input.namespace
     const name = `${printName(schema)}.${printName(input.name)}`
-    const list = changedColumns(source, input)
+    const list = targets.has(source.at) ? null : changedColumns(source, input)
     const needsAlias = !aliased.has(source.at) && (list !== null || input.name !== source.name)
     const table = list === null ? name : `(SELECT ${list} FROM ${name})`
     edits.push({
@@ -97,9 +119,17 @@ export function viewText(definitions: Definitions, view: ViewDefinition): string
       replacement: needsAlias ? `${table} AS ${tokens.slice(last)}` : table,
     })
   }
-  for (const [last, routine] of routinesOfView(view, definitions)) {
-    const first = tokens.slice(last - 1) === '.' ? last - 2 : last
-    edits.push({ first, last, replacement: qualifiedRelation(definitions, routine) })
+  for (const reference of names.references ?? []) {
+    const { kind, at } = reference
+    const replacement = currentName(reference, definitions)
+    if (
+      replacement === null ||
+      (kind === 'fields' && (tokens.slice(at) !== '.' || tokens.slice(at + 1) === '*'))
+    )
+      continue
+    let last = kind === 'fields' ? at + 1 : at
+    while (kind !== 'fields' && last + 1 < tokens.count && tokens.slice(last + 1) === '.') last += 2
+    edits.push({ first: tokens.slice(at - 1) === '.' ? at - 2 : at, last, replacement })
   }
   let result = ''
   let from = 0
@@ -108,6 +138,17 @@ export function viewText(definitions: Definitions, view: ViewDefinition): string
     from = tokens.ends[last] as number
   }
   return result + text.slice(from)
+}
+
+function currentName({ kind, oid, fields }: NameReference, definitions: Definitions): string | null {
+  const printer = new DdlPrinter(definitions, 'postgres')
+  if (kind === 'fields') {
+    const field = numberedFields(definitions, oid).find(({ id }) => id === fields?.[0]?.id)
+    return field === undefined ? null : `.${printName(field.name)}`
+  }
+  const type = kind === 'type' ? typeByOid(definitions, oid) : null
+  const object = kind === 'routine' || kind === 'sequence' ? definitions.objectByOid(oid) : null
+  return type === null ? object && printer.qualified(object) : printer.type(type)
 }
 
 /** Whether the table or view still has the name and the columns that `source` knows. */

@@ -3,13 +3,13 @@
  * t. In a view from before cluster version 17 it is one record there, so such a view is read as if it had t.*::record.
  */
 
-import { parseViewQuery } from '../parser/parse.ts'
+import { must } from '../../lib/assert.ts'
+import type { parseViewQuery } from '../parser/parse.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
-import { isExpanded, walkSyntax } from '../parser/walk.ts'
+import { isExpanded, queryOf, walkSyntax } from '../parser/walk.ts'
 import type { Definitions } from '../schema/definition.ts'
-import type { RoutineDefinition, ViewDefinition } from '../schema/objects.ts'
-import { routineOf } from '../schema/routines.ts'
-import { withCurrentLiterals } from './relation-literals.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
+import { parseStored } from './stored-syntax.ts'
 
 /** The stars whose meaning depends on ViewDefinition.expandsStars. */
 export function ambiguousStars(query: QuerySyntax): ExpressionSyntax[] {
@@ -45,43 +45,20 @@ export function recordStars(view: ViewDefinition, query: QuerySyntax): Expressio
   return mayHave ? ambiguousStars(query) : []
 }
 
-/** The routines that the text of a view calls, by the token of their unqualified names. */
-export function routinesOfView(
-  { references = [] }: ViewDefinition,
-  definitions: Definitions,
-): ReadonlyMap<number, RoutineDefinition> {
-  const routines = new Map<number, RoutineDefinition>()
-  for (const { at, oid } of references) {
-    const routine = routineOf(definitions, oid)
-    if (routine !== null) routines.set(at, routine)
-  }
-  return routines
-}
-
 export function parseStoredView(
   view: ViewDefinition,
   definitions: Definitions,
 ): ReturnType<typeof parseViewQuery> {
-  const parsed = parseViewQuery(withCurrentLiterals(view, definitions), view.queryDialect)
-  const routines = routinesOfView(view, definitions)
-  const { functionRows = [] } = view
-  if (routines.size + functionRows.length + recordStars(view, parsed.query).length === 0) return parsed
-  // The parser's cache shares its trees.
-  const query = structuredClone(parsed.query)
-  walkSyntax(query, null, (node) => {
-    const routine = node.kind === 'call' ? routines.get(node.at ?? -1) : undefined
-    if (routine !== undefined) Object.assign(node, { routine: routine.oid })
-    if (node.kind === 'function') {
-      const rows = functionRows.filter(({ at }) => at === node.at)
-      Object.assign(node, { formerFields: Object.fromEntries(rows.map((row) => [row.call, row.columns])) })
-    }
-    return null
-  })
+  const { statement, literals } = must(
+    parseStored(view.text, view, definitions, view.queryDialect)[0],
+    'query',
+  )
+  const query = queryOf(statement) as QuerySyntax
   for (const star of recordStars(view, query)) {
     const { at } = star
     const type = { name: 'record', parameters: [], isArray: false, at }
     const cast: ExpressionSyntax = { kind: 'cast', operand: { ...star }, type, isTry: false, at }
     Object.assign(star, cast)
   }
-  return { ...parsed, query }
+  return { query, literals }
 }

@@ -3,13 +3,12 @@
  * columns that they had when it was created, under their names of then, so no later change alters its meaning.
  */
 
-import { must } from '../../lib/assert.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { addInputs, inputsOf, isLiteral } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
-import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
 import { SERVICE_AUTHOR } from '../schema/objects.ts'
 import type { BoundSelect, Environment } from './statement.ts'
 import { parseStoredView } from './view-stars.ts'
@@ -38,28 +37,24 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const environment = viewEnvironment(view, around.inputs.environment)
   const { types, values } = inputsOf(literals, [], meter, environment)
   const firstLiteral = addInputs(around.inputs, types, values)
-  const written = new Map(view.sources.map((source) => [source.at, source]))
-  const sources = new Map<object, ViewSource>()
   let nodes = 0
   const copy = (node: unknown): unknown => {
     if (typeof node !== 'object' || node === null) return node
     if (Array.isArray(node)) return node.map(copy)
     nodes++
     if (isLiteral(node)) return { ...node, index: firstLiteral + node.index, at }
-    const copied = Object.fromEntries(
+    return Object.fromEntries(
       Object.entries(node).map(([key, part]) => [key, key === 'at' ? at : copy(part)]),
     )
-    const source = 'namespace' in node && 'at' in node ? written.get(node.at as number) : undefined
-    if (source !== undefined) sources.set(copied, source)
-    return copied
   }
   const own = copy(query) as QuerySyntax
   chargeNodes(around.inputs, Math.ceil(nodes / 2))
   const { observer: _, onSource: _onSource, ...shared } = around
+  const { onBound: _onBound, onRoutine: _onRoutine, ...inputs } = around.inputs
   const author = view.author === SERVICE_AUTHOR ? view.author : around.inputs.author
   const context = {
     ...shared,
-    inputs: { ...around.inputs, environment, author, onRoutine: undefined, onFunctionSource: undefined },
+    inputs: { ...inputs, environment, author },
     isInView: true,
   }
   return statement.within(context, () =>
@@ -68,7 +63,6 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
       outer: null,
       commonTable: () => null,
       omitsSystemColumns: false,
-      viewSource: (name) => must(sources.get(name), 'source of a view'),
     }),
   )
 }

@@ -1,7 +1,7 @@
 /** Binding of INSERT, UPDATE and DELETE. The rules of what a write may say are here, whichever route it takes. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
 import { bind, bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
@@ -20,7 +20,6 @@ import type {
 } from '../parser/query-syntax.ts'
 import { isExpanded, needsSelectList, valuesOf } from '../parser/walk.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
-import { rowIdentityIn } from '../schema/user-types.ts'
 import { arbiterOf } from './arbiter.ts'
 import { assignedColumns, namedColumns, refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
@@ -35,9 +34,10 @@ import type {
 import { columnAt, columnNumber, indexOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
+import { rowTypeOf, tableFields } from './row-types.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { checkTargetCount, withAssignedTypes } from './selected-subscripts.ts'
-import { joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
+import { formerColumns, joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
 import { isPostgresCompatible } from './table-columns.ts'
@@ -68,6 +68,8 @@ class WriteBinder {
   readonly #environment: Environment
   readonly #first: number
   readonly #isQuery: boolean
+  readonly #current: TableDefinition
+  /** The table as the text knows it. In stored text, it has its former name and columns. */
   readonly #table: TableDefinition
   readonly #isPlain: boolean
   /** The names of FROM or USING. */
@@ -81,23 +83,28 @@ class WriteBinder {
     this.#environment = environment
     this.#first = first
     this.#isQuery = purpose === 'query'
-    this.#table = writableTable(
+    this.#current = writableTable(
       syntax.kind,
       syntax.table,
       context,
       syntax.kind === 'insert' ? syntax.columns : [],
     )
+    const former = syntax.stored?.()
+    this.#table = former
+      ? { ...this.#current, name: former.name, columns: formerColumns(this.#current, former.columns) }
+      : this.#current
     this.#isPlain = isPostgresCompatible(this.#table, context, syntax.table.namespace)
     this.#foreignExpressions = this.#queryExpressions
   }
 
   bind(): BoundWrite {
     const syntax = this.#syntax
-    const table = this.#table
+    const table = this.#current
     const { statement } = this.#environment
     statement.use(table, 'write to', syntax.table.at)
     const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)
     const relation = statement.newRelation(this.#isQuery)
+    statement.context.observer?.source(syntax.table, table, relation)
     const returning = syntax.returning.length === 0 ? [] : this.#returning(relation)
     const hasQueryExpressions = this.#queryExpressions > this.#foreignExpressions
     return { table, relation, returning, hasQueryExpressions, ...clauses }
@@ -115,8 +122,20 @@ class WriteBinder {
     const { table, at } = this.#syntax
     const { rowTypes, context } = this.#environment.statement
     const names = tableNames(this.#table, relation, this.#isPlain, { table, alias, columns: [], at })
-    rowTypes.set(names, { name: table.name, named: rowIdentityIn(context.inputs.environment, this.#table) })
+    const current = this.#current
+    rowTypes.set(
+      names,
+      rowTypeOf(this.#syntax, current, () => tableFields(current, relation), this.#environment),
+    )
+    context.observer?.source(table, current, relation)
+    context.onSource?.({ ...this.#syntax, kind: 'table', alias, columns: [] }, names)
     return { relation, names }
+  }
+
+  /** Stored text also needs the columns that it names outside its expressions. */
+  #depend(columns: Iterable<{ readonly id: number }>): void {
+    const { observer } = this.#environment.statement.context
+    if (observer !== undefined) for (const { id } of columns) observer.depend(this.#table.oid, id)
   }
 
   #withJoined({ names }: TableRow): SourceNames {
@@ -150,7 +169,7 @@ class WriteBinder {
 
   #change(syntax: UpdateSyntax | DeleteSyntax): ChangeClauses {
     const { statement } = this.#environment
-    const table = this.#table
+    const table = this.#current
     const isUpdate = syntax.kind === 'update'
     if (isUpdate && table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], syntax.at)
     const row = this.#row()
@@ -181,6 +200,7 @@ class WriteBinder {
   ): readonly BoundAssignment[] {
     const { inputs } = scope
     const assigned = assignedColumns(this.#table, assignments, inputs.environment.dialect)
+    this.#depend(assigned.keys())
     const subqueries = new Map<ExpressionSyntax, Expression>()
     const lists = new Map<ExpressionSyntax, readonly Expression[]>()
     return [...assigned].map(([column, { value, field }]): BoundAssignment => {
@@ -221,10 +241,13 @@ class WriteBinder {
     const table = this.#table
     const columns =
       syntax.columns.length === 0 ? liveColumns(table) : namedColumns(table, syntax.columns, dialect)
+    const source = this.#source(syntax, columns)
+    // The source may leave out the columns that get DEFAULT.
+    this.#depend([...source.columns, ...columns.slice(0, valuesOf(syntax)?.[0]?.length ?? 0)])
     return {
       verb: 'insert',
-      source: this.#source(syntax, columns),
-      defaults: zonedDefaults(table, context.inputs, syntax.at),
+      source,
+      defaults: zonedDefaults(this.#current, context.inputs, syntax.at),
       conflict: syntax.conflict && this.#conflict(syntax.conflict),
     }
   }
@@ -299,8 +322,19 @@ class WriteBinder {
 
   #conflict(conflict: ConflictSyntax): BoundConflict {
     const { assignments, where, at } = conflict
-    const { inputs } = this.#environment.statement.context
-    const arbiter = arbiterOf(this.#table, conflict, tableScope(this.#table, this.#syntax.alias, inputs))
+    const { inputs, observer } = this.#environment.statement.context
+    const keyScope = tableScope(this.#table, this.#syntax.alias, inputs)
+    const arbiter = arbiterOf(this.#table, conflict, keyScope)
+    if (observer !== undefined) {
+      const keys = [...conflict.expressions, conflict.indexWhere].flatMap((key) =>
+        key ? bind(key, keyScope) : [],
+      )
+      const named = conflict.columns.flatMap(({ text }) => keyScope.column('', text) ?? [])
+      for (const key of [...keys, ...named])
+        for (const id of columnsOf(key)) observer.depend(this.#table.oid, id)
+      if (conflict.constraint !== '')
+        observer.reference({ kind: 'constraint', at, oid: this.#table.oid ?? 0, number: arbiter })
+    }
     if (assignments === null) return { arbiter, update: null }
     if (this.#table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['ON CONFLICT DO UPDATE'], at)
     const [existing, excluded] = [this.#row(), this.#row('excluded')]

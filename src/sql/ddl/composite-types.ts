@@ -5,7 +5,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { namedType } from '../expression-binder/named-type.ts'
 import type { AttributeChange, AttributeSyntax } from '../parser/object-syntax.ts'
 import type { Name } from '../parser/query-syntax.ts'
-import type { CompositeDefinition, ViewColumn } from '../schema/objects.ts'
+import type { CompositeAttribute, CompositeDefinition } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { definedType, typeReference } from '../schema/user-types.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -18,13 +18,14 @@ export function withAttributes(
   changes: readonly AttributeChange[],
   resolution: NameResolution,
 ): CompositeDefinition {
-  let { columns } = type
+  let { columns, lastId } = type
   for (const change of changes) {
-    columns = changedColumns({ ...type, columns }, change, resolution)
+    if (change.kind === 'add') lastId++
+    columns = changedColumns({ ...type, columns, lastId }, change, resolution)
     if (Math.max(columns.length, changes.length) > limits.sqlColumns)
       throw new SqlFailure('SCHEMA_LIMIT', ['attributes in a type', `${limits.sqlColumns}`, 'sqlColumns'])
   }
-  const after = { ...type, columns }
+  const after = { ...type, columns, lastId }
   // This refuses a type that is too large.
   definedType(after, resolution.definitions)
   return after
@@ -34,14 +35,17 @@ function changedColumns(
   owner: CompositeDefinition,
   change: AttributeChange,
   resolution: NameResolution,
-): readonly ViewColumn[] {
+): readonly CompositeAttribute[] {
   const { columns } = owner
   const unused = ({ text, at }: Name): string => {
     if (columns.some(({ name }) => name === text)) throw new SqlFailure('DUPLICATE_COLUMN', [text], at)
     return text
   }
   if (change.kind === 'add')
-    return [...columns, { name: unused(change.name), type: attributeType(owner, change, resolution) }]
+    return [
+      ...columns,
+      { id: owner.lastId, name: unused(change.name), type: attributeType(owner, change, resolution) },
+    ]
   const column = columns.find(({ name }) => name === change.name.text)
   if (change.kind === 'drop' && (column !== undefined || change.ifExists))
     return columns.filter((each) => each !== column)

@@ -142,21 +142,39 @@ class Cascade {
         )
         if (trigger !== undefined)
           throw new SqlFailure('USED_BY_TRIGGER', [trigger.name, before.name, column.name])
-        for (const user of usersOf(this.#definitions, oid).filter((each) => uses(each, dependency))) {
-          if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, column.name])
-          if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), column.name])
-        }
+        this.#refuseRetyping(dependency, column.name)
       }
     }
   }
 
-  /** The text of a view refers to types, labels and sequences by name. */
+  #refuseRetyping(column: Dependency, name: string): void {
+    for (const user of usersOf(this.#definitions, column.oid).filter((each) => uses(each, column))) {
+      if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, name])
+      if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), name])
+      if (user.kind !== 'routine') continue
+      const hint = `drop ${routineLabel(this.#definitions, user)} first, and create it again`
+      throw new SqlFailure('NOT_SUPPORTED', [`altering the type of ${name} while a function uses it`, hint])
+    }
+  }
+
+  #noteAttributes({ oid, columns }: CompositeDefinition, after: CompositeDefinition): void {
+    const kept = new Map(after.columns.map(({ id, type }) => [id, declaredType(type)]))
+    for (const { id, name, type } of columns) {
+      if (!kept.has(id)) this.dropped.push({ oid, column: id })
+      else if (kept.get(id) !== declaredType(type)) this.#refuseRetyping({ oid, column: id }, name)
+    }
+  }
+
+  /** A view without references finds types, labels and sequences by name. Every view does so for an extension. */
   #noteObject(before: SchemaObject | null, after: SchemaObject | null): void {
     if (before === null) return
     if (after === null) this.dropped.push({ oid: before.oid, column: 0 })
+    if (before.kind === 'composite' && after?.kind === 'composite') this.#noteAttributes(before, after)
     if (after === null || before.kind === 'view' || before.kind === 'routine' || keepsNames(before, after))
       return
-    const [view] = viewsUsing(this.#definitions, before.oid)
+    const view = viewsUsing(this.#definitions, before.oid).find(
+      ({ references }) => references === undefined || before.kind === 'extension',
+    )
     if (view === undefined) return
     const what = `renaming ${describe(this.#definitions, { oid: before.oid, column: 0 })} while a view uses it`
     throw new SqlFailure('NOT_SUPPORTED', [what, `drop the view ${view.name} first, and create it again`])
@@ -177,7 +195,7 @@ class Cascade {
   }
 
   #dropChecks(domain: DomainDefinition, gone: Dependency): void {
-    const lost = domain.checks.filter((check) => oidsIn(check.condition).includes(gone.oid))
+    const lost = domain.checks.filter((check) => includes(check.condition.dependsOn ?? [], gone))
     for (const { name } of lost) this.#blame(`constraint ${name}`, gone)
     const checks = domain.checks.filter((check) => !lost.includes(check))
     this.#objects.set(domain.oid, { oid: domain.oid, after: { ...domain, checks } })
@@ -186,6 +204,7 @@ class Cascade {
   #dropAttributes(type: CompositeDefinition, gone: Dependency): void {
     const lost = type.columns.filter((column) => typeDependency(column.type) === gone.oid)
     for (const { name } of lost) this.#blame(`column ${name} of composite type ${type.name}`, gone)
+    for (const { id } of lost) this.dropped.push({ oid: type.oid, column: id })
     const columns = type.columns.filter((column) => !lost.includes(column))
     this.#objects.set(type.oid, { oid: type.oid, after: { ...type, columns } })
   }
@@ -303,6 +322,8 @@ function describe(definitions: Definitions, { oid, column }: Dependency): string
   const extension = extensionOfOid(oid)
   if (extension !== undefined) return `${EXTENSIONS[extension].hasType ? 'type' : 'extension'} ${extension}`
   if (found === null) return `object ${oid}`
+  if (found.kind === 'composite' && column !== 0)
+    return `column ${found.columns.find(({ id }) => id === column)?.name} of composite type ${found.name}`
   if (!isTable(found))
     return `${objectKindOf(found).noun} ${found.kind === 'routine' ? routineLabel(definitions, found) : found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name

@@ -236,5 +236,5 @@ export function inPlaceOfRoutine(
     if (value !== undefined && inputs[at]?.default === undefined)
       refuse('cannot remove parameter defaults from existing function')
   }
-  return { ...old, ...routine, oid: old.oid, author: old.author }
+  return { ...old, ...routine, bodyNames: undefined, oid: old.oid, author: old.author }
 }

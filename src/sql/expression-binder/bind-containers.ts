@@ -14,7 +14,6 @@ import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import {
   BOOLEAN,
-  OPAQUE_FIELD,
   type RowType,
   type SqlType,
   TEXT,
@@ -83,10 +82,24 @@ export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fi
   if (syntax.kind === 'star')
     return scope.starColumns?.(qualifierOf(scope, syntax)) ?? tableRow(scope, syntax).fields
   const record = binder.bind(syntax.operand)
-  return fieldsOf(record, '*', syntax.at).map(({ name }, i) => ({
+  return selectedFields(record, syntax).map(({ name, index }) => ({
     name,
-    expression: fieldAt(isConstructor(record) ? record : binder.copy(record, syntax.at), i),
+    expression: fieldAt(isConstructor(record) ? record : binder.copy(record, syntax.at), index),
   }))
+}
+
+/** The fields of `record` that (x).f or (x).* means, under the names that the text knows. */
+export function selectedFields(
+  record: Expression,
+  { name, selected, at }: Of<'field'>,
+): NonNullable<Of<'field'>['selected']> {
+  const fields = fieldsOf(record, name ?? '*', at)
+  const dropped = selected?.find(({ index }) => fields[index] === undefined)
+  if (dropped !== undefined) throw new SqlFailure('UNKNOWN_FIELD', [dropped.name], at)
+  if (selected !== undefined) return selected
+  if (name === null) return fields.map((field, index) => ({ name: field.name, index }))
+  const index = fields.findIndex((field) => field.name === name)
+  return index === -1 ? [] : [{ name, index }]
 }
 
 /** The row of a table or alias. The scope of a write has the columns of one table, which has _seq. */
@@ -120,10 +133,10 @@ export function isOwnRowCast(scope: NameScope, { operand, type }: Of<'cast'>): b
   )
 }
 
-/** Another schema may have a type of the same name. In a view, the table may have been renamed since. */
+/** Another schema may have a type of the same name. */
 function isOwnSchema({ inputs }: NameScope, type: TypeSyntax, row: WholeRow): boolean {
   const named = row.type?.named
-  if (named === undefined || inputs.environment.dependsOn !== undefined) return true
+  if (named === undefined) return true
   return (lookUpType(type, inputs)?.member.oid ?? named.owner) === named.owner
 }
 
@@ -161,17 +174,20 @@ export function chargeFields({ meter }: StatementInputs, type: SqlType): void {
 /** `otherwise` binds a name that is no field of the record. */
 export function bindField(
   binder: Binder,
-  { operand, name, at }: Of<'field'>,
+  syntax: Of<'field'>,
   otherwise: (name: string, record: Expression) => Expression | null,
 ): Expression {
+  const { operand, name, selected, at } = syntax
   // (t).a is t.a, and does not use the rest of the row.
   const column =
-    name === null ? undefined : rowOfName(binder, operand)?.fields.find((field) => field.name === name)
+    name === null || selected
+      ? undefined
+      : rowOfName(binder, operand)?.fields.find((field) => field.name === name)
   if (column !== undefined) return column.expression
   const record = binder.bind(operand)
   if (name === null) return record
-  const index = fieldsOf(record, name, at).findIndex((field) => field.name === name)
-  const found = index === -1 ? otherwise(name, record) : fieldAt(record, index)
+  const [field] = selectedFields(record, syntax)
+  const found = field === undefined ? otherwise(name, record) : fieldAt(record, field.index)
   if (found === null) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
   return found
 }
@@ -186,7 +202,7 @@ function rowOfName(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
 }
 
 function fieldsOf({ type }: Expression, name: string, at: number): RowType['fields'] {
-  if (type.kind === 'record' && type.fields[0]?.name !== OPAQUE_FIELD) return type.fields
+  if (type.kind === 'record') return type.fields
   throw new SqlFailure('NOT_A_RECORD', [name, postgresTypeText(type)], at)
 }
 

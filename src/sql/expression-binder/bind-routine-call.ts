@@ -213,14 +213,14 @@ function resolvedTypes(
 function defaultOf(
   binder: Binder,
   routine: RoutineDefinition,
-  { default: text = '', type }: TypedParameter,
+  parameter: TypedParameter,
   at: number,
 ): Expression {
   const { inputs } = binder.scope
-  let value = bindDefault(binder, routine, text, at)
+  let value = bindDefault(binder, routine, parameter, at)
   if (routine.author !== ROOT_AUTHOR && usesStatementContext(value))
-    value = routineValue({ routine: defaultAsRoutine(routine, text, value), args: [], at })
-  const target = overloadParameter(type)
+    value = routineValue({ routine: defaultAsRoutine(routine, parameter, value), args: [], at })
+  const target = overloadParameter(parameter.type)
   return typeof target === 'string' ? value : coerce(value, target, 'assignment', at, inputs)
 }
 

@@ -39,7 +39,6 @@ import {
   hasDomain,
   isComposite,
   isJsonPath,
-  OPAQUE_FIELD,
   type RowType,
   type SqlType,
   TEXT,
@@ -141,7 +140,6 @@ function coerceToUserType(
   const [from, to] = [elementOf(expression.type), elementOf(type)]
   if (from.kind !== 'record' || to.kind !== 'record' || !canCast(expression.type, type, how))
     return checked(coerceInPostgres(expression, type, how, at, inputs))
-  if (from.named !== undefined && from.fields[0]?.name === OPAQUE_FIELD) return castTo(expression, type, at)
   if (expression.kind === 'call' && expression.function === CONTAINER.array)
     return { ...expression, type, args: expression.args.map((arg) => coerce(arg, to, how, at, inputs)) }
   if (expression.kind === 'call' && expression.function === CONTAINER.row)

@@ -7,7 +7,7 @@ import type { Definitions, NamespaceMember } from '../schema/definition.ts'
 import { typeOfExtension } from '../schema/extensions.ts'
 import { type ExtensionDefinition, isTypeObject } from '../schema/objects.ts'
 import { lookUp } from '../schema/resolver.ts'
-import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.ts'
+import { definedType, isTypeOwner, type TypeOwner, typeIdentity, typeOwnerOf } from '../schema/user-types.ts'
 import { classicType } from '../types/classic-type.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
@@ -49,11 +49,15 @@ export interface NamedTypeOwner {
 
 /** What defines the type of this name, unless that is a built-in one. A row type hides no other type. */
 export function lookUpType(
-  syntax: Pick<TypeSyntax, 'namespace' | 'name' | 'at'>,
+  syntax: Pick<TypeSyntax, 'namespace' | 'name' | 'oid' | 'at'>,
   { definitions, environment }: TypeScope,
 ): NamedTypeOwner | null {
   const { namespace = '', name: written, at } = syntax
   if (definitions === null) return null
+  if (syntax.oid !== undefined) {
+    const member = typeOwnerOf(definitions, syntax.oid)
+    return member && { member, isArray: syntax.oid !== typeIdentity(member).oid }
+  }
   const hasRowTypes =
     environment.clusterVersion >= USER_TYPES_LEVEL && (namespace !== '' || !OWN_TYPES.includes(written))
   for (const name of written.startsWith('_') ? [written, written.slice(1)] : [written]) {

@@ -2,12 +2,13 @@
 
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { parseStored } from '../binder/stored-syntax.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ResolvedRoutine } from '../expression/routine-access.ts'
-import { parseViewQuery } from '../parser/parse.ts'
-import type { SelectSyntax } from '../parser/query-syntax.ts'
-import type { RoutineDefinition } from '../schema/objects.ts'
+import type { QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
+import { queryOf } from '../parser/walk.ts'
+import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
 import { declaredOid } from '../types/postgres/builtin-types.ts'
 import { isVolatile } from './hoist.ts'
 import { inputsOf } from './inputs.ts'
@@ -24,7 +25,7 @@ const MAX_DEPTH = 4
 export function bindDefault(
   binder: Binder,
   routine: RoutineDefinition,
-  text: string,
+  { default: text = '', defaultNames }: RoutineParameter,
   at: number,
 ): Expression {
   const {
@@ -40,7 +41,9 @@ export function bindDefault(
   // Defaults can make even a short, simple statement arbitrarily large.
   bound.defaultsCost = (bound.defaultsCost ?? 0) + DEFAULT_COST + CHARACTER_COST * text.length
   if (bound.defaultsCost > limits.sqlPlanningCost) throw new SqlFailure('PLAN_TOO_COMPLEX')
-  const { query, literals } = parseViewQuery(`SELECT ${text}`, 'postgres')
+  const [parsed] = parseStored(`SELECT ${text}`, must(defaultNames, 'default'), must(definitions, 'schema'))
+  const { statement, literals } = must(parsed, 'default')
+  const query = queryOf(statement) as QuerySyntax
   const environment = { ...around, searchPath: routine.searchPath, dependsOn: routine.dependsOn }
   const inputs = {
     ...inputsOf(literals, [], meter, environment, definitions),
@@ -67,7 +70,7 @@ export function bindDefault(
 /** F26: a function that computes a default, so that the default can do only what the routine's author may. */
 export function defaultAsRoutine(
   routine: RoutineDefinition,
-  text: string,
+  { default: text = '', defaultNames }: RoutineParameter,
   value: Expression,
 ): ResolvedRoutine {
   const definition: RoutineDefinition = {
@@ -79,6 +82,7 @@ export function defaultAsRoutine(
     language: 'sql',
     body: `SELECT ${text}`,
     bodyForm: 'return',
+    bodyNames: defaultNames,
     volatility: isVolatile(value) ? 'volatile' : 'stable',
     isSecurityDefiner: false,
     settings: [],

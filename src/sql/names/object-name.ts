@@ -27,6 +27,8 @@ export interface QualifiedName {
   /** '' when none is given. */
   readonly namespace: string
   readonly name: string
+  /** In stored text: the relation that it means, whatever its name is now. */
+  readonly oid?: number
   readonly at: number
 }
 

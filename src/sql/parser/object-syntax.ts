@@ -55,7 +55,7 @@ export type TypeNameChange =
 export type UserTypeChange =
   | TypeNameChange
   | EnumChange
-  | { readonly kind: 'attributes'; readonly changes: readonly AttributeChange[] }
+  | { readonly kind: 'attributes'; readonly changes: readonly AttributeChange[]; readonly isCascade: boolean }
 
 interface Named extends Positioned {
   readonly name: QualifiedName

@@ -5,6 +5,7 @@
  */
 
 import type { QualifiedName } from '../names/object-name.ts'
+import type { ViewSource } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
@@ -131,7 +132,7 @@ export type ExpressionSyntax = Positioned &
         /** The last argument follows VARIADIC. */
         readonly isVariadic?: boolean
         readonly isProcedure?: boolean
-        /** In a stored view: the OID of the routine that it calls, whatever its name is now. */
+        /** In stored text: the OID of the routine that it calls, or 0 for a built-in function. */
         readonly routine?: number
         readonly isDistinct: boolean
         readonly order: readonly OrderSyntax[]
@@ -156,7 +157,13 @@ export type ExpressionSyntax = Positioned &
      */
     | { readonly kind: 'assigned column'; readonly typeOf?: () => SqlType }
     /** (x).f, or (x).* if `name` is null. */
-    | { readonly kind: 'field'; readonly operand: ExpressionSyntax; readonly name: string | null }
+    | {
+        readonly kind: 'field'
+        readonly operand: ExpressionSyntax
+        readonly name: string | null
+        /** In stored text: the former names of the fields, and their indexes today. */
+        readonly selected?: readonly { readonly name: string; readonly index: number }[]
+      }
     /** EXISTS (SELECT …), (SELECT …) and ARRAY (SELECT …). */
     | { readonly kind: 'exists' | 'subquery' | 'array query'; readonly query: QuerySyntax }
     /** x = ANY (…), x < ALL (…). */
@@ -225,15 +232,17 @@ export interface SourceCallSyntax {
   readonly definitions: readonly { readonly name: Name; readonly type: TypeSyntax }[]
 }
 
+export interface NamedTable {
+  readonly table: QualifiedName
+  readonly alias: string
+  /** In stored text: the table as it was then. As a function, it is neither walked nor copied with the tree. */
+  readonly stored?: () => ViewSource
+}
+
 /** `columns` are the column aliases of AS alias (a, b). */
 export type SourceSyntax = Positioned &
   (
-    | {
-        readonly kind: 'table'
-        readonly table: QualifiedName
-        readonly alias: string
-        readonly columns: readonly Name[]
-      }
+    | (NamedTable & { readonly kind: 'table'; readonly columns: readonly Name[] })
     | {
         readonly kind: 'query'
         readonly query: QuerySyntax
@@ -249,7 +258,7 @@ export type SourceSyntax = Positioned &
         readonly calls: readonly SourceCallSyntax[]
         readonly isRowsFrom?: boolean
         readonly hasOrdinality: boolean
-        /** In a stored view: the fields that each call returned when the view was created. */
+        /** In stored text: the fields that each call returned when the text was written. */
         readonly formerFields?: Readonly<
           Record<number, readonly { readonly id: number; readonly name: string }[]>
         >
@@ -376,10 +385,8 @@ export interface Assignment {
   readonly field?: number
 }
 
-export interface InsertSyntax extends Positioned, WithClause {
+export interface InsertSyntax extends Positioned, WithClause, NamedTable {
   readonly kind: 'insert'
-  readonly table: QualifiedName
-  readonly alias: string
   /** Empty means all columns, in table order. */
   readonly columns: readonly Name[]
   /** 'default' stands for DEFAULT VALUES. */
@@ -399,25 +406,23 @@ export interface ConflictSyntax extends Positioned {
   readonly expressions: readonly ExpressionSyntax[]
   readonly indexWhere: ExpressionSyntax | null
   readonly constraint: string
+  /** In stored text: the id of that constraint's index. */
+  readonly arbiter?: number
   /** Null for DO NOTHING. */
   readonly assignments: readonly Assignment[] | null
   readonly where: ExpressionSyntax | null
 }
 
-export interface UpdateSyntax extends Positioned, WithClause {
+export interface UpdateSyntax extends Positioned, WithClause, NamedTable {
   readonly kind: 'update'
-  readonly table: QualifiedName
-  readonly alias: string
   readonly assignments: readonly Assignment[]
   readonly from: SourceSyntax | null
   readonly where: ExpressionSyntax | null
   readonly returning: readonly SelectItem[]
 }
 
-export interface DeleteSyntax extends Positioned, WithClause {
+export interface DeleteSyntax extends Positioned, WithClause, NamedTable {
   readonly kind: 'delete'
-  readonly table: QualifiedName
-  readonly alias: string
   readonly using: SourceSyntax | null
   readonly where: ExpressionSyntax | null
   readonly returning: readonly SelectItem[]

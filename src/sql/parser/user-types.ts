@@ -64,12 +64,14 @@ function parseNameChange(reader: TokenReader): TypeNameChange | null {
 function parseTypeChange(reader: TokenReader): UserTypeChange {
   if (reader.peek() !== 'attribute') return parseNameChange(reader) ?? parseEnumChange(reader)
   const changes: AttributeChange[] = []
+  let isCascade = true
   do {
-    changes.push(parseAttributeChange(reader))
-    // It concerns typed tables, which do not exist here.
-    parseCascade(reader)
+    const change = parseAttributeChange(reader)
+    changes.push(change)
+    // After other changes, the word concerns typed tables, which do not exist here.
+    if (!parseCascade(reader) && change.kind === 'drop') isCascade = false
   } while (reader.take(','))
-  return { kind: 'attributes', changes }
+  return { kind: 'attributes', changes, isCascade }
 }
 
 function parseAttributeChange(reader: TokenReader): AttributeChange {

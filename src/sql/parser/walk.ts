@@ -48,6 +48,24 @@ export function walkSyntax<State>(
   }
 }
 
+/** Copies a tree, and passes each copied node except literals through `replace`, children first. */
+export function mapSyntax<Root extends object>(root: Root, replace: (node: SyntaxNode) => object): Root {
+  // Nodes that occur twice must stay identical.
+  const copies = new Map<object, object>()
+  const copy = (node: unknown): unknown => {
+    if (typeof node !== 'object' || node === null || (node as SyntaxNode).kind === 'literal') return node
+    if (Array.isArray(node)) return node.map(copy)
+    let made = copies.get(node)
+    if (made !== undefined) return made
+    const fields: Record<string, unknown> = { ...node }
+    for (const key of Object.keys(fields)) fields[key] = copy(fields[key])
+    made = replace(fields)
+    copies.set(node, made)
+    return made
+  }
+  return copy(root) as Root
+}
+
 /** The names of one WITH clause, of which the first `visible` are in scope. */
 interface WithScope {
   readonly byName: ReadonlyMap<string, number>

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax, SelectItem, SelectSyntax, VariableConflict } from '../parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../parser/syntax.ts'
-import { isExpanded, type SyntaxNode, walkSyntax } from '../parser/walk.ts'
+import { isExpanded, mapSyntax, type SyntaxNode, walkSyntax } from '../parser/walk.ts'
 
 /** These set FOUND. */
 export const DATA_STATEMENTS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete'])
@@ -35,7 +35,6 @@ export function replaceVariables(
   }
   const replace = (node: ExpressionSyntax): ExpressionSyntax | null => {
     const { at } = node
-    if (node.kind === 'literal') return node
     if (node.kind === 'parameter') {
       const number = numberOf([`$${node.number}`])
       if (number === null) throw new SqlFailure('NO_PARAMETER', [`$${node.number}`])
@@ -53,21 +52,10 @@ export function replaceVariables(
     const number = numberOf([namespace, table, name])
     return number === null ? node : { kind: 'parameter', number, variable: { table, name, conflict }, at }
   }
-  // The parse cache shares the tree, so it is copied. Nodes that occur twice must stay identical.
-  const copies = new Map<object, object>()
-  const copy = (node: unknown): unknown => {
-    if (typeof node !== 'object' || node === null) return node
-    if (Array.isArray(node)) return node.map(copy)
-    let made = copies.get(node) ?? replace(node as ExpressionSyntax)
-    if (made === null) {
-      const fields: Record<string, unknown> = { ...node }
-      for (const key of Object.keys(fields)) fields[key] = copy(fields[key])
-      made = named(fields)
-    }
-    copies.set(node, made)
-    return made
-  }
-  const statement = copy(parsed.statement) as StatementSyntax
+  const statement = mapSyntax(
+    parsed.statement,
+    (node) => replace(node as ExpressionSyntax) ?? named(node as Partial<SelectItem>),
+  )
   return { ...parsed, statement, parameters }
 }
 

@@ -1,6 +1,7 @@
 /** DDL generation for routines and triggers. The statements are valid under any search path. */
 
 import { must } from '../../lib/assert.ts'
+import { QueryMeter } from '../expression-binder/query-meter.ts'
 import { printName } from '../names/print-name.ts'
 import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
@@ -10,6 +11,8 @@ import { isInput, routineOf } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
 import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
 import { withCurrentNames } from './current-names.ts'
+import { EXPORT_ENVIRONMENT, exportStyle } from './deparse/exported-view.ts'
+import { printRoutineSource, type RoutineSource } from './deparse/routine-body.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { RoutinePrinter } from './routine-text.ts'
 import { commentOn } from './table-ddl.ts'
@@ -31,13 +34,21 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
   const inputs = routine.parameters.filter(isInput).map(({ typeOid }) => type(typeOid))
   // With the modes, the list cannot be taken for one that includes the outputs of another overload.
   const target = `ROUTINE ${name}(${inputs.map((input) => `IN ${input}`).join(', ')})`
-  const body =
-    routine.bodyForm === 'atomic' ? qualifyCallsInStatements(routine.body, definitions) : routine.body
-  const expression = (text: string): string => qualifyCalls(text, definitions)
+  const source = (stored: RoutineSource): string => {
+    const reader = { definitions, environment: EXPORT_ENVIRONMENT }
+    const text = printRoutineSource(
+      routine,
+      stored,
+      reader,
+      new QueryMeter(),
+      exportStyle(definitions, routine.namespace),
+    )
+    return (stored.typeOid === undefined ? qualifyCallsInStatements : qualifyCalls)(text, definitions)
+  }
   const create = atomically([
     // The body may name objects that are created later, or that no longer exist.
     'SET LOCAL check_function_bodies = off',
-    new RoutinePrinter({ ...routine, body }, { name, type, expression }).definition('CREATE').trimEnd(),
+    new RoutinePrinter(routine, { name, type, source }).definition('CREATE').trimEnd(),
     ...ownerOf(target, routine.author),
   ])
   return {

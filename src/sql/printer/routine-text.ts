@@ -4,14 +4,15 @@ import { DEFAULT_ROUTINE_COST, DEFAULT_ROUTINE_ROWS } from '../ddl/routines.ts'
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { readNameList } from '../names/object-name.ts'
 import type { RoutineDefinition, RoutineParameter, RoutineSetting } from '../schema/objects.ts'
+import type { RoutineSource } from './deparse/routine-body.ts'
 import { printText } from './expression.ts'
 
 export interface RoutineStyle {
   /** The routine's name, with its schema. */
   readonly name: string
   type(oid: number): string
-  /** Prints a default, or the expression after RETURN. */
-  expression(text: string, typeOid: number): string
+  /** Prints a default or an unquoted body. */
+  source(source: RoutineSource): string
 }
 
 export class RoutinePrinter {
@@ -49,8 +50,8 @@ export class RoutinePrinter {
       .join(', ')
   }
 
-  default({ default: text, typeOid }: RoutineParameter): string | null {
-    return text === undefined ? null : this.#style.expression(text, typeOid)
+  default({ default: text, defaultNames: names, typeOid }: RoutineParameter): string | null {
+    return names === undefined ? null : this.#style.source({ text: `SELECT ${text}`, names, typeOid })
   }
 
   /** Null for a procedure. */
@@ -63,10 +64,10 @@ export class RoutinePrinter {
 
   /** Null if the body is a string. */
   standardBody(): string | null {
-    const { body, bodyForm, typeOid } = this.#routine
-    if (bodyForm === 'return')
-      return `RETURN ${this.#style.expression(body.slice('SELECT '.length), typeOid)}`
-    return bodyForm === 'atomic' ? `BEGIN ATOMIC\n${body && ` ${body};\n`}END` : null
+    const { body: text, bodyNames: names, bodyForm, typeOid } = this.#routine
+    if (names === undefined) return null
+    if (bodyForm === 'return') return `RETURN ${this.#style.source({ text, names, typeOid })}`
+    return `BEGIN ATOMIC\n${text && `${this.#style.source({ text, names })};\n`}END`
   }
 
   #declaration({ name, typeOid }: RoutineParameter): string {

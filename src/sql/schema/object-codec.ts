@@ -19,21 +19,26 @@ import {
 } from './field-codec.ts'
 import {
   BODY_FORMS,
+  CONSTANT_KINDS,
+  type CompositeAttribute,
   type DomainCheck,
   type EnumDefinition,
   type FunctionRow,
+  type NameReference,
   PARALLEL_MODES,
   PARAMETER_MODES,
   PAYLOAD_MODES,
+  REFERENCE_KINDS,
   ROUTINE_LANGUAGES,
   type RoutineParameter,
   type RoutineSetting,
   type SchemaObject,
   type SourceColumn,
+  type StoredConstant,
+  type StoredNames,
   TOPIC_OPERATIONS,
   type TopicSource,
   type ViewColumn,
-  type ViewReference,
   type ViewSource,
   VOLATILITIES,
 } from './objects.ts'
@@ -72,7 +77,38 @@ const VIEW_SOURCE = recordOf<ViewSource>({
   name: [4, STRING],
   columns: [5, listOf(SOURCE_COLUMN)],
   hasCurrentRow: [6, BOOLEAN],
-  hasRowType: [7, BOOLEAN],
+})
+const CONSTANT: FieldCodec<StoredConstant> = recordOf<StoredConstant>({
+  kind: [1, oneOf(CONSTANT_KINDS)],
+  text: [2, STRING],
+  oid: [3, U32],
+  label: [4, U32],
+  items: [5, listOf({ write: (to, item) => CONSTANT.write(to, item), read: (from) => CONSTANT.read(from) })],
+  field: [6, U32],
+})
+const REFERENCE = recordOf<NameReference>({
+  at: [1, U32],
+  oid: [2, U32],
+  kind: [3, oneOf(REFERENCE_KINDS)],
+  fields: [4, listOf(SOURCE_COLUMN)],
+  constant: [5, CONSTANT],
+  number: [6, U32],
+})
+const FUNCTION_ROW = recordOf<FunctionRow>({
+  at: [1, U32],
+  call: [2, U32],
+  columns: [3, listOf(SOURCE_COLUMN)],
+})
+const NAMES = recordOf<StoredNames>({
+  sources: [1, listOf(VIEW_SOURCE)],
+  references: [2, listOf(REFERENCE)],
+  functionRows: [3, listOf(FUNCTION_ROW)],
+})
+const ATTRIBUTE = recordOf<CompositeAttribute>({
+  name: [1, STRING],
+  type: [2, TYPE],
+  comment: [3, STRING],
+  id: [4, U32],
 })
 const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
 const DOMAIN_CHECK = recordOf<DomainCheck>({
@@ -93,6 +129,7 @@ const PARAMETER = recordOf<RoutineParameter>({
   mode: [2, oneOf(PARAMETER_MODES)],
   typeOid: [3, U32],
   default: [4, STRING],
+  defaultNames: [5, NAMES],
 })
 const DOUBLE: FieldCodec<number> = {
   write: (to, value) => to.shortText(`${value}`),
@@ -122,6 +159,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     cost: [32, DOUBLE],
     rows: [33, DOUBLE],
     namedInText: [34, listOf(DEPENDENCY)],
+    bodyNames: [35, NAMES],
   }),
   view: recordOf<Fields<'view'>>({
     ...COMMON,
@@ -134,12 +172,9 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     timeZone: [22, STRING],
     expandsStars: [23, BOOLEAN],
     hasComposites: [30, BOOLEAN],
-    references: [24, listOf(recordOf<ViewReference>({ at: [1, U32], oid: [2, U32] }))],
+    references: [24, listOf(REFERENCE)],
     author: [25, U32],
-    functionRows: [
-      26,
-      listOf(recordOf<FunctionRow>({ at: [1, U32], call: [2, U32], columns: [3, listOf(SOURCE_COLUMN)] })),
-    ],
+    functionRows: [26, listOf(FUNCTION_ROW)],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,
@@ -155,7 +190,11 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     restarts: [25, U32],
   }),
   enum: recordOf<Fields<'enum'>>({ ...COMMON, labels: [16, listOf(LABEL)] }),
-  composite: recordOf<Fields<'composite'>>({ ...COMMON, columns: [16, listOf(VIEW_COLUMN)] }),
+  composite: recordOf<Fields<'composite'>>({
+    ...COMMON,
+    columns: [16, listOf(ATTRIBUTE)],
+    lastId: [17, U32],
+  }),
   domain: recordOf<Fields<'domain'>>({
     ...COMMON,
     base: [16, TYPE],

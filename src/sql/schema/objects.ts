@@ -45,16 +45,60 @@ export interface ViewSource {
   readonly namespace: string
   readonly name: string
   readonly columns: readonly SourceColumn[]
-  /** Its whole row has the columns that it has now, instead of `columns`. */
+  /** F10: its whole row has its row type as it is now. Otherwise it is an anonymous record of `columns`. */
   readonly hasCurrentRow?: boolean
-  /** F10: its whole row has its row type, and is no anonymous record. */
-  readonly hasRowType?: boolean
 }
 
-export interface ViewReference {
-  /** The number of the name's first token. */
+/** Indexes into these lists are stored, so their order must never change. An attribute call is row.f for f(row). */
+export const REFERENCE_KINDS = [
+  'routine',
+  'attribute call',
+  'type',
+  'sequence',
+  'fields',
+  'row',
+  'constant',
+  'parameter',
+  'constraint',
+] as const
+export const CONSTANT_KINDS = [
+  'text',
+  'label',
+  'array',
+  'row',
+  'regclass',
+  'regtype',
+  'regproc',
+  'regprocedure',
+  'regnamespace',
+] as const
+
+/** A string in a stored text, or one of its elements or fields. */
+export interface StoredConstant {
+  readonly kind: (typeof CONSTANT_KINDS)[number]
+  /** The kind `text` without it is NULL. */
+  readonly text?: string
+  /** The object that it names, or that defines the type of a label or row. */
+  readonly oid?: number
+  /** The value of the label. */
+  readonly label?: number
+  readonly items?: readonly StoredConstant[]
+  /** For an item of a row: the id of its field. */
+  readonly field?: number
+}
+
+/** What a part of a stored text meant when it was written. */
+export interface NameReference {
+  readonly kind: (typeof REFERENCE_KINDS)[number]
+  /** The position of its syntax node. */
   readonly at: number
+  /** What it names, or what has the fields or the constraint; otherwise 0. */
   readonly oid: number
+  /** Those that are selected, or that a row has values for. */
+  readonly fields?: readonly SourceColumn[]
+  readonly constant?: StoredConstant
+  /** The number of a parameter, or the id of a constraint's index. */
+  readonly number?: number
 }
 
 /** The fields that a function in FROM returned when the view was created. */
@@ -62,19 +106,25 @@ export interface FunctionRow {
   /** The token of the FROM item, and the index of the call in it. */
   readonly at: number
   readonly call: number
-  /** The attributes of a composite type have the id 0, and are found by name. */
   readonly columns: readonly SourceColumn[]
 }
 
+/** The meanings of the names in the text of a view, a default or an unquoted body. */
+export interface StoredNames {
+  /** In the order of the text. */
+  readonly sources: readonly ViewSource[]
+  /** These two exist in `postgres` from cluster version 17 on. Without them, other names are looked up at each use. */
+  readonly references?: readonly NameReference[] | undefined
+  readonly functionRows?: readonly FunctionRow[] | undefined
+}
+
 /** P10. */
-export interface ViewDefinition extends ObjectBase {
+export interface ViewDefinition extends ObjectBase, StoredNames {
   readonly kind: 'view'
   /** The query, in `queryDialect`, as it was written. viewText() qualifies its names. */
   readonly text: string
   readonly queryDialect: Dialect
   readonly columns: readonly ViewColumn[]
-  /** In the order of the text. */
-  readonly sources: readonly ViewSource[]
   readonly dependsOn: readonly Dependency[]
   /** The schemas in which the query's unqualified type and sequence names are looked up. */
   readonly searchPath: readonly string[]
@@ -84,10 +134,6 @@ export interface ViewDefinition extends ObjectBase {
   readonly expandsStars?: boolean
   /** F10: it has values of composite or row types, so it is bound again when one of those changes. */
   readonly hasComposites?: boolean
-  /** What the text names apart from its sources. From cluster version 17 on. */
-  readonly references?: readonly ViewReference[]
-  /** From cluster version 17 on. */
-  readonly functionRows?: readonly FunctionRow[]
   /** F26: its routines can do only what this role may. It is present if the view uses a routine or has side effects. */
   readonly author?: number
 }
@@ -119,7 +165,13 @@ export interface EnumDefinition extends ObjectBase {
 export interface CompositeDefinition extends ObjectBase {
   readonly kind: 'composite'
   /** Their types only refer to other user-defined types. Read them with currentType(). */
-  readonly columns: readonly ViewColumn[]
+  readonly columns: readonly CompositeAttribute[]
+  /** The id of a dropped attribute is never used again. */
+  readonly lastId: number
+}
+
+export interface CompositeAttribute extends ViewColumn {
+  readonly id: number
 }
 
 export interface DomainCheck {
@@ -206,6 +258,8 @@ export interface RoutineParameter {
   readonly typeOid: number
   /** The text of an expression. */
   readonly default?: string
+  /** Its positions are those in SELECT followed by that text. */
+  readonly defaultNames?: StoredNames
 }
 
 /** A SET clause, with the value as set_config() takes it. */
@@ -226,6 +280,8 @@ export interface RoutineDefinition extends ObjectBase {
   /** In the language `sql`, it is a list of statements in every form: `RETURN x` is stored as `SELECT x`. */
   readonly body: string
   readonly bodyForm: (typeof BODY_FORMS)[number]
+  /** Absent if the body is a string. */
+  readonly bodyNames?: StoredNames | undefined
   readonly volatility: (typeof VOLATILITIES)[number]
   readonly isStrict: boolean
   readonly isSecurityDefiner: boolean

@@ -96,6 +96,8 @@ export function lookUp(
   accepts: (member: NamespaceMember) => boolean = () => true,
 ): NamespaceMember | null {
   const { definitions, environment } = resolution
+  if (name.oid !== undefined)
+    return definitions.tableByOid(name.oid) ?? (definitions.objectByOid(name.oid) as NamespaceMember | null)
   let first: NamespaceMember | null = null
   for (const namespace of searchedFor(resolution, name)) {
     const member = definitions.member(namespace.name, name.name, environment.dialect)

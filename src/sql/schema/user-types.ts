@@ -16,6 +16,7 @@ import {
   type DomainDefinition,
   isUserType,
   type SchemaObject,
+  type SourceColumn,
   type UserTypeDefinition,
   type ViewDefinition,
 } from './objects.ts'
@@ -101,6 +102,14 @@ function buildType(owner: TypeOwner, definitions: Definitions, depth: number): S
     ? liveColumns(owner).map((column) => ({ name: column.name, type: columnType(column) }))
     : owner.columns.map(({ name, type }) => ({ name, type: currentType(type, definitions, depth) }))
   return { kind: 'record', fields, ...(owner.kind !== 'system' && { named: typeIdentity(owner) }) }
+}
+
+/** The fields of the composite type, table or view with this OID. Their ids survive renames. */
+export function numberedFields(definitions: Definitions, oid: number): readonly SourceColumn[] {
+  const owner = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
+  if (owner === null || !('columns' in owner)) return []
+  if (owner.kind === 'view') return owner.columns.map(({ name }, at) => ({ id: at + 1, name }))
+  return (isTable(owner) ? liveColumns(owner) : owner.columns).map(({ id, name }) => ({ id, name }))
 }
 
 /** A stored type with the names, fields and labels that its parts have now. */

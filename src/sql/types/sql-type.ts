@@ -95,9 +95,6 @@ export interface RowType extends DomainBase {
   readonly fields: readonly { readonly name: string; readonly type: SqlType }[]
 }
 
-/** The only field of a record that must not be taken apart. No column has this name. */
-export const OPAQUE_FIELD = '\0'
-
 export type SqlType =
   | PlainType
   /** 1 <= precision <= 38, 0 <= scale <= precision. */

@@ -13,17 +13,21 @@ export class BoundText {
   /** The binder must be given these. */
   readonly inputs: StatementInputs
   readonly routines = new Map<ExpressionSyntax, WrittenRoutineCall>()
-  readonly #tokens = new SqlTokens()
+  readonly #tokens: SqlTokens
   /** For each token, the number of parentheses and brackets that are open after it. */
-  readonly #depths: number[] = []
+  readonly #depths: number[]
   readonly #bound = new Map<ExpressionSyntax, Expression>()
 
-  constructor(text: string, inputs: StatementInputs) {
+  /** The statements of one text share its tokens, so `text` can be the previous statement. */
+  constructor(text: string | BoundText, inputs: StatementInputs) {
     this.inputs = {
       ...inputs,
       onBound: (syntax, expression) => this.#bound.set(syntax, expression),
       onRoutine: (syntax, call) => this.routines.set(syntax, call),
     }
+    this.#tokens = typeof text === 'string' ? new SqlTokens() : text.#tokens
+    this.#depths = typeof text === 'string' ? [] : text.#depths
+    if (typeof text !== 'string') return
     inputs.meter.charge(CHARACTER_COST * text.length)
     this.#tokens.read(text, 'postgres')
     for (let at = 0, depth = 0; at < this.#tokens.count; at++) {

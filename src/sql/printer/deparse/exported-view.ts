@@ -13,7 +13,7 @@ import { pathNamespaces } from '../../schema/resolver.ts'
 import { qualifyCallsInStatements } from '../built-in-calls.ts'
 import { DdlPrinter } from '../expression-ddl.ts'
 import { unprintable } from './bound-text.ts'
-import { printView } from './view-text.ts'
+import { printView, type ViewStyle } from './view-text.ts'
 
 export function exportedQuery(definitions: Definitions, view: ViewDefinition): string {
   const printed = needsPrinting(definitions, view) ? printedQuery(definitions, view) : null
@@ -27,20 +27,28 @@ export function exportedQuery(definitions: Definitions, view: ViewDefinition): s
  * table with a subquery, which has neither the table's primary key nor its current row.
  */
 function needsPrinting(definitions: Definitions, view: ViewDefinition): boolean {
-  const { queryDialect, timeZone = 'UTC', sources, functionRows = [] } = view
+  const { queryDialect, timeZone = 'UTC', sources, functionRows = [], references = [] } = view
   if (queryDialect !== 'postgres') return false
   return (
     timeZone !== 'UTC' ||
     functionRows.length > 0 ||
+    references.some(({ kind }) => kind !== 'constant') ||
     pathNamespaces({ definitions, environment: viewEnvironment(view, POSTGRES) }).length > 1 ||
     sources.some((source) => !isUnchanged(definitions, source))
   )
 }
 
 function printedQuery(definitions: Definitions, view: ViewDefinition): string {
-  const printer = new DdlPrinter(definitions, 'postgres', databaseOf(view.namespace))
-  const environment = { ...POSTGRES, clusterVersion: VIEW_ROWS_LEVEL }
-  return printView(view, { definitions, environment }, new QueryMeter(), {
+  const reader = { definitions, environment: EXPORT_ENVIRONMENT }
+  return printView(view, reader, new QueryMeter(), exportStyle(definitions, view.namespace))
+}
+
+export const EXPORT_ENVIRONMENT = { ...POSTGRES, clusterVersion: VIEW_ROWS_LEVEL }
+
+/** It qualifies every name. `namespace` is that of the printed object. */
+export function exportStyle(definitions: Definitions, namespace: string): ViewStyle {
+  const printer = new DdlPrinter(definitions, 'postgres', databaseOf(namespace))
+  return {
     isPretty: false,
     type: (type) => printer.type(type),
     relation: (oid) => printer.qualified(definitions.objectByOid(oid) ?? unprintable()),
@@ -49,5 +57,5 @@ function printedQuery(definitions: Definitions, view: ViewDefinition): string {
     function: (name) => quoteIdentifier(name),
     routine: (routine) => printer.qualified(routine),
     operator: (symbol) => symbol,
-  })
+  }
 }

@@ -4,10 +4,11 @@
  * expressions are rewritten further than that, so the printer follows the syntax, and takes only types from them.
  */
 
+import { selectedFields } from '../../expression-binder/bind-containers.ts'
 import { isRowIndependent } from '../../expression-binder/call.ts'
 import { commonType } from '../../expression-binder/coerce.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
-import type { ExpressionSyntax, QuerySyntax } from '../../parser/query-syntax.ts'
+import type { ExpressionSyntax, QuerySyntax, SubscriptSyntax } from '../../parser/query-syntax.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import { type ArrayType, BOOLEAN, isComposite, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
@@ -28,6 +29,8 @@ export interface PrintedQuery {
 /** What depends on the table or query around the expression. */
 export interface PrintScope {
   column(syntax: Of<'column' | 'star' | 'field'>): PrintedTerm
+  /** Only a routine has parameters. */
+  parameter?(number: number): string
   star(syntax: Of<'star'>): NamedTerm[]
   subquery(query: QuerySyntax): PrintedQuery
 }
@@ -53,10 +56,10 @@ export class ExpressionPrinter implements TermPrinter {
   expanded(syntax: ExpressionSyntax, name = ''): NamedTerm[] {
     if (syntax.kind === 'star') return this.#scope.star(syntax)
     if (syntax.kind === 'field' && syntax.name === null) {
-      const [{ text }, record] = [this.term(syntax.operand), this.typeOf(syntax.operand)]
-      return (record.kind === 'record' ? record.fields : unprintable()).map(({ name, type }) => ({
+      const { text } = this.term(syntax.operand)
+      return this.#selected(syntax).map(({ name, type, suffix }) => ({
         name,
-        term: { kind: 'atom', type, text: ['(', text, ').', quoteIdentifier(name)] },
+        term: { kind: 'atom', type, text: ['(', text, ')', suffix] },
       }))
     }
     const term = this.term(syntax)
@@ -86,6 +89,12 @@ export class ExpressionPrinter implements TermPrinter {
       // In a window or an aggregate, a number is no position.
       case 'ordinal':
         return build.constant(`${syntax.number}`, { kind: 'int' })
+      case 'parameter':
+        return {
+          kind: 'atom',
+          type: this.typeOf(syntax),
+          text: this.#scope.parameter?.(syntax.number) ?? unprintable(),
+        }
       case 'interval':
         return this.#interval(syntax)
       case 'column':
@@ -384,6 +393,21 @@ export class ExpressionPrinter implements TermPrinter {
     return type.domain === undefined ? array : build.cast(array, type)
   }
 
+  subscripts(all: readonly SubscriptSyntax[], container: SqlType): TextLayout {
+    const bound = (index: ExpressionSyntax | null): TextLayout =>
+      index === null ? '' : this.typed(index, container.kind === 'array' ? { kind: 'int' } : TEXT).text
+    return all.map(({ from, to, isSlice }) => ['[', bound(from), isSlice ? [':', bound(to)] : '', ']'])
+  }
+
+  /** `name` is the one that the text knows, and `suffix` selects the field today. */
+  #selected(syntax: Of<'field'>): { name: string; type: SqlType; suffix: string }[] {
+    const record = this.source.bound(syntax.operand)
+    return selectedFields(record, syntax).map(({ name, index }) => {
+      const field = (record.type.kind === 'record' && record.type.fields[index]) || unprintable()
+      return { name, type: field.type, suffix: `.${quoteIdentifier(field.name)}` }
+    })
+  }
+
   /** An element, a slice or a field. */
   #part(syntax: Of<'subscript' | 'field'>): PrintedTerm {
     if (syntax.kind === 'field' && this.source.find(syntax.operand) === undefined)
@@ -393,17 +417,10 @@ export class ExpressionPrinter implements TermPrinter {
     if (syntax.kind === 'field' && syntax.name === null) return whole
     const isNamed =
       syntax.operand.kind === 'field' || (whole.kind === 'column' && syntax.kind === 'subscript')
-    const bound = (index: ExpressionSyntax | null): TextLayout =>
-      index === null ? '' : this.typed(index, whole.type.kind === 'array' ? { kind: 'int' } : TEXT).text
     const part =
       syntax.kind === 'field'
-        ? `.${quoteIdentifier(syntax.name ?? '')}`
-        : syntax.subscripts.map(({ from, to, isSlice }) => [
-            '[',
-            bound(from),
-            isSlice ? [':', bound(to)] : '',
-            ']',
-          ])
+        ? (this.#selected(syntax)[0] ?? unprintable()).suffix
+        : this.subscripts(syntax.subscripts, whole.type)
     return {
       kind: 'atom',
       type: this.typeOf(syntax),

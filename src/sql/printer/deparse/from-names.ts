@@ -9,9 +9,9 @@ import { inputOf, sourceColumns, type ViewInput } from '../../binder/view-inputs
 import type { Expression } from '../../expression/expression.ts'
 import { fullNameOf } from '../../expression-binder/qualifier.ts'
 import { NAME_BYTES, truncateName } from '../../names/name-match.ts'
-import type { ColumnQualifier, SourceSyntax } from '../../parser/query-syntax.ts'
+import type { ColumnQualifier, SourceSyntax, WriteSyntax } from '../../parser/query-syntax.ts'
 import type { Definitions } from '../../schema/definition.ts'
-import type { ViewDefinition, ViewSource } from '../../schema/objects.ts'
+import type { ViewSource } from '../../schema/objects.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
 
 type Join = Extract<SourceSyntax, { readonly kind: 'join' }>
@@ -48,7 +48,6 @@ export class FromNames {
   readonly #definitions: Definitions
   readonly #text: BoundText
   readonly #bound: ReadonlyMap<SourceSyntax, SourceNames>
-  readonly #stored: ReadonlyMap<number, ViewSource>
   readonly #rowNames: ReadonlySet<string>
   /** The sources whose whole rows must keep the columns that the view knows. */
   readonly #fixedRows = new Set<SourceSyntax>()
@@ -57,6 +56,8 @@ export class FromNames {
   readonly #merged = new Map<Expression, MergedColumn>()
   /** A column has a name in its table, and one in each join with an alias around that. */
   readonly #owners = new Map<Expression | null, { readonly source: SourceSyntax; readonly name: string }[]>()
+  /** The same by column number for written tables, for whose columns the binder makes new expressions. */
+  readonly #written = new Map<number, { readonly source: SourceSyntax; readonly name: string }[]>()
   /** How many columns of the view's sources have each name. Those that USING merges count once. */
   readonly #counts = new Map<string, number>()
   readonly #labels = new Map<SourceSyntax, string>()
@@ -70,7 +71,6 @@ export class FromNames {
    * `grouped` are the numbers of the relations whose primary keys a GROUP BY relies on.
    */
   constructor(
-    view: ViewDefinition,
     definitions: Definitions,
     text: BoundText,
     bound: ReadonlyMap<SourceSyntax, SourceNames>,
@@ -79,7 +79,6 @@ export class FromNames {
     this.#definitions = definitions
     this.#text = text
     this.#bound = bound
-    this.#stored = new Map(view.sources.map((source) => [source.at, source]))
     this.#rowNames = text.rowNames()
     const fixed = [...bound.keys()].filter(
       (source) => this.#rowNames.has(writtenName(source)) && !this.#storedOf(source)?.hasCurrentRow,
@@ -114,6 +113,19 @@ export class FromNames {
     return this.#using.get(join) ?? []
   }
 
+  /** The binder reports each row of a written table as a source. */
+  rowsOf({ table }: WriteSyntax): readonly SourceSyntax[] {
+    return [...this.#bound.keys()].filter((source) => source.kind === 'table' && source.table === table)
+  }
+
+  get labelsInUse(): ReadonlySet<string> {
+    return this.#labelsInUse
+  }
+
+  setLabel(source: SourceSyntax, label: string): void {
+    this.#labels.set(source, label)
+  }
+
   labelOf(source: SourceSyntax): string {
     return this.#labels.get(source) ?? unprintable()
   }
@@ -129,12 +141,14 @@ export class FromNames {
   }
 
   /** Gives the sources of a FROM clause labels for as long as `print` runs. */
-  labeling<Result>(from: SourceSyntax | null, print: () => Result): Result {
-    const labels = (from === null ? [] : labeledIn(from, true)).map((source) => {
-      const wanted = source.alias || this.inputOf(source)?.name || writtenName(source) || 'unnamed_subquery'
-      this.#labels.set(source, this.#unused(wanted, this.#labelsInUse))
-      return this.labelOf(source)
-    })
+  labeling<Result>(from: readonly (SourceSyntax | null)[], print: () => Result): Result {
+    const labels = from
+      .flatMap((each) => (each === null ? [] : labeledIn(each, true)))
+      .map((source) => {
+        const wanted = source.alias || this.inputOf(source)?.name || writtenName(source) || 'unnamed_subquery'
+        this.#labels.set(source, this.#unused(wanted, this.#labelsInUse))
+        return this.labelOf(source)
+      })
     const result = print()
     for (const label of labels) this.#labelsInUse.delete(label)
     return result
@@ -157,7 +171,9 @@ export class FromNames {
 
   /** The visible source that has a column, and the column's name there. */
   ownerOf(column: Expression): { readonly source: SourceSyntax; readonly name: string } | undefined {
-    const owner = this.#owners.get(column)?.find(({ source }) => this.#visible.includes(source))
+    const owners =
+      this.#owners.get(column) ?? (column.kind === 'column' ? this.#written.get(column.column) : [])
+    const owner = owners?.find(({ source }) => this.#visible.includes(source))
     if (owner === undefined || !this.#fixedRows.has(owner.source)) return owner
     // Names repeat only in a whole row, and then only a star can select them.
     return this.columnsOf(owner.source).filter(({ name }) => name === owner.name).length > 1
@@ -178,7 +194,7 @@ export class FromNames {
   }
 
   #storedOf(source: SourceSyntax): ViewSource | undefined {
-    return source.kind === 'table' ? this.#stored.get(source.table.at) : undefined
+    return source.kind === 'table' ? source.stored?.() : undefined
   }
 
   /** Returns the columns that the printed source has. */
@@ -202,6 +218,8 @@ export class FromNames {
       const name =
         around.required.get(expression) ?? this.#choose(written.get(expression) ?? column.name, taken)
       column.name = name
+      if (expression?.kind === 'column' && 'returning' in source)
+        this.#written.set(expression.column, [{ source, name }])
       if (mayRepeat) taken.delete(name)
       if (expression !== null)
         this.#owners.set(expression, [...(this.#owners.get(expression) ?? []), { source, name }])

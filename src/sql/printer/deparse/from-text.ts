@@ -117,6 +117,9 @@ export class FromPrinter {
 
   #table(source: Of<'table' | 'vector search'>, alias: TextLayout, needsAlias: boolean): TextLayout {
     const input = this.#names.inputOf(source)
+    // Only a sequence has an OID but no input.
+    if (input === null && source.table.oid !== undefined)
+      return [this.#printer.build.style.relation(source.table.oid), alias]
     const table = input === null ? quoteIdentifier(source.table.name) : this.#inputs.input(input)
     const former = this.#names
       .formerRowOf(source)

@@ -1,4 +1,4 @@
-/** The text of a view, as pg_get_viewdef() prints it: with `*` expanded, and each column qualified. */
+/** A view or a statement of a routine, as PostgreSQL prints it: with `*` expanded, and each column qualified. */
 
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { bindStatement } from '../../binder/bind-query.ts'
@@ -18,11 +18,14 @@ import type {
   GroupingElement,
   QueryBody,
   QuerySyntax,
+  SelectItem,
   SelectSyntax,
   SourceSyntax,
+  WriteSyntax,
 } from '../../parser/query-syntax.ts'
 import type { Definitions } from '../../schema/definition.ts'
-import type { ViewDefinition } from '../../schema/objects.ts'
+import type { RoutineDefinition, ViewDefinition } from '../../schema/objects.ts'
+import { isInput } from '../../schema/routines.ts'
 import { BOOLEAN, type SqlType, TEXT } from '../../types/sql-type.ts'
 import { BoundText, unprintable } from './bound-text.ts'
 import { direction, keyText, windowText } from './calls.ts'
@@ -32,6 +35,7 @@ import { FromPrinter, nameList } from './from-text.ts'
 import { clause, HALF_STEP, lineBreak, render, STEP, separated, type TextLayout } from './layout.ts'
 import type { NamedTerm, PrintedTerm } from './term.ts'
 import type { PrintStyle } from './term-builder.ts'
+import { WritePrinter } from './write-text.ts'
 
 export interface ViewStyle extends PrintStyle {
   /** With `isHidden`, the name is qualified whatever the search path is. */
@@ -52,7 +56,13 @@ export function printView(
   let text: string | null = null
   try {
     // The text of `classic` is read as `postgres` too, which adds the quotes that its names need there.
-    text = render(new ViewPrinter({ ...view, queryDialect: 'postgres' }, reader, meter, style).text())
+    const read = { ...view, queryDialect: 'postgres' } as const
+    const { definitions, environment } = reader
+    const { query, literals } = parseStoredView(read, definitions)
+    const inputs = inputsOf(literals, [], meter, viewEnvironment(read, environment), definitions)
+    text = render(
+      new StatementPrinter(query, new BoundText(view.text, inputs), definitions, view, style).text(),
+    )
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }
@@ -85,9 +95,10 @@ interface Item extends NamedTerm {
 
 const UNNAMED = '?column?'
 
-class ViewPrinter {
-  readonly #view: ViewDefinition
-  readonly #query: QuerySyntax
+export class StatementPrinter {
+  readonly #owner: ViewDefinition | RoutineDefinition
+  readonly #style: ViewStyle
+  readonly #query: QuerySyntax | WriteSyntax
   readonly #source: BoundText
   readonly #printer: ExpressionPrinter
   /** The types of the columns of each set operation. */
@@ -98,35 +109,36 @@ class ViewPrinter {
   #commonNames: readonly string[] = []
 
   constructor(
-    view: ViewDefinition,
-    { definitions, environment }: ViewReader,
-    meter: Meter | undefined,
+    query: QuerySyntax | WriteSyntax,
+    source: BoundText,
+    definitions: Definitions,
+    owner: ViewDefinition | RoutineDefinition,
     style: ViewStyle,
   ) {
-    const { query, literals } = parseStoredView(view, definitions)
-    this.#view = view
+    this.#owner = owner
+    this.#style = style
     this.#query = query
-    this.#source = new BoundText(
-      view.text,
-      inputsOf(literals, [], meter, viewEnvironment(view, environment), definitions),
-    )
-    const { namespace, sources } = view
+    this.#source = source
+    const { namespace, kind } = owner
     const bound = new Map<SourceSyntax, SourceNames>()
     const grouped = new Set<number>()
-    const context = { definitions, namespace, inputs: this.#source.inputs, rowsOf: () => 0, isInView: true }
-    bindStatement(
-      query,
-      {
-        ...context,
-        onSource: (syntax, names) => bound.set(syntax, names),
-        onGroupedByKey: (_table, relation) => grouped.add(relation),
-        onSetOperation: (body, types) => this.#types.set(body, types),
-      },
-      (name) => sources.find(({ at }) => at === name.at) ?? unprintable(),
-    )
-    this.#names = new FromNames(view, definitions, this.#source, bound, grouped)
+    const context = {
+      definitions,
+      namespace,
+      inputs: this.#source.inputs,
+      rowsOf: () => 0,
+      isInView: kind === 'view',
+    }
+    bindStatement(query, {
+      ...context,
+      onSource: (syntax, names) => bound.set(syntax, names),
+      onGroupedByKey: (_table, relation) => grouped.add(relation),
+      onSetOperation: (body, types) => this.#types.set(body, types),
+    })
+    this.#names = new FromNames(definitions, this.#source, bound, grouped)
     this.#printer = new ExpressionPrinter(this.#source, style, {
       column: (syntax) => this.#from.reference(syntax),
+      parameter: (number) => this.#parameter(number),
       star: (syntax) => this.#from.star(this.#names.sourceNamed(syntax) ?? unprintable()),
       subquery: (inner) => this.#queryText(inner, { isNamed: false }),
     })
@@ -137,21 +149,80 @@ class ViewPrinter {
   }
 
   text(): TextLayout {
-    return this.#queryText(this.#query, { names: this.#view.columns.map(({ name }) => name), isNamed: true })
-      .text
+    const names = this.#owner.kind === 'view' ? this.#owner.columns.map(({ name }) => name) : undefined
+    return this.#statement(this.#query, { names, isNamed: names !== undefined })
+  }
+
+  /** Prints only the item of a SELECT that has nothing else. A literal gets `type`. */
+  expression(type: SqlType): TextLayout {
+    const [item] = ((this.#query as QuerySyntax).body as SelectSyntax).items
+    return this.#printer.typed((item ?? unprintable()).expression, type).text
+  }
+
+  /** The routine's name keeps a column from hiding the parameter, unless a source has that name too. */
+  #parameter(number: number): string {
+    const routine = this.#owner.kind === 'routine' ? this.#owner : unprintable()
+    const name = routine.parameters.filter(isInput)[number - 1]?.name
+    const labels = this.#names.labelsInUse
+    if (!name || labels.has(routine.name)) return `$${number}`
+    return (labels.size === 0 ? [name] : [routine.name, name]).map(quoteIdentifier).join('.')
+  }
+
+  #statement(syntax: QuerySyntax | WriteSyntax, output: Output): TextLayout {
+    if (syntax.kind === 'query') return this.#queryText(syntax, output).text
+    const write = new WritePrinter(syntax, {
+      names: this.#names,
+      from: this.#from,
+      printer: this.#printer,
+      input: (input) => this.#style.input(input, false),
+      query: (query, types) => this.#queryText(query, { types, isNamed: false }),
+      returning: (items, sources) =>
+        this.#names.seeing(sources, () =>
+          selectList(
+            this.#expanded(items, sources).map(({ name, term }) => ({
+              name,
+              term: this.#printer.build.typed(term),
+            })),
+            output,
+          ),
+        ),
+    })
+    return this.#hidingTables(syntax, () => ({ scope: [this.#with(syntax), write.text()] }))
+  }
+
+  #hidingTables<Result>(syntax: QuerySyntax | WriteSyntax, print: () => Result): Result {
+    const outer = this.#commonNames
+    this.#commonNames = [...outer, ...syntax.with.map(({ name }) => name.text)]
+    const printed = print()
+    this.#commonNames = outer
+    return printed
   }
 
   #queryText(query: QuerySyntax, output: Output): PrintedQuery {
     const { body } = query
-    const outer = this.#commonNames
-    this.#commonNames = [...outer, ...query.with.map(({ name }) => name.text)]
-    const printed = this.#names.labeling(body.kind === 'select' ? body.from : null, () => {
-      const tables = this.#with(query)
-      const sorted = this.#sorted(query, output)
-      return { ...sorted, text: { scope: [tables, sorted.text, this.#limit(query)] } }
+    const from = body.kind === 'select' && body.from !== null ? [body.from] : []
+    return this.#hidingTables(query, () =>
+      this.#names.labeling(from, () => {
+        const tables = this.#with(query)
+        const sorted = this.#sorted(query, output)
+        const locking = this.#names.seeing(from, () => this.#locking(query))
+        return { ...sorted, text: { scope: [tables, sorted.text, this.#limit(query), locking] } }
+      }),
+    )
+  }
+
+  #locking({ locking = [] }: QuerySyntax): TextLayout {
+    const names = this.#names
+    return locking.map(({ strength, tables, wait }) => {
+      const labels = tables.map(({ text }) =>
+        names.labelOf(names.sourceNamed({ table: text }) ?? unprintable()),
+      )
+      const of = labels.length === 0 ? '' : ` OF ${labels.map(quoteIdentifier).join(', ')}`
+      return clause(
+        ` FOR ${strength.toUpperCase()}${of}${wait === 'wait' ? '' : ` ${wait.toUpperCase()}`}`,
+        0,
+      )
     })
-    this.#commonNames = outer
-    return printed
   }
 
   /** The body and ORDER BY. */
@@ -192,18 +263,13 @@ class ViewPrinter {
     ]
   }
 
-  #with({ with: tables, isRecursive }: QuerySyntax): TextLayout {
+  #with({ with: tables, isRecursive }: QuerySyntax | WriteSyntax): TextLayout {
     if (tables.length === 0) return ''
     const texts = tables.map(({ name, columns, query, isMaterialized }) => [
       quoteIdentifier(name.text),
       columns.length === 0 ? '' : nameList(columns.map(({ text }) => text)),
       ` AS ${isMaterialized === null ? '' : isMaterialized ? 'MATERIALIZED ' : 'NOT MATERIALIZED '}(`,
-      [
-        lineBreak(),
-        this.#queryText(query.kind === 'query' ? query : unprintable(), { isNamed: true }).text,
-        lineBreak(),
-        ')',
-      ],
+      [lineBreak(), this.#statement(query, { isNamed: true }), lineBreak(), ')'],
     ])
     return [{ indent: STEP }, isRecursive ? ' WITH RECURSIVE ' : ' WITH ', separated(texts), lineBreak(-STEP)]
   }
@@ -274,12 +340,16 @@ class ViewPrinter {
     return at < 0 ? this.#key(syntax, []) : `${at + 1}`
   }
 
-  #items({ items, from, groupingSets }: SelectSyntax, { types, names }: Output): Item[] {
-    const all = items.flatMap((item) =>
+  #expanded(items: readonly SelectItem[], sources: readonly SourceSyntax[]): NamedTerm[] {
+    return items.flatMap((item) =>
       item.expression.kind === 'star' && item.expression.table === ''
-        ? this.#from.star(from ?? unprintable())
+        ? sources.flatMap((source) => this.#from.star(source))
         : this.#printer.expanded(item.expression, outputName(item, 'postgres')),
     )
+  }
+
+  #items({ items, from, groupingSets }: SelectSyntax, { types, names }: Output): Item[] {
+    const all = this.#expanded(items, from === null ? [] : [from])
     const positions = new Map<TextLayout, number>(
       all.map(({ name }, at) => [quoteIdentifier(names?.[at] ?? name), at]),
     )
@@ -301,18 +371,13 @@ class ViewPrinter {
     select: SelectSyntax,
     from: TextLayout | null,
     items: readonly Item[],
-    { names, isNamed }: Output,
+    output: Output,
   ): PrintedQuery {
     const { distinct, where, having, windows } = select
     const keys = (all: readonly ExpressionSyntax[]): TextLayout =>
       separated(all.map((key) => this.#key(key, items)))
     const condition = (word: string, syntax: ExpressionSyntax | null, extra: number): TextLayout =>
       syntax === null ? '' : clause([` ${word} `, this.#printer.typed(syntax, BOOLEAN).text], extra)
-    const columns = items.map(({ term, name: given }, at) => {
-      const name = names?.[at] ?? given
-      const isImplied = name === (term.columnName ?? (isNamed ? null : UNNAMED))
-      return [term.text, isImplied ? '' : ` AS ${quoteIdentifier(name)}`]
-    })
     const named = windows.map(({ name, window }) => [
       quoteIdentifier(name),
       ' AS ',
@@ -325,7 +390,7 @@ class ViewPrinter {
         : distinct === 'distinct'
           ? ' DISTINCT'
           : [' DISTINCT ON (', keys(distinct), ')'],
-      [' ', separated(columns, [',', clause('', HALF_STEP)])],
+      [' ', selectList(items, output)],
       from === null ? '' : clause([' FROM ', from], 2),
       condition('WHERE', where, 1),
       this.#groupBy(select, items),
@@ -363,6 +428,15 @@ class ViewPrinter {
     if (item?.isShadowed) return `${items.indexOf(item) + 1}`
     return keyText(this.#printer, item?.term ?? this.#printer.term(syntax))
   }
+}
+
+function selectList(items: readonly NamedTerm[], { names, isNamed }: Output): TextLayout {
+  const columns = items.map(({ term, name: given }, at) => {
+    const name = names?.[at] ?? given
+    const isImplied = name === (term.columnName ?? (isNamed ? null : UNNAMED))
+    return [term.text, isImplied ? '' : ` AS ${quoteIdentifier(name)}`]
+  })
+  return separated(columns, [',', clause('', HALF_STEP)])
 }
 
 function queryOf(body: SelectSyntax): QuerySyntax {

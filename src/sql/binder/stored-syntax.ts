@@ -1,0 +1,126 @@
+/**
+ * Stored syntax (P10, F1): the syntax tree of a view, default or unquoted body, in which each name carries the meaning
+ * that name-recorder.ts has recorded for it. Names keep their spelling, because aliases and result columns follow it.
+ */
+
+import type { Dialect } from '../environment.ts'
+import { plainCall } from '../parser/calls.ts'
+import { parse } from '../parser/parse.ts'
+import type { ExpressionSyntax, Literal, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { ParsedStatement } from '../parser/syntax.ts'
+import { mapSyntax } from '../parser/walk.ts'
+import type { Definitions } from '../schema/definition.ts'
+import type { NameReference, StoredNames } from '../schema/objects.ts'
+import { numberedFields } from '../schema/user-types.ts'
+import { withCurrentConstants } from './stored-constants.ts'
+
+type Node = ExpressionSyntax | SourceSyntax | WriteSyntax
+type Of<Kind extends Node['kind']> = Extract<Node, { readonly kind: Kind }>
+
+/** The trees are copies, which the caller may change. Their fields and constants are those of `definitions`. */
+export function parseStored(
+  text: string,
+  names: StoredNames,
+  definitions: Definitions,
+  dialect: Dialect = 'postgres',
+): readonly ParsedStatement[] {
+  const meanings = new Meanings(names, definitions)
+  return parse(withCurrentConstants(text, names, definitions), dialect).map((parsed) => {
+    const literals = [...parsed.literals]
+    const statement = mapSyntax(parsed.statement, (node) => meanings.apply(node as Node, literals))
+    return { ...parsed, statement, literals }
+  })
+}
+
+class Meanings {
+  readonly #names: StoredNames
+  readonly #definitions: Definitions
+  readonly #references: ReadonlyMap<string, NameReference>
+
+  constructor(names: StoredNames, definitions: Definitions) {
+    this.#names = names
+    this.#definitions = definitions
+    this.#references = new Map(names.references?.map((each) => [`${each.kind} ${each.at}`, each]))
+  }
+
+  apply(node: Node, literals: Literal[]): object {
+    const { at } = node
+    switch (node.kind) {
+      case 'table':
+      case 'insert':
+      case 'update':
+      case 'delete':
+        return this.#table(node)
+      case 'function': {
+        const rows = this.#names.functionRows?.filter((row) => row.at === at) ?? []
+        return { ...node, formerFields: Object.fromEntries(rows.map((row) => [row.call, row.columns])) }
+      }
+      case 'call':
+        if (this.#find('fields', at)) return this.#field(node.args[0] as ExpressionSyntax, node.name, at)
+        return { ...node, routine: this.#find('routine', at)?.oid ?? 0 }
+      case 'column':
+        return this.#parameter(node) ?? this.#attributeCall({ ...node, kind: 'star' }, node.name, at) ?? node
+      case 'star':
+        return this.#parameter(node) ?? node
+      case 'field':
+        return this.#attributeCall(node.operand, node.name, at) ?? this.#field(node.operand, node.name, at)
+      case 'row':
+        return { ...node, items: this.#rowItems(node.items, at, literals) }
+      default: {
+        const kind = 'isArray' in node ? 'type' : 'constraint' in node ? 'constraint' : null
+        const found = kind && this.#find(kind, at)
+        if (!found) return node
+        return kind === 'type' ? { ...node, oid: found.oid } : { ...node, arbiter: found.number }
+      }
+    }
+  }
+
+  #find(kind: NameReference['kind'], at: number): NameReference | undefined {
+    return this.#references.size === 0 ? undefined : this.#references.get(`${kind} ${at}`)
+  }
+
+  #table(node: Of<'table'> | WriteSyntax): Node {
+    const { table } = node
+    const source = this.#names.sources.find(({ at }) => at === table.at)
+    const oid = (source ?? this.#find('sequence', table.at))?.oid
+    return { ...node, ...(oid && { table: { ...table, oid } }), ...(source && { stored: () => source }) }
+  }
+
+  /** p, p.field or p.*, each of which may follow the name that the routine had. */
+  #parameter(node: Of<'column' | 'star'>): ExpressionSyntax | null {
+    const { at } = node
+    const number = this.#find('parameter', at)?.number
+    if (number === undefined) return null
+    const parameter = { kind: 'parameter', number, at } as const
+    if (node.kind === 'star') return this.#field(parameter, null, at)
+    if (this.#find('fields', at)) return this.#field(parameter, node.name, at)
+    return { ...parameter, variable: { table: node.table, name: node.name, conflict: 'variable' } }
+  }
+
+  #attributeCall(row: ExpressionSyntax, name: string | null, at: number): ExpressionSyntax | null {
+    const routine = this.#find('attribute call', at)?.oid
+    return routine === undefined ? null : { ...plainCall(name ?? '', [row], at), schema: '', routine }
+  }
+
+  #field(operand: ExpressionSyntax, name: string | null, at: number): ExpressionSyntax {
+    const { oid = 0, fields } = this.#find('fields', at) ?? {}
+    if (fields === undefined) return { kind: 'field', operand, name, at }
+    const indexes = new Map(numberedFields(this.#definitions, oid).map(({ id }, index) => [id, index]))
+    const selected = fields.map((field) => ({ name: field.name, index: indexes.get(field.id) ?? -1 }))
+    return { kind: 'field', operand, name, selected, at }
+  }
+
+  /** A row of a composite type has NULL in the fields that were added since. */
+  #rowItems(
+    items: readonly ExpressionSyntax[],
+    at: number,
+    literals: Literal[],
+  ): readonly ExpressionSyntax[] {
+    const { oid = 0, fields } = this.#find('row', at) ?? {}
+    if (fields === undefined) return items
+    const byId = new Map(fields.map(({ id }, index) => [id, items[index]]))
+    return numberedFields(this.#definitions, oid).map(
+      ({ id }) => byId.get(id) ?? { kind: 'literal', index: literals.push({ kind: 'null' }) - 1, at },
+    )
+  }
+}

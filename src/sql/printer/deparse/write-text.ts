@@ -1,0 +1,214 @@
+/** WritePrinter (F1): prints an INSERT, UPDATE or DELETE of an unquoted body as PostgreSQL does. */
+
+import type { ViewInput } from '../../binder/view-inputs.ts'
+import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import { matchName } from '../../names/name-match.ts'
+import type {
+  Assignment,
+  ConflictSyntax,
+  ExpressionSyntax,
+  InsertSyntax,
+  Name,
+  QuerySyntax,
+  SelectItem,
+  SourceSyntax,
+  WriteSyntax,
+} from '../../parser/query-syntax.ts'
+import { valuesOf } from '../../parser/walk.ts'
+import { type ColumnDefinition, primaryKeyName, type TableDefinition } from '../../schema/definition.ts'
+import { BOOLEAN, elementOf, type SqlType } from '../../types/sql-type.ts'
+import { PRIMARY_KEY } from '../../write-format/write-plan.ts'
+import { unprintable } from './bound-text.ts'
+import { ExpressionPrinter, type PrintedQuery } from './expression-printer.ts'
+import type { FromNames } from './from-names.ts'
+import type { FromPrinter } from './from-text.ts'
+import { clause, STEP, separated, type TextLayout } from './layout.ts'
+
+/** The printer of the statement, for the parts that a write shares with a query. */
+interface QueryParts {
+  readonly names: FromNames
+  readonly from: FromPrinter
+  readonly printer: ExpressionPrinter
+  input(input: ViewInput): string
+  /** `types` are those that literals in the select list get. */
+  query(query: QuerySyntax, types: readonly SqlType[]): PrintedQuery
+  returning(items: readonly SelectItem[], sources: readonly SourceSyntax[]): TextLayout
+}
+
+type Assigned = readonly [target: TextLayout, value: TextLayout]
+
+export class WritePrinter {
+  readonly #write: WriteSyntax
+  readonly #parts: QueryParts
+  readonly #target: SourceSyntax
+  readonly #table: TableDefinition
+  /** The rows of the table: the existing one, the excluded one, and that of RETURNING, as far as the write has them. */
+  readonly #rows: readonly SourceSyntax[]
+
+  constructor(write: WriteSyntax, parts: QueryParts) {
+    this.#write = write
+    this.#parts = parts
+    this.#target = { ...write, kind: 'table', columns: [] }
+    this.#table = (parts.names.inputOf(this.#target) ?? unprintable()) as TableDefinition
+    this.#rows = parts.names.rowsOf(write)
+  }
+
+  text(): TextLayout {
+    const write = this.#write
+    const { names, input, returning } = this.#parts
+    const joined = write.kind === 'insert' ? null : write.kind === 'update' ? write.from : write.using
+    const excluded = (write.kind === 'insert' && this.#rows[1]) || null
+    const others = joined === null ? [] : [joined]
+    return names.labeling([excluded, this.#target, joined], () => {
+      const label = names.labelOf(this.#target)
+      for (const row of this.#rows) if (row !== excluded) names.setLabel(row, label)
+      const alias = `${write.kind === 'insert' ? ' AS' : ''} ${quoteIdentifier(label)}`
+      const table = input(this.#table) + (label === this.#table.name ? '' : alias)
+      return [
+        { indent: STEP },
+        write.kind === 'insert' ? this.#insert(write, table) : this.#change(write, table, others),
+        write.returning.length === 0
+          ? ''
+          : clause([' RETURNING ', returning(write.returning, [...this.#rows.slice(-1), ...others])], 1),
+      ]
+    })
+  }
+
+  #change(write: Exclude<WriteSyntax, InsertSyntax>, table: string, others: SourceSyntax[]): TextLayout {
+    const { names, from } = this.#parts
+    const word = write.kind === 'update' ? ' FROM ' : ' USING '
+    const joined = others.map((source) => clause([word, from.text(source)], 2))
+    return names.seeing([...this.#rows.slice(0, 1), ...others], () => [
+      write.kind === 'update' ? [' UPDATE ', table, this.#set(write.assignments)] : [' DELETE FROM ', table],
+      joined,
+      this.#where(write.where),
+    ])
+  }
+
+  #insert(insert: InsertSyntax, table: string): TextLayout {
+    const { source, conflict, isOverriding, targetCount } = insert
+    if (targetCount !== undefined) return unprintable()
+    const rest = conflict === null ? '' : this.#conflict(conflict)
+    if (source === 'default') return [' INSERT INTO ', table, ' DEFAULT VALUES', rest]
+    const columns =
+      insert.columns.length > 0
+        ? insert.columns.map((name) => this.#named(name))
+        : (insert.stored?.().columns ?? []).map(({ id }) => this.#column(id))
+    const start = (targets: readonly TextLayout[]): TextLayout => [
+      [' INSERT INTO ', table, ' (', separated(targets), ') '],
+      isOverriding ? 'OVERRIDING SYSTEM VALUE ' : '',
+    ]
+    const rows = valuesOf(insert)?.map((row) => this.#row(row, columns))
+    if (rows === undefined) {
+      const { text, types } = this.#parts.query(source, columns.map(typeOf))
+      return [start(columns.slice(0, types.length).map(nameOf)), text, rest]
+    }
+    const separator = rows.length === 1 ? ', ' : ','
+    const values = separated(
+      rows.map((row) => [
+        '(',
+        separated(
+          row.map(([, value]) => value),
+          separator,
+        ),
+        ')',
+      ]),
+    )
+    return [
+      start((rows[0] ?? []).map(([target]) => target)),
+      rows.length === 1 ? clause(['VALUES ', values], 2) : ['VALUES ', values],
+      rest,
+    ]
+  }
+
+  #row(cells: readonly ExpressionSyntax[], columns: readonly ColumnDefinition[]): Assigned[] {
+    let position = 0
+    return cells.flatMap((cell) => this.#assigned(cell, () => columns[position++] ?? unprintable(), true))
+  }
+
+  /** The parser has combined the assignments to the subscripts of a column. In a list, a star takes several columns. */
+  #assigned(value: ExpressionSyntax, nextColumn: () => ColumnDefinition, isListed = false): Assigned[] {
+    const { printer } = this.#parts
+    if (value.kind === 'assigned column') return []
+    if (value.kind === 'default') return [[nameOf(nextColumn()), 'DEFAULT']]
+    if (value.kind !== 'subscript' || value.assigned === null)
+      return (isListed ? printer.fields([value]) : [printer.term(value)]).map((term) => {
+        const column = nextColumn()
+        return [nameOf(column), printer.build.typed(term, column.type).text]
+      })
+    const column = nextColumn()
+    const type = value.subscripts[0]?.isSlice ? column.type : elementOf(column.type)
+    const target = [nameOf(column), printer.subscripts(value.subscripts, column.type)]
+    return [
+      ...this.#assigned(value.operand, () => column),
+      [target, printer.typed(value.assigned, type).text],
+    ]
+  }
+
+  #set(assignments: readonly Assignment[]): TextLayout {
+    const all = assignments.flatMap(({ column, value, field }): Assigned[] => {
+      if (field === undefined) return this.#assigned(value, () => this.#named(column))
+      if (field > 0) return []
+      const columns = assignments.flatMap((each) => (each.value === value ? this.#named(each.column) : []))
+      if (value.kind === 'row') return this.#row(value.items, columns)
+      const query = value.kind === 'subquery' ? value.query : unprintable()
+      const targets = ['(', separated(columns.map(nameOf)), ')']
+      return [[targets, ['(', this.#parts.query(query, columns.map(typeOf)).text, ')']]]
+    })
+    return [' SET ', separated(all.map((pair) => separated(pair, ' = ')))]
+  }
+
+  #conflict(conflict: ConflictSyntax): TextLayout {
+    const { assignments, where } = conflict
+    const start = [' ON CONFLICT', this.#arbiter(conflict)]
+    if (assignments === null) return [start, ' DO NOTHING']
+    return this.#parts.names.seeing(this.#rows.slice(0, 2), () => [
+      [start, ' DO UPDATE', this.#set(assignments)],
+      this.#where(where),
+    ])
+  }
+
+  #arbiter({ columns, expressions, indexWhere, arbiter }: ConflictSyntax): TextLayout {
+    const table = this.#table
+    if (arbiter !== undefined) {
+      const name =
+        arbiter === PRIMARY_KEY ? primaryKeyName(table) : table.indexes.find(({ id }) => id === arbiter)?.name
+      return ` ON CONSTRAINT ${quoteIdentifier(name ?? unprintable())}`
+    }
+    const { source, build } = this.#parts.printer
+    const printer = new ExpressionPrinter(source, build.style, {
+      column: (syntax) => {
+        const bound = source.bound(syntax)
+        const column = bound.kind === 'column' ? this.#column(bound.column) : unprintable()
+        return { kind: 'column', type: bound.type, text: nameOf(column) }
+      },
+      star: unprintable,
+      subquery: unprintable,
+    })
+    const keys = [
+      ...columns.map((name) => nameOf(this.#named(name))),
+      ...printer.terms(expressions).map(({ kind, text }) => (kind === 'call' ? text : ['(', text, ')'])),
+    ]
+    return keys.length === 0 ? '' : ['(', separated(keys), ')', this.#where(indexWhere, printer)]
+  }
+
+  #where(condition: ExpressionSyntax | null, printer = this.#parts.printer): TextLayout {
+    return condition === null ? '' : clause([' WHERE ', printer.typed(condition, BOOLEAN).text], 1)
+  }
+
+  #named({ text }: Name): ColumnDefinition {
+    return this.#column(matchName(this.#write.stored?.().columns ?? [], text, 'postgres')?.id)
+  }
+
+  #column(id: number | undefined): ColumnDefinition {
+    return this.#table.columns.find((column) => column.id === id) ?? unprintable()
+  }
+}
+
+function nameOf({ name }: ColumnDefinition): string {
+  return quoteIdentifier(name)
+}
+
+function typeOf({ type }: ColumnDefinition): SqlType {
+  return type
+}
