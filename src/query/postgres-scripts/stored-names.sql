@@ -9,7 +9,9 @@ CREATE TABLE w (id int PRIMARY KEY, v text, list int[], m mood DEFAULT 'fine');
 CREATE UNIQUE INDEX folded ON w (lower(v)) WHERE id > 0;
 CREATE SEQUENCE counter;
 INSERT INTO t VALUES (0, 1, 2);
+--> INSERT 0 1
 INSERT INTO u VALUES (1, 3);
+--> INSERT 0 1
 CREATE FUNCTION all_t() RETURNS SETOF t LANGUAGE plpgsql AS 'BEGIN RETURN NEXT first_t(); END';
 CREATE FUNCTION first_t() RETURNS t RETURN (SELECT t FROM t);
 CREATE FUNCTION g(int) RETURNS int RETURN 1;
@@ -19,9 +21,11 @@ CREATE FUNCTION hidden(n int) RETURNS text RETURN concat_ws(' ', (SELECT n FROM 
 CREATE FUNCTION joined() RETURNS text RETURN concat_ws(' ', (SELECT x FROM t NATURAL JOIN u), (SELECT a FROM t JOIN u USING (a)), (SELECT to_json(q) FROM (TABLE u) q), (SELECT s.t.a FROM t), (SELECT t.total + (t).total FROM t), (SELECT g FROM g(1)), g('1'), abs(-5), (SELECT last_value FROM counter));
 CREATE FUNCTION starred(r u) RETURNS json BEGIN ATOMIC SELECT to_json(q) FROM (SELECT r.*, c AS k FROM t ORDER BY a FOR UPDATE OF t SKIP LOCKED) q; END;
 CREATE FUNCTION constants(r regnamespace = 's') RETURNS text RETURN concat_ws(' ', r, 's.t', '{t,NULL,folded,pg_class}'::regclass[], '{mood,int}'::regtype[], '{sad}'::_mood, coalesce(NULL::mood, 'sad'), ROW(1, 2, 'sad')::pair);
-CREATE FUNCTION writes(n int) RETURNS text BEGIN ATOMIC DELETE FROM w USING u WHERE id <> n + x; INSERT INTO w VALUES (1, 'a', '{1}', 'sad'), (2, 'b', NULL, DEFAULT); INSERT INTO w SELECT x, 'c' FROM u; INSERT INTO w AS o (id, v, list[1]) VALUES (4, 'A', n) ON CONFLICT (lower(v)) WHERE id > 0 DO UPDATE SET list[2] = excluded.list[1], list[3] = o.id WHERE o.v <> excluded.v; UPDATE w SET (v, m) = (SELECT v || n, 'sad'::mood) WHERE id = 2; WITH old AS (UPDATE w SET m = DEFAULT, v = v || c FROM t WHERE id = a RETURNING w.*) SELECT concat(to_json(old), (SELECT json_agg(w ORDER BY id) FROM w)) FROM old; END;
+CREATE FUNCTION writes(n int) RETURNS text BEGIN ATOMIC DELETE FROM w USING u WHERE id <> n + x; INSERT INTO w VALUES (1, 'a', '{1}', 'sad'), (2, 'b', NULL, DEFAULT); INSERT INTO w SELECT x, lower('C') FROM u; INSERT INTO w AS o (id, v, list[1]) VALUES (4, 'A', n) ON CONFLICT (lower(v)) WHERE id > 0 DO UPDATE SET list[2] = excluded.list[1], list[3] = o.id WHERE o.v <> excluded.v; UPDATE w SET (v, m) = (SELECT v || n, 'sad'::mood) WHERE id = 2; WITH old AS (UPDATE w SET m = DEFAULT, v = v || c FROM t WHERE id = a RETURNING w.*) SELECT concat(to_json(old), (SELECT json_agg(w ORDER BY id) FROM w)) FROM old; END;
 CREATE VIEW results AS SELECT hidden(7), joined(), (SELECT starred(u) FROM u), constants(), writes(8);
 TABLE results;
+--> hidden text | joined text | starred json | constants text | writes text
+--> 7 7 7 3 1 7 | 3 1 {"a":1,"x":3} 1 34 1 2 5 1 | {"a":1,"x":3,"k":2} | s s.t {t,NULL,folded,pg_class} {mood,integer} {sad} sad (1,2,sad) | '{\"id\":1,\"v\":\"a2\",\"list\":[1,8,1],\"m\":\"fine\"}[{\"id\":1,\"v\":\"a\",\"list\":[1,8,1],\"m\":\"sad\"}, \n {\"id\":2,\"v\":\"b8\",\"list\":null,\"m\":\"sad\"}, \n {\"id\":3,\"v\":\"c\",\"list\":null,\"m\":\"fine\"}]'
 ALTER TYPE pair RENAME ATTRIBUTE a TO z;
 ALTER TYPE pair DROP ATTRIBUTE gone, ADD ATTRIBUTE a int;
 ALTER TABLE t RENAME c TO z;
@@ -42,13 +46,22 @@ ALTER FUNCTION hidden RENAME TO shown;
 ALTER SCHEMA s RENAME TO own;
 SET search_path = own;
 TABLE results;
+--> hidden text | joined text | starred json | constants text | writes text
+--> 7 7 7 3 1 7 | 3 1 {"a":1,"x":3} 1 34 1 2 5 1 | {"a":1,"x":3,"k":2} | own s.t {q,NULL,folded,pg_class} {feeling,integer} {"so, so"} so, so (2,"so, so",) | '{\"id\":1,\"v\":\"a2\",\"list\":[1,8,1],\"m\":\"fine\"}[{\"v\":1,\"n\":\"a\",\"list\":[1,8,1],\"m\":\"so, so\",\"id\":9}, \n {\"v\":2,\"n\":\"b8\",\"list\":null,\"m\":\"so, so\",\"id\":9}, \n {\"v\":3,\"n\":\"c\",\"list\":null,\"m\":\"fine\",\"id\":9}]'
 -- The printed definitions mean the same.
 SELECT pg_get_function_sqlbody('writes'::regproc);
+--> pg_get_function_sqlbody text
+--> 'BEGIN ATOMIC\n DELETE FROM t\n    USING u\n   WHERE (t.v <> (writes.n + u.y));\n INSERT INTO t (v, n, list, m) VALUES (1,'a'::text,'{1}'::integer[],'so, so'::feeling), (2,'b'::text,NULL::integer[],DEFAULT);\n INSERT INTO t (v, n)  SELECT u.y AS x,\n             lower('C'::text) AS lower\n            FROM u;\n INSERT INTO t AS o (v, n, list[1])\n   VALUES (4, 'A'::text, writes.n) ON CONFLICT(lower(n))\n   WHERE (v > 0) DO UPDATE SET list[2] = excluded.list[1], list[3] = o.v\n   WHERE (o.n <> excluded.n);\n UPDATE t SET (n, m) = ( SELECT (t.n || writes.n),\n             'so, so'::feeling AS mood)\n   WHERE (t.v = 2);\n WITH old AS (\n          UPDATE t SET m = DEFAULT, n = (t.n || q.z)\n            FROM q\n           WHERE (t.v = q.c)\n           RETURNING t.v AS id,\n             t.n AS v,\n             t.list,\n             t.m\n         )\n  SELECT concat(to_json(old.*), ( SELECT json_agg(t.* ORDER BY t.v) AS json_agg\n            FROM t)) AS concat\n    FROM old;\nEND'
 DO $$ DECLARE made text; BEGIN FOR made IN SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'own'::regnamespace LOOP EXECUTE made; END LOOP; END $$;
 TABLE results;
+--> hidden text | joined text | starred json | constants text | writes text
+--> 7 7 7 3 1 7 | 3 1 {"a":1,"x":3} 1 34 1 2 5 1 | {"a":1,"x":3,"k":2} | own s.t {q,NULL,folded,pg_class} {feeling,integer} {"so, so"} so, so (2,"so, so",) | '{\"id\":1,\"v\":\"a2\",\"list\":[1,8,1],\"m\":\"fine\"}[{\"v\":1,\"n\":\"a\",\"list\":[1,8,1],\"m\":\"so, so\",\"id\":9}, \n {\"v\":2,\"n\":\"b8\",\"list\":null,\"m\":\"so, so\",\"id\":9}, \n {\"v\":3,\"n\":\"c\",\"list\":null,\"m\":\"fine\",\"id\":9}]'
 ALTER TABLE t DROP list;
+--> error 2BP01
 ALTER TABLE q DROP z;
+--> error 2BP01
 ALTER TYPE pair DROP ATTRIBUTE z, ADD ATTRIBUTE z int;
+--> error 2BP01
 -- Views follow fields, types and labels in the same way.
 CREATE TYPE spot AS (x int, y int);
 CREATE FUNCTION origin() RETURNS spot RETURN ROW(1, 2)::spot;
@@ -58,14 +71,29 @@ CREATE VIEW all_fields AS SELECT (origin()).*, (first_t()).z, u.doubled FROM u;
 CREATE VIEW unnested AS SELECT * FROM unnest(ARRAY(SELECT u FROM u));
 CREATE VIEW whole AS SELECT u, (SELECT y FROM origin()) FROM u;
 ALTER TYPE spot DROP ATTRIBUTE y, ADD ATTRIBUTE y int;
+--> error 2BP01
 ALTER TYPE spot ALTER ATTRIBUTE y TYPE bigint;
+--> error 0A000
 ALTER TYPE spot RENAME ATTRIBUTE y TO height;
 ALTER TYPE spot ADD ATTRIBUTE y int;
 ALTER TYPE spot RENAME TO place;
 ALTER TYPE feeling RENAME VALUE 'fine' TO 'good';
 ALTER TABLE u RENAME a TO b;
 ALTER TABLE u ADD doubled int;
-SELECT to_json(a), to_json(b), to_json(c), to_json(d) FROM one_field a, all_fields b, unnested c, whole d;
-SELECT definition FROM pg_views WHERE viewname IN ('one_field', 'all_fields', 'unnested', 'whole') ORDER BY viewname;
+SELECT * FROM one_field, all_fields, unnested, whole;
+--> y integer | fixed user-defined | feeling user-defined | x integer | y integer | z integer | doubled integer | a integer | y integer | n integer | u user-defined | y integer
+--> 2 | (3,4,) | good | 1 | 2 | 2 | 6 | 1 | 3 | NULL | (1,3,,) | 2
+DO $$ DECLARE v record; BEGIN FOR v IN SELECT * FROM pg_views WHERE schemaname = 'own' LOOP EXECUTE format('CREATE OR REPLACE VIEW %I AS %s', v.viewname, v.definition); END LOOP; END $$;
+--> error 42702
+SELECT * FROM one_field, all_fields, unnested, whole;
+--> y integer | fixed user-defined | feeling user-defined | x integer | y integer | z integer | doubled integer | a integer | y integer | n integer | u user-defined | y integer
+--> 2 | (3,4,) | good | 1 | 2 | 2 | 6 | 1 | 3 | NULL | (1,3,,) | 2
+SELECT definition FROM pg_views WHERE viewname IN ('one_field', 'all_fields') ORDER BY viewname;
+--> definition text
+--> ' SELECT (origin()).x AS x,\n    (origin()).height AS y,\n    (first_t()).z AS z,\n    doubled(u.*) AS doubled\n   FROM u;'
+--> ' SELECT (origin()).height AS y,\n    '(3,4,)'::place AS fixed,\n    'good'::feeling AS feeling;'
 ALTER TYPE place DROP ATTRIBUTE height CASCADE;
 SELECT viewname FROM pg_views WHERE schemaname = 'own' ORDER BY 1;
+--> viewname name
+--> results
+--> unnested

@@ -3,11 +3,11 @@
  * each name means and what the text depends on. stored-syntax.ts gives the names those meanings again.
  */
 
-import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { TypedLiteral } from '../ddl/source-text.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CatalogLookup } from '../expression/catalog-lookup.ts'
 import type { Expression } from '../expression/expression.ts'
+import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
@@ -213,6 +213,7 @@ export class NameRecorder implements BindingObserver {
   #noteTypes(root: object): void {
     for (const name of typesNamedIn(root)) {
       const found = builtinNamed(name) === null ? lookUpType(name, this.#resolution) : null
+      if (found?.member.kind === 'extension' && !found.isArray) this.reference({ kind: 'type', at: name.at, oid: found.member.oid })
       if (found === null || !isTypeOwner(found.member)) continue
       const { oid, arrayOid, owner } = typeIdentity(found.member)
       this.reference({ kind: 'type', at: name.at, oid: found.isArray ? arrayOid : oid })

@@ -11,7 +11,7 @@ import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { EstimateSource } from '../planner/statistics.ts'
-import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
+import { type Definitions, type NamespaceMember, type TableDefinition, liveColumns } from '../schema/definition.ts'
 import type { Dependency, FunctionRow, NameReference } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import {
@@ -164,10 +164,11 @@ export class StatementBinding {
   }
 
   /** Nothing keeps a column that a temporary routine uses from being dropped, but old rows still have its values. */
-  noteDropped({ columns }: TableDefinition, relation: number): void {
+  noteDropped(table: TableDefinition, relation: number): void {
     if (this.#context.isInView) return
-    for (const { id, name, isDropped } of columns)
-      if (isDropped) this.droppedColumns.set(columnNumber(relation, id), name)
+    const live = new Set(liveColumns(table).map(({ id }) => id))
+    for (const { id, name } of table.columns)
+      if (!live.has(id)) this.droppedColumns.set(columnNumber(relation, id), name)
   }
 
   /** A relation that the planner will not see costs nothing. */

@@ -57,7 +57,8 @@ class Meanings {
       }
       case 'call':
         if (this.#find('fields', at)) return this.#field(node.args[0] as ExpressionSyntax, node.name, at)
-        return { ...node, routine: this.#find('routine', at)?.oid ?? 0 }
+        // The schema of an extension may have another name now.
+        return { ...node, ...(node.schema && { schema: '' }), routine: this.#find('routine', at)?.oid ?? 0 }
       case 'column':
         return this.#parameter(node) ?? this.#attributeCall({ ...node, kind: 'star' }, node.name, at) ?? node
       case 'star':

@@ -147,7 +147,7 @@ function currentName({ kind, oid, fields }: NameReference, definitions: Definiti
     return field === undefined ? null : `.${printName(field.name)}`
   }
   const type = kind === 'type' ? typeByOid(definitions, oid) : null
-  const object = kind === 'routine' || kind === 'sequence' ? definitions.objectByOid(oid) : null
+  const object = ['routine', 'sequence', 'type'].includes(kind) ? definitions.objectByOid(oid) : null
   return type === null ? object && printer.qualified(object) : printer.type(type)
 }
 

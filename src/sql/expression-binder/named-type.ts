@@ -55,6 +55,8 @@ export function lookUpType(
   const { namespace = '', name: written, at } = syntax
   if (definitions === null) return null
   if (syntax.oid !== undefined) {
+    const object = definitions.objectByOid(syntax.oid)
+    if (object?.kind === 'extension') return { member: object, isArray: false }
     const member = typeOwnerOf(definitions, syntax.oid)
     return member && { member, isArray: syntax.oid !== typeIdentity(member).oid }
   }
