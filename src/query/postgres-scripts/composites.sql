@@ -161,7 +161,6 @@ SELECT '(1)'::brief;
 --> error 42704
 CREATE VIEW fields AS SELECT (NULL::place).*;
 ALTER TYPE place RENAME ATTRIBUTE y TO z;
---> refused
 CREATE TABLE places (p place);
 --> refused
 CREATE TABLE checked (a int CHECK (checked IS NOT NULL));

@@ -40,13 +40,15 @@ TABLE fields;
 --> x integer | y integer | z integer | ordinality bigint
 --> 1 | 2 | 3 | 1
 ALTER TYPE triple RENAME ATTRIBUTE x TO v;
---> refused
+TABLE fields;
+--> x integer | y integer | z integer | ordinality bigint
+--> NULL | 2 | 3 | 1
 DROP VIEW fields;
 CREATE VIEW shifted AS SELECT b FROM made() m (a, b);
-ALTER TYPE triple DROP ATTRIBUTE x;
+ALTER TYPE triple DROP ATTRIBUTE v;
 TABLE shifted;
 --> b integer
 --> 2
 CREATE VIEW counted AS SELECT count(*) FROM (SELECT DISTINCT * FROM made()) m;
 ALTER TYPE triple DROP ATTRIBUTE z;
---> refused
+--> error 2BP01

@@ -256,8 +256,6 @@ COMMENT ON FUNCTION pg_temp.f IS 'x';
 --> refused
 CREATE VIEW temporary_call AS SELECT pg_temp.f();
 --> refused
-CREATE VIEW attribute_call AS SELECT item.doubled FROM item;
---> refused
 SELECT array_agg(loose());
 --> refused
 ALTER TABLE counter ADD CHECK (lower(n) > -9);

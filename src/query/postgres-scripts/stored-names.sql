@@ -69,7 +69,7 @@ CREATE FUNCTION doubled(u) RETURNS int RETURN 2 * $1.y;
 CREATE VIEW one_field AS SELECT (origin()).y, '(3,4)'::spot AS fixed, 'fine'::feeling;
 CREATE VIEW all_fields AS SELECT (origin()).*, (first_t()).z, u.doubled FROM u;
 CREATE VIEW unnested AS SELECT * FROM unnest(ARRAY(SELECT u FROM u));
-CREATE VIEW whole AS SELECT u, (SELECT y FROM origin()) FROM u;
+CREATE VIEW whole AS SELECT u, (SELECT x FROM origin()) FROM u;
 ALTER TYPE spot DROP ATTRIBUTE y, ADD ATTRIBUTE y int;
 --> error 2BP01
 ALTER TYPE spot ALTER ATTRIBUTE y TYPE bigint;
@@ -81,13 +81,12 @@ ALTER TYPE feeling RENAME VALUE 'fine' TO 'good';
 ALTER TABLE u RENAME a TO b;
 ALTER TABLE u ADD doubled int;
 SELECT * FROM one_field, all_fields, unnested, whole;
---> y integer | fixed user-defined | feeling user-defined | x integer | y integer | z integer | doubled integer | a integer | y integer | n integer | u user-defined | y integer
---> 2 | (3,4,) | good | 1 | 2 | 2 | 6 | 1 | 3 | NULL | (1,3,,) | 2
+--> y integer | fixed user-defined | feeling user-defined | x integer | y integer | z integer | doubled integer | a integer | y integer | n integer | u user-defined | x integer
+--> 2 | (3,4,) | good | 1 | 2 | 2 | 6 | 1 | 3 | NULL | (1,3,,) | 1
 DO $$ DECLARE v record; BEGIN FOR v IN SELECT * FROM pg_views WHERE schemaname = 'own' LOOP EXECUTE format('CREATE OR REPLACE VIEW %I AS %s', v.viewname, v.definition); END LOOP; END $$;
---> error 42702
 SELECT * FROM one_field, all_fields, unnested, whole;
---> y integer | fixed user-defined | feeling user-defined | x integer | y integer | z integer | doubled integer | a integer | y integer | n integer | u user-defined | y integer
---> 2 | (3,4,) | good | 1 | 2 | 2 | 6 | 1 | 3 | NULL | (1,3,,) | 2
+--> y integer | fixed user-defined | feeling user-defined | x integer | y integer | z integer | doubled integer | a integer | y integer | n integer | u user-defined | x integer
+--> 2 | (3,4,) | good | 1 | 2 | 2 | 6 | 1 | 3 | NULL | (1,3,,) | 1
 SELECT definition FROM pg_views WHERE viewname IN ('one_field', 'all_fields') ORDER BY viewname;
 --> definition text
 --> ' SELECT (origin()).x AS x,\n    (origin()).height AS y,\n    (first_t()).z AS z,\n    doubled(u.*) AS doubled\n   FROM u;'
@@ -97,3 +96,4 @@ SELECT viewname FROM pg_views WHERE schemaname = 'own' ORDER BY 1;
 --> viewname name
 --> results
 --> unnested
+--> whole

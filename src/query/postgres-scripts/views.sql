@@ -166,7 +166,10 @@ SELECT * FROM ticket;
 --> n bigint
 --> 3
 ALTER TYPE mood RENAME TO humor;
---> refused
+TABLE feeling;
+--> m user-defined
+--> ok
+ALTER TYPE humor RENAME TO mood;
 DROP TYPE mood;
 --> error 2BP01
 DROP SEQUENCE counter;

@@ -125,11 +125,11 @@ test('P3: rows of old versions are copied, also those that violate NOT VALID con
 })
 
 test('P3: what would still refer to the template or to another database is refused', async () => {
-  for (const text of [
-    "CREATE TABLE t (r regclass); INSERT INTO t VALUES ('t')",
-    "CREATE SEQUENCE s; CREATE VIEW v AS SELECT nextval('source.public.s')",
-  ])
-    assert.equal(await (await setUp(text)).run('postgres', COPY), '0A000', text)
+  const withOids = await setUp("CREATE TABLE t (r regclass); INSERT INTO t VALUES ('t')")
+  assert.equal(await withOids.run('postgres', COPY), '0A000')
+  const named = await setUp("CREATE SEQUENCE s; CREATE VIEW v AS SELECT nextval('source.public.s')")
+  assert.equal(await named.run('postgres', COPY), '')
+  assert.deepEqual([await named.run('copy', 'TABLE v'), await named.run('source', 'TABLE v')], ['1', '1'])
   const { node, run } = await setUp('CREATE TABLE t (n int)')
   await node.rows('CREATE TABLE far (id INT PRIMARY KEY); CREATE VIEW source.public.v AS SELECT id FROM far')
   assert.equal(await run('postgres', COPY), '0A000')

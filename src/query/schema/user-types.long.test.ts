@@ -190,7 +190,7 @@ test('an unquoted body keeps the fields that it reads', async () => {
   await root(`CREATE TYPE pair AS (a int, b int); CREATE TABLE t (c int, d int, e int);
     CREATE FUNCTION f(p pair, r t) RETURNS int RETURN p.a + r.c + ($2).d`)
   assert.equal(await root('ALTER TYPE pair RENAME ATTRIBUTE a TO z'), '')
-  assert.equal(await root('ALTER TYPE pair DROP ATTRIBUTE z'), '0A000')
+  assert.equal(await root('ALTER TYPE pair DROP ATTRIBUTE z'), '2BP01')
   assert.equal(await root('ALTER TABLE t DROP d'), '2BP01')
   assert.equal(
     await root('ALTER TYPE pair DROP ATTRIBUTE b; ALTER TABLE t DROP e; ALTER TABLE t RENAME TO u'),

@@ -213,7 +213,8 @@ export class NameRecorder implements BindingObserver {
   #noteTypes(root: object): void {
     for (const name of typesNamedIn(root)) {
       const found = builtinNamed(name) === null ? lookUpType(name, this.#resolution) : null
-      if (found?.member.kind === 'extension' && !found.isArray) this.reference({ kind: 'type', at: name.at, oid: found.member.oid })
+      if (found?.member.kind === 'extension' && !found.isArray)
+        this.reference({ kind: 'type', at: name.at, oid: found.member.oid })
       if (found === null || !isTypeOwner(found.member)) continue
       const { oid, arrayOid, owner } = typeIdentity(found.member)
       this.reference({ kind: 'type', at: name.at, oid: found.isArray ? arrayOid : oid })

@@ -11,7 +11,7 @@ import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { EstimateSource } from '../planner/statistics.ts'
-import { type Definitions, type NamespaceMember, type TableDefinition, liveColumns } from '../schema/definition.ts'
+import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
 import type { Dependency, FunctionRow, NameReference } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import {
@@ -166,9 +166,8 @@ export class StatementBinding {
   /** Nothing keeps a column that a temporary routine uses from being dropped, but old rows still have its values. */
   noteDropped(table: TableDefinition, relation: number): void {
     if (this.#context.isInView) return
-    const live = new Set(liveColumns(table).map(({ id }) => id))
-    for (const { id, name } of table.columns)
-      if (!live.has(id)) this.droppedColumns.set(columnNumber(relation, id), name)
+    for (const { id, name, droppedIn } of table.columns)
+      if (droppedIn !== 0) this.droppedColumns.set(columnNumber(relation, id), name)
   }
 
   /** A relation that the planner will not see costs nothing. */

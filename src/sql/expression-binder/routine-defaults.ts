@@ -9,7 +9,9 @@ import type { ResolvedRoutine } from '../expression/routine-access.ts'
 import type { QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
 import { queryOf } from '../parser/walk.ts'
 import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
+import { typeByOid } from '../schema/user-types.ts'
 import { declaredOid } from '../types/postgres/builtin-types.ts'
+import { coerce } from './coerce.ts'
 import { isVolatile } from './hoist.ts'
 import { inputsOf } from './inputs.ts'
 import { chargeNodes } from './plan-size.ts'
@@ -25,7 +27,7 @@ const MAX_DEPTH = 4
 export function bindDefault(
   binder: Binder,
   routine: RoutineDefinition,
-  { default: text = '', defaultNames }: RoutineParameter,
+  { default: text = '', defaultNames, typeOid }: RoutineParameter,
   at: number,
 ): Expression {
   const {
@@ -61,7 +63,10 @@ export function bindDefault(
   }
   try {
     const { expression } = must((query.body as SelectSyntax).items[0], 'default')
-    return detach(binder.inner({ ...emptyScope(inputs), hasClock: true }).bind(expression))
+    const value = binder.inner({ ...emptyScope(inputs), hasClock: true }).bind(expression)
+    // The strings in a row can take the types of its fields only while they are inputs.
+    const type = expression.kind === 'row' && definitions ? typeByOid(definitions, typeOid) : null
+    return detach(type === null ? value : coerce(value, type, 'assignment', at, inputs))
   } catch (error) {
     throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values, at) : error
   }
