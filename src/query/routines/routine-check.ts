@@ -29,7 +29,6 @@ import { typeByOid } from '../../sql/schema/user-types.ts'
 import { declaredOid, regVariant } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
-import type { SessionClock } from '../../sql/types/postgres/text-settings.ts'
 import { elementOf } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
@@ -101,12 +100,13 @@ function withCheckedLiterals(
   text: string,
   { literals }: NameRecorder,
   { environment }: StatementCall,
-  clock: SessionClock,
+  clock: GatewayContext,
 ): string {
   const settings = { ...environment, clock }
   for (const [at, { literal, type }] of literals) {
     // The binder leaves the conversion to the first call.
     if (regVariant(type) === null) readPostgresText(literal, withoutModifiers(type), 'UTC', settings)
+    else if (type.kind === 'oid' && type.variant) clock.catalogs?.oidNamed(type.variant, literal)
     literals.set(at, { literal, type, isInstant: elementOf(type).kind === 'datetime' })
   }
   return withFixedLiterals(text, literals, settings)

@@ -571,8 +571,8 @@ export class StatementExecutor implements SessionExecutor {
       definer,
       role,
     )
-    const { bodyForm, searchPath, dependsOn } = routine.definition
-    return bodyForm === 'string' ? environment : { ...environment, searchPath, dependsOn }
+    const { bodyForm, dependsOn } = routine.definition
+    return bodyForm === 'string' ? environment : { ...environment, dependsOn }
   }
 }
 

@@ -103,14 +103,15 @@ class FromBinder {
       throw new SqlFailure('NOT_SUPPORTED', [`system.${name.toLowerCase()}`, hint], syntax.at)
     const { definitions, inputs } = context
     const former = syntax.stored?.()
+    // The statement of a routine must read the table that authorization has found for the name.
     const table =
-      former === undefined
+      former === undefined || !context.isInView
         ? findRelation(
             { definitions, namespace: context.namespace, environment: inputs.environment },
             syntax.table,
           )
         : inputOf(definitions, former)
-    if (table === null)
+    if (table === null || (former?.oid === 0 && table.namespace !== former.namespace))
       throw new SqlFailure(
         'TABLE_NOT_FOUND',
         [former?.namespace ?? '', name, 'a view reads it, but it was dropped', name],

@@ -18,7 +18,7 @@ import { SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, FunctionRow, NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
-import { isTypeOwner, numberedFields, typeIdentity } from '../schema/user-types.ts'
+import { numberedFields } from '../schema/user-types.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { hasPart, isComposite, type SqlType } from '../types/sql-type.ts'
 import { type ColumnExpression, indexOf, relationOf } from './column-numbers.ts'
@@ -113,7 +113,9 @@ export class NameRecorder implements BindingObserver {
 
   reference(reference: NameReference): void {
     this.#references.set(`${reference.kind} ${reference.at}`, reference)
-    if (reference.kind !== 'type') this.depend(reference.oid)
+    // A definition depends on the type of an extension under a fixed OID.
+    if (this.#resolution.definitions.objectByOid(reference.oid)?.kind !== 'extension')
+      this.depend(reference.oid)
   }
 
   depend(oid = 0, column = 0): void {
@@ -213,13 +215,10 @@ export class NameRecorder implements BindingObserver {
   #noteTypes(root: object): void {
     for (const name of typesNamedIn(root)) {
       const found = builtinNamed(name) === null ? lookUpType(name, this.#resolution) : null
-      if (found?.member.kind === 'extension' && !found.isArray)
-        this.reference({ kind: 'type', at: name.at, oid: found.member.oid })
-      if (found === null || !isTypeOwner(found.member)) continue
-      const { oid, arrayOid, owner } = typeIdentity(found.member)
-      this.reference({ kind: 'type', at: name.at, oid: found.isArray ? arrayOid : oid })
-      this.depend(owner)
-      this.hasRecords ||= found.member.kind !== 'enum'
+      if (found === null) continue
+      const { kind, oid = 0 } = found.member
+      this.reference({ kind: 'type', at: name.at, oid, number: Number(found.isArray) })
+      this.hasRecords ||= kind !== 'enum' && kind !== 'extension'
     }
   }
 }

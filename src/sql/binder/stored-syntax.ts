@@ -10,6 +10,7 @@ import type { ExpressionSyntax, Literal, SourceSyntax, WriteSyntax } from '../pa
 import type { ParsedStatement } from '../parser/syntax.ts'
 import { mapSyntax } from '../parser/walk.ts'
 import type { Definitions } from '../schema/definition.ts'
+import { schemaName } from '../schema/namespace-names.ts'
 import type { NameReference, StoredNames } from '../schema/objects.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { withCurrentConstants } from './stored-constants.ts'
@@ -71,7 +72,9 @@ class Meanings {
         const kind = 'isArray' in node ? 'type' : 'constraint' in node ? 'constraint' : null
         const found = kind && this.#find(kind, at)
         if (!found) return node
-        return kind === 'type' ? { ...node, oid: found.oid } : { ...node, arbiter: found.number }
+        return kind === 'type'
+          ? { ...node, oid: found.oid, ...(found.number && { isArray: true }) }
+          : { ...node, arbiter: found.number }
       }
     }
   }
@@ -84,7 +87,15 @@ class Meanings {
     const { table } = node
     const source = this.#names.sources.find(({ at }) => at === table.at)
     const oid = (source ?? this.#find('sequence', table.at))?.oid
-    return { ...node, ...(oid && { table: { ...table, oid } }), ...(source && { stored: () => source }) }
+    // A system table has no OID here, and the caller's search path must not hide it.
+    const namespace =
+      table.namespace ||
+      (source && this.#names.references ? schemaName(this.#definitions, source.namespace) : '')
+    return {
+      ...node,
+      table: oid ? { ...table, oid } : { ...table, namespace },
+      ...(source && { stored: () => source }),
+    }
   }
 
   /** p, p.field or p.*, each of which may follow the name that the routine had. */

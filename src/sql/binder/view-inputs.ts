@@ -7,7 +7,6 @@ import { SqlTokens } from '../parser/lexer.ts'
 import { parse, parseViewQuery } from '../parser/parse.ts'
 import type { NamedTable } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
-import { DdlPrinter } from '../printer/expression-ddl.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type {
@@ -17,7 +16,8 @@ import type {
   ViewDefinition,
   ViewSource,
 } from '../schema/objects.ts'
-import { numberedFields, typeByOid } from '../schema/user-types.ts'
+import { numberedFields } from '../schema/user-types.ts'
+import { qualifiedRelation } from './relation-literals.ts'
 import { withCurrentConstants } from './stored-constants.ts'
 import { recordStars } from './view-stars.ts'
 
@@ -140,15 +140,14 @@ export function withCurrentSources(
   return result + text.slice(from)
 }
 
-function currentName({ kind, oid, fields }: NameReference, definitions: Definitions): string | null {
-  const printer = new DdlPrinter(definitions, 'postgres')
+function currentName({ kind, oid, fields, number }: NameReference, definitions: Definitions): string | null {
   if (kind === 'fields') {
     const field = numberedFields(definitions, oid).find(({ id }) => id === fields?.[0]?.id)
     return field === undefined ? null : `.${printName(field.name)}`
   }
-  const type = kind === 'type' ? typeByOid(definitions, oid) : null
-  const object = ['routine', 'sequence', 'type'].includes(kind) ? definitions.objectByOid(oid) : null
-  return type === null ? object && printer.qualified(object) : printer.type(type)
+  if (kind !== 'routine' && kind !== 'sequence' && kind !== 'type') return null
+  const object = definitions.objectByOid(oid) ?? definitions.tableByOid(oid)
+  return object && qualifiedRelation(definitions, object) + (number ? '[]' : '')
 }
 
 /** Whether the table or view still has the name and the columns that `source` knows. */

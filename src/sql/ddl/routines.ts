@@ -27,7 +27,7 @@ export function defineRoutine(
   statement: CreateRoutineSyntax,
   own: Pick<RoutineDefinition, 'oid' | 'namespace' | 'author' | 'settings'>,
 ): RoutineDefinition {
-  const { definitions, environment } = resolution
+  const { definitions } = resolution
   const { language, body, bodyForm, returnsSet } = statement
   if (statement.parameters.length > limits.sqlColumns)
     throw new SqlFailure('SCHEMA_LIMIT', ['parameters of a function', `${limits.sqlColumns}`, 'sqlColumns'])
@@ -58,7 +58,6 @@ export function defineRoutine(
     volatility: 'volatile',
     isStrict: false,
     isSecurityDefiner: false,
-    searchPath: environment.searchPath,
     dependsOn: [...new Set(types.map(typeDependency))]
       .filter((oid) => oid !== 0)
       .map((oid) => ({ oid, column: 0 })),

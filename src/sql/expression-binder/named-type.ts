@@ -7,7 +7,7 @@ import type { Definitions, NamespaceMember } from '../schema/definition.ts'
 import { typeOfExtension } from '../schema/extensions.ts'
 import { type ExtensionDefinition, isTypeObject } from '../schema/objects.ts'
 import { lookUp } from '../schema/resolver.ts'
-import { definedType, isTypeOwner, type TypeOwner, typeIdentity, typeOwnerOf } from '../schema/user-types.ts'
+import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.ts'
 import { classicType } from '../types/classic-type.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
@@ -55,10 +55,8 @@ export function lookUpType(
   const { namespace = '', name: written, at } = syntax
   if (definitions === null) return null
   if (syntax.oid !== undefined) {
-    const object = definitions.objectByOid(syntax.oid)
-    if (object?.kind === 'extension') return { member: object, isArray: false }
-    const member = typeOwnerOf(definitions, syntax.oid)
-    return member && { member, isArray: syntax.oid !== typeIdentity(member).oid }
+    const member = definitions.tableByOid(syntax.oid) ?? definitions.objectByOid(syntax.oid)
+    return member && { member: member as NamedTypeOwner['member'], isArray: false }
   }
   const hasRowTypes =
     environment.clusterVersion >= USER_TYPES_LEVEL && (namespace !== '' || !OWN_TYPES.includes(written))

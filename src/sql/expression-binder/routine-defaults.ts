@@ -46,7 +46,7 @@ export function bindDefault(
   const [parsed] = parseStored(`SELECT ${text}`, must(defaultNames, 'default'), must(definitions, 'schema'))
   const { statement, literals } = must(parsed, 'default')
   const query = queryOf(statement) as QuerySyntax
-  const environment = { ...around, searchPath: routine.searchPath, dependsOn: routine.dependsOn }
+  const environment = { ...around, dependsOn: routine.dependsOn }
   const inputs = {
     ...inputsOf(literals, [], meter, environment, definitions),
     uses,

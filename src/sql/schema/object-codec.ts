@@ -152,7 +152,6 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     isSecurityDefiner: [25, BOOLEAN],
     settings: [26, listOf(recordOf<RoutineSetting>({ name: [1, STRING], value: [2, STRING] }))],
     author: [27, U32],
-    searchPath: [28, listOf(STRING)],
     dependsOn: [29, listOf(DEPENDENCY)],
     isLeakproof: [30, BOOLEAN],
     parallel: [31, oneOf(PARALLEL_MODES)],

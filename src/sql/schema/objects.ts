@@ -97,7 +97,7 @@ export interface NameReference {
   /** Those that are selected, or that a row has values for. */
   readonly fields?: readonly SourceColumn[]
   readonly constant?: StoredConstant
-  /** The number of a parameter, or the id of a constraint's index. */
+  /** The number of a parameter, the id of a constraint's index, or 1 for the name of an array type, such as _mood. */
   readonly number?: number
 }
 
@@ -288,8 +288,6 @@ export interface RoutineDefinition extends ObjectBase {
   readonly settings: readonly RoutineSetting[]
   /** The OID of the role that owns it (F26). */
   readonly author: number
-  /** Resolves the names in its defaults, and in a body that is not a string. */
-  readonly searchPath: readonly string[]
   /** What its types, its defaults and a body that is not a string use. */
   readonly dependsOn: readonly Dependency[]
   /** The part of `dependsOn` that those texts refer to by name. */

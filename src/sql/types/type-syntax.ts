@@ -14,7 +14,7 @@ export interface TypeSyntax {
   readonly isArray: boolean
   /** Set if the type was not written, but is that of a result column: CREATE TABLE AS. */
   readonly resolved?: SqlType
-  /** In stored text: the user-defined type that it means, whatever its name is now. */
+  /** In stored text: the definition of the type that it means, whatever its name is now. */
   readonly oid?: number
   readonly at: number
 }

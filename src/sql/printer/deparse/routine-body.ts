@@ -32,9 +32,9 @@ export function printRoutineSource(
   meter: Meter | undefined,
   style: ViewStyle,
 ): string {
-  const { namespace, searchPath, dependsOn } = routine
+  const { namespace, dependsOn } = routine
   const database = databaseOf(namespace)
-  const environment = { ...around, dialect: 'postgres', database, searchPath, dependsOn } as const
+  const environment = { ...around, dialect: 'postgres', database, dependsOn } as const
   const values = routine.parameters
     .filter(isInput)
     .map((each) => ({ type: typeByOid(definitions, each.typeOid) ?? UNKNOWN, value: null }))
