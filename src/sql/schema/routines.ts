@@ -57,14 +57,9 @@ export function temporaryLength({
   temporaryRoutines = [],
 }: Pick<SqlEnvironment, 'temporaryRoutines'>): number {
   let length = 0
-  for (const {
-    body,
-    parameters,
-    settings,
-    searchPath,
-  } of temporaryRoutines as readonly RoutineDefinition[]) {
+  for (const { body, parameters, settings, bodyNames } of temporaryRoutines as readonly RoutineDefinition[]) {
     const texts = [
-      body + searchPath.join(),
+      body + JSON.stringify([bodyNames, ...parameters.map((each) => each.defaultNames)].filter(Boolean)),
       ...parameters.map((one) => one.default ?? ''),
       ...settings.map(({ name, value }) => name + value),
     ]
