@@ -6,7 +6,13 @@ import { isUserType } from '../../sql/schema/objects.ts'
 import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
-  readonly catalog: 'pg_class' | 'pg_constraint' | 'pg_trigger' | 'pg_type' | 'pg_namespace'
+  readonly catalog:
+    | 'pg_class'
+    | 'pg_constraint'
+    | 'pg_trigger'
+    | 'pg_type'
+    | 'pg_namespace'
+    | `pg_ts_${'config' | 'dict' | 'parser' | 'template'}`
   readonly oid: number
   /** 0 for the object as a whole. */
   readonly column: number

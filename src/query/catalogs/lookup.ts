@@ -13,6 +13,11 @@ import type {
 } from '../../sql/expression/catalog-lookup.ts'
 import { namedType } from '../../sql/expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
+import {
+  findSearchObject,
+  searchKindOf,
+  searchObject,
+} from '../../sql/functions/postgres/text-search/search-objects.ts'
 import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
@@ -21,6 +26,7 @@ import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
 import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
+import { builtInTriggerName } from '../../sql/schema/built-in-triggers.ts'
 import {
   isTable,
   type NamespaceDefinition,
@@ -73,6 +79,7 @@ import { roleOid } from './roles.ts'
 import { RoutineLookup } from './routine-lookup.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
 import { printStored, printTriggerCondition } from './stored-text.ts'
+import { textSearchDescriptions } from './text-search-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
 
@@ -100,6 +107,8 @@ export class SchemaLookup implements CatalogLookup {
     if (/^(\d{1,10}|-)$/.test(text) && !(Number(text) > 0xffff_ffff)) return Number(text) || 0
     const objects = this.#objects
     const { reader } = objects
+    const searchKind = searchKindOf(variant)
+    if (searchKind !== null) return searchObject(searchKind, text).oid
     if (variant === 'regtype') return this.#typeNamed(text)
     if (variant === 'regproc' || variant === 'regprocedure') return this.#routines.oidNamed(variant, text)
     const name = parseObjectName(text)
@@ -170,6 +179,8 @@ export class SchemaLookup implements CatalogLookup {
 
   nameOf(variant: TypeVariant, oid: number): string | null {
     const objects = this.#objects
+    const searchKind = searchKindOf(variant)
+    if (searchKind !== null) return findSearchObject(searchKind, oid)?.name ?? null
     switch (variant) {
       case 'regclass': {
         const relation = objects.relation(oid)
@@ -250,7 +261,11 @@ export class SchemaLookup implements CatalogLookup {
       return database?.kind === 'database' ? (database.comment ?? null) : null
     }
     const described =
-      owner !== null ? descriptionsOf(owner) : schema === undefined ? [] : schemaDescriptions(objects, schema)
+      owner !== null
+        ? descriptionsOf(owner)
+        : schema === undefined
+          ? textSearchDescriptions
+          : schemaDescriptions(objects, schema)
     const found = described.find(
       (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
     )
@@ -404,10 +419,11 @@ export class SchemaLookup implements CatalogLookup {
     isPretty: boolean,
   ): PrintedTriggerParts {
     const { reader } = this.#objects
-    const routine = must(routineOf(reader.definitions, oid), 'function of a trigger')
     return {
       table: this.#qualified(table, !isPretty),
-      routine: this.#routines.calledName(routine),
+      routine:
+        builtInTriggerName(oid) ??
+        this.#routines.calledName(must(routineOf(reader.definitions, oid), 'function of a trigger')),
       condition: condition
         ? printTriggerCondition(condition, table, this.#objects, this.#style(isPretty))
         : null,

@@ -33,6 +33,7 @@ import {
 import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
 import { checkSchemaName } from './portability.ts'
 import { languageRows, routineRows } from './routine-rows.ts'
+import { TEXT_SEARCH_ROWS, textSearchDescriptions } from './text-search-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
 import { triggerRows } from './trigger-rows.ts'
 import {
@@ -125,6 +126,7 @@ export const pgCatalogRows: Readonly<
   pg_timezone_abbrevs: zoneAbbreviationRows,
   pg_timezone_names: zoneNameRows,
   pg_trigger: triggerRows,
+  ...TEXT_SEARCH_ROWS,
   pg_type: (objects) => typeRows(objects, new SchemaLookup(objects)),
   pg_views: viewView,
 }
@@ -392,6 +394,7 @@ function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
   const rowOf = ({ catalog, oid, column, text }: ObjectDescription): SystemRow => {
     return { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
   }
+  yield* textSearchDescriptions.map(rowOf)
   for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
   for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
   for (const { oid, comment } of objects.routines())

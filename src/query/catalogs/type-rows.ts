@@ -1,5 +1,6 @@
 /** The rows of pg_type, pg_enum and pg_proc. */
 
+import { BUILT_IN_TRIGGERS } from '../../sql/schema/built-in-triggers.ts'
 import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { DomainCheck, DomainDefinition } from '../../sql/schema/objects.ts'
@@ -20,11 +21,12 @@ import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
 export const COLLATIONS = { default: 100, C: 950, POSIX: 951 } as const
-/** The input functions by which clients recognize kinds of types. */
+/** The input functions by which clients recognize kinds of types, and the trigger functions. */
 export const PROCEDURES = [
   { name: 'array_in', oid: 750, parameters: [2275, 26, 23], result: 2277 },
   { name: 'record_in', oid: 2290, parameters: [2275, 26, 23], result: 2249 },
   { name: 'enum_in', oid: 3506, parameters: [2275, 26], result: 3500 },
+  ...Object.entries(BUILT_IN_TRIGGERS).map(([name, oid]) => ({ name, oid, parameters: [], result: 2279 })),
 ]
 const ENUM_LENGTH = 4
 const CHAR_OID = 18
@@ -40,7 +42,7 @@ function procedureOid(name: string): number | undefined {
   return PROCEDURES.find((procedure) => procedure.name === name)?.oid
 }
 
-/** Built-in functions have no OIDs, so pg_proc lists only those that pg_type refers to. */
+/** Built-in functions have no OIDs, so pg_proc lists only those that pg_type and pg_trigger refer to. */
 export function* procedureRows(objects: CatalogObjects): Generator<SystemRow> {
   const common = {
     pronamespace: objects.namespaceOid(PG_CATALOG),

@@ -6,6 +6,8 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
+import { CONFIG_SETTING, DEFAULT_CONFIG } from '../../sql/functions/postgres/text-search/configurations.ts'
+import { findSearchObject } from '../../sql/functions/postgres/text-search/search-objects.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
 import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
 import { IGNORED_SETTINGS } from './ignored-settings.ts'
@@ -54,6 +56,11 @@ function readApplicationName(value: string): string {
     .replace(/[^\x20-\x7e]/g, '?')
 }
 
+function readSearchConfig(value: string): string | null {
+  const config = findSearchObject('configuration', value)
+  return config === undefined ? null : `pg_catalog.${config.name}`
+}
+
 const timeout = integer(0, 0, INT_MAX, 'ms')
 const locale = only(text('C'), 'POSIX', 'C.UTF-8', 'C.utf8')
 const NO_EFFECT = 'Accepted without effect.'
@@ -67,6 +74,11 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['client_encoding', reported(only(text('UTF8', readEncoding), 'SQL_ASCII')), "The client's character set."],
   ['client_min_messages', oneOf(...MESSAGE_LEVELS), 'The lowest level of the messages that the client gets.'],
   ['DateStyle', reported(only(text('ISO, MDY', readDateStyle))), 'The format of dates and times.'],
+  [
+    CONFIG_SETTING,
+    text(DEFAULT_CONFIG, readSearchConfig),
+    'The text search configuration of calls that name none.',
+  ],
   ['default_transaction_isolation', oneOf(...ISOLATION), 'The isolation level of new transactions.'],
   ['default_transaction_read_only', reported(flag('off')), 'Whether new transactions are read-only.'],
   ['extra_float_digits', only(integer(1, -15, 3), '2', '3'), 'Above 0, floats are printed exactly.'],

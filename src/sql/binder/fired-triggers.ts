@@ -143,8 +143,8 @@ export function withTriggerAssignments(change: TableEvent): TableEvent {
 export function checkTriggerAuthors(
   table: TableDefinition,
   trigger: TriggerDefinition,
-  routine: RoutineDefinition,
+  routine: RoutineDefinition | null,
 ): void {
-  if (table.options.accessLevel === 'dba' && [trigger.author, routine.author].includes(SERVICE_AUTHOR))
+  if (table.options.accessLevel === 'dba' && [trigger.author, routine?.author].includes(SERVICE_AUTHOR))
     throw new SqlFailure('TRIGGER_OF_SERVICE', [trigger.name, table.name])
 }

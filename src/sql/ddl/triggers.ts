@@ -6,6 +6,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { CreateTriggerSyntax, TableChange } from '../parser/syntax.ts'
+import { BUILT_IN_TRIGGERS } from '../schema/built-in-triggers.ts'
 import {
   type Definitions,
   foreignKeysOf,
@@ -14,15 +15,12 @@ import {
   triggersOf,
   withTriggers,
 } from '../schema/definition.ts'
-import type { RoutineDefinition } from '../schema/objects.ts'
+import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { PSEUDO_TYPES } from '../schema/routine-signature.ts'
 import { inputKey, lookUpRoutines } from '../schema/routines.ts'
 import { columnNamed } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
-
-/** PostgreSQL's own trigger functions, which are written in C. */
-const BUILT_IN_FUNCTION = /^(suppress_redundant_updates_trigger|tsvector_update_trigger(_column)?)$/
 
 export function findTrigger(table: TableDefinition, { text }: Name): TriggerDefinition | undefined {
   return triggersOf(table).find(({ name }) => name === text)
@@ -74,7 +72,7 @@ export function withCreatedTrigger(
       at,
     )
   const condition = written && defineTriggerCondition(statement, written, table, ddl.definitions, ddl)
-  const routine = triggerFunction({ ...ddl, environment: ddl.inputs.environment }, statement.routine).oid
+  const routine = triggerFunction({ ...ddl, environment: ddl.inputs.environment }, statement.routine)
   const columns: number[] = []
   for (const column of statement.columns) {
     const { id } = columnNamed(table.columns, column, 'postgres')
@@ -86,15 +84,18 @@ export function withCreatedTrigger(
   return withTrigger(table, old, { ...kept, ...own, ...(condition && { condition }), mode: 'origin' })
 }
 
-function triggerFunction(resolution: NameResolution, name: QualifiedName): RoutineDefinition {
+/** Returns its OID. */
+function triggerFunction(resolution: NameResolution, name: QualifiedName): number {
   const shown = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
   if (name.namespace === 'pg_temp')
     throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a trigger', ''], name.at)
   const found = lookUpRoutines(resolution, name).find((routine) => inputKey(routine) === '')
-  if (found?.typeOid === PSEUDO_TYPES.trigger) return found
+  if (found?.typeOid === PSEUDO_TYPES.trigger) return found.oid
   if (found !== undefined)
     throw new SqlFailure('INVALID_DEFINITION', [`function ${shown} must return type trigger`], name.at)
-  if (BUILT_IN_FUNCTION.test(name.name))
+  const builtIn = Object.entries(BUILT_IN_TRIGGERS).find(([each]) => each === name.name)
+  if (builtIn !== undefined && ['', PG_CATALOG].includes(name.namespace)) return builtIn[1]
+  if (name.name === 'suppress_redundant_updates_trigger')
     throw new SqlFailure('NOT_SUPPORTED', [`the function ${shown}()`, 'write it in PL/pgSQL'], name.at)
   throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${shown}()`], name.at)
 }

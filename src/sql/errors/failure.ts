@@ -33,6 +33,7 @@ import { sessionErrors } from './subjects/sessions.ts'
 import { stringErrors } from './subjects/strings.ts'
 import { syntaxErrors } from './subjects/syntax.ts'
 import { tableErrors } from './subjects/tables.ts'
+import { textSearchErrors } from './subjects/text-search.ts'
 import { timeErrors } from './subjects/times.ts'
 import { topicErrors } from './subjects/topics.ts'
 import { transactionErrors } from './subjects/transactions.ts'
@@ -53,6 +54,7 @@ const forms = {
   ...containerErrors,
   ...searchValueErrors,
   ...extensionErrors,
+  ...textSearchErrors,
   ...vectorErrors,
   ...expressionErrors,
   ...aggregateErrors,

@@ -3,6 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
 import { printName } from '../names/print-name.ts'
+import { builtInTriggerName } from '../schema/built-in-triggers.ts'
 import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
@@ -67,7 +68,9 @@ export function triggerDdl(
   const [own, target] = [`TRIGGER ${printName(name)}`, printer.qualified(table)]
   const create = triggerText(trigger, table, {
     table: target,
-    routine: printer.qualified(must(routineOf(definitions, trigger.routine), 'function of a trigger')),
+    routine:
+      builtInTriggerName(trigger.routine) ??
+      printer.qualified(must(routineOf(definitions, trigger.routine), 'function of a trigger')),
     condition:
       condition === undefined
         ? null

@@ -1,6 +1,7 @@
 /** The schema objects that a definition needs: the types and sequences in its columns and expressions. */
 
 import { elementOf, hasKind, identityOf, type SqlType, type TypeKind } from '../types/sql-type.ts'
+import { builtInTriggerName } from './built-in-triggers.ts'
 import {
   type IndexDefinition,
   type StoredExpression,
@@ -30,7 +31,7 @@ export function triggerDependencies(
   { oid = 0 }: TableDefinition,
 ): readonly Dependency[] {
   return [
-    { oid: routine, column: 0 },
+    ...(builtInTriggerName(routine) === undefined ? [{ oid: routine, column: 0 }] : []),
     ...columns.map((column) => ({ oid, column })),
     ...(condition?.dependsOn ?? []),
   ]

@@ -15,6 +15,7 @@ import type { StatementContext } from '../../../sql/expression/expression.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
 import type { RowCalls } from '../../../sql/expression/suspension.ts'
 import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
+import { builtInTriggerName } from '../../../sql/schema/built-in-triggers.ts'
 import {
   type ColumnDefinition,
   type Definitions,
@@ -33,7 +34,8 @@ export type RowFields = readonly Value[]
 
 export interface BoundTrigger {
   readonly definition: TriggerDefinition
-  readonly routine: ResolvedRoutine
+  /** Null for a built-in function. */
+  readonly routine: ResolvedRoutine | null
   readonly condition:
     | ((
         oldRow: RowFields | null,
@@ -58,6 +60,7 @@ interface TableTriggers extends Pick<TriggerData, 'table' | 'rowType'> {
 export interface EventTriggers extends Omit<TableTriggers, 'bound'>, Pick<TriggerData, 'operation'> {
   /** Identifies the table and the operation. */
   readonly key: string
+  readonly assigned: TableEvent['assigned']
   readonly beforeStatement: readonly BoundTrigger[]
   readonly beforeRow: readonly BoundTrigger[]
   readonly afterRow: readonly BoundTrigger[]
@@ -89,6 +92,7 @@ export function eventTriggers(call: TransactionCall, change: TableEvent): EventT
     columns,
     cells,
     operation: OPERATIONS[change.event],
+    assigned: change.assigned,
     key: `${table.oid} ${change.event}`,
     beforeStatement: select('before', 'statement'),
     beforeRow: select('before', 'row'),
@@ -129,17 +133,22 @@ function bindTrigger(
 ): BoundTrigger {
   const definition = routineOf(definitions, trigger.routine)
   // A shard can know a trigger whose function has yet to reach this node's replica of the meta group.
-  if (definition === null) throw new SqlFailure('SCHEMA_CHANGES')
+  if (definition === null && builtInTriggerName(trigger.routine) === undefined)
+    throw new SqlFailure('SCHEMA_CHANGES')
   checkTriggerAuthors(table, trigger, definition)
   const condition = bindTriggerCondition(trigger, table, { definitions, environment })
   return {
     definition: trigger,
     // A language caches its work by the identity of this object.
-    routine: bound.get(trigger)?.routine ?? { definition, argumentTypes: [], resultType: rowType },
+    routine:
+      bound.get(trigger)?.routine ?? (definition && { definition, argumentTypes: [], resultType: rowType }),
     condition: condition && compileCondition(condition, columns),
     mayUseTables:
       isBeforeRow(trigger) &&
-      mayUseTables(definitions, [definition, ...(condition?.inputs.uses.routines ?? [])]),
+      mayUseTables(definitions, [
+        ...(definition ? [definition] : []),
+        ...(condition?.inputs.uses.routines ?? []),
+      ]),
     environment,
   }
 }

@@ -9,6 +9,7 @@ import type { TransactionCall } from '../../call.ts'
 import type { QueryMemory } from '../../runtime/query-memory.ts'
 import { type BoundTrigger, type EventTriggers, eventTriggers, type RowFields } from './event-triggers.ts'
 import { waiterOfAuthor } from './trigger-waiter.ts'
+import { withSearchVector } from './tsvector-trigger.ts'
 
 /** An entry of the queue. It is reserved first, and has no triggers if it was never filled or has been replaced. */
 export interface QueuedEvent {
@@ -133,12 +134,19 @@ export class TriggerRun {
   }
 
   *#fire(
-    { operation, table, rowType }: EventTriggers,
+    event: EventTriggers,
     { definition, routine }: BoundTrigger,
     oldRow: RowFields | null,
     newRow: RowFields | null,
   ): Pauses<Value> {
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
+    const { context } = this.#waiter.frame
+    if (routine === null) {
+      context.beginSlice?.(this.#waiter.slice)
+      context.beginRow?.()
+      return withSearchVector(definition, event, newRow, context.meter)
+    }
+    const { operation, table, rowType } = event
     const { name, args, author } = definition
     const timing = definition.timing === 'before' ? 'BEFORE' : 'AFTER'
     const level = definition.level === 'row' ? 'ROW' : 'STATEMENT'
@@ -146,7 +154,7 @@ export class TriggerRun {
     const { triggers } = this.#call.control
     const depth = triggers.depth++
     try {
-      return yield* routinesOf(this.#waiter.frame.context).invoke(routine, [], data)
+      return yield* routinesOf(context).invoke(routine, [], data)
     } finally {
       triggers.depth = depth
     }

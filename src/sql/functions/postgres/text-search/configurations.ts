@@ -1,6 +1,5 @@
 /** Text search configurations (F22): each assigns a dictionary to the token types that it indexes. All are built in. */
 
-import { SqlFailure } from '../../../errors/failure.ts'
 import type { TextDictionary } from './dictionaries.ts'
 import type { TextTokenType } from './token-types.ts'
 
@@ -17,6 +16,12 @@ const LANGUAGES: Readonly<Record<string, number>> = {
   english: 13_164,
 }
 
+/** PostgreSQL also has these, but no library for Node.js 20 gives the same stems. */
+export const MISSING_LANGUAGES = 'greek'.split(' ')
+
+export const CONFIG_SETTING = 'default_text_search_config'
+export const DEFAULT_CONFIG = 'pg_catalog.english'
+
 const SIMPLE: TextDictionary = { oid: 3765, name: 'simple', language: null }
 
 function stemmerOf(language: string): TextDictionary {
@@ -32,14 +37,6 @@ export const textSearchConfigs: readonly TextSearchConfig[] = [
     words: stemmerOf(name),
   })),
 ]
-
-export const textDictionaries: readonly TextDictionary[] = textSearchConfigs.map(({ words }) => words)
-
-export function configOf(oid: number): TextSearchConfig {
-  const config = textSearchConfigs.find((each) => each.oid === oid)
-  if (config === undefined) throw new SqlFailure('INVALID_ARGUMENT', [`no text search configuration ${oid}`])
-  return config
-}
 
 /** Returns null for the tokens that are not indexed and take no position. */
 export function dictionaryFor(config: TextSearchConfig, type: TextTokenType): TextDictionary | null {

@@ -1,6 +1,7 @@
 /** The lexemes of a text: its tokens after they have passed through the dictionaries of a configuration. */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import { MAX_LEXEME_BYTES, MAX_POSITION } from '../../../types/text-search/tsvector.ts'
 import { dictionaryFor, type TextSearchConfig } from './configurations.ts'
 import { lexize } from './dictionaries.ts'
 import { TextParser } from './text-parser.ts'
@@ -11,14 +12,12 @@ export interface TextLexeme {
   readonly position: number
 }
 
-export const LAST_POSITION = 16_383
-const LONGEST_TOKEN_BYTES = 2046
 /** The memory of a TextLexeme, apart from its characters. */
 const LEXEME_BYTES = 80
 
 /** Such a token is ignored, and takes no position. */
 export function isTooLong(token: string): boolean {
-  return token.length * 3 > LONGEST_TOKEN_BYTES && Buffer.byteLength(token) > LONGEST_TOKEN_BYTES
+  return token.length * 3 > MAX_LEXEME_BYTES && Buffer.byteLength(token) > MAX_LEXEME_BYTES
 }
 
 /** Visits the lexemes in the order of the text, with positions after `before`. Returns the last position taken. */
@@ -35,7 +34,7 @@ export function visitLexemes(
     if (dictionary === null) continue
     const { token } = parser
     if (isTooLong(token)) continue
-    position = Math.min(position + 1, LAST_POSITION)
+    position = Math.min(position + 1, MAX_POSITION)
     const word = lexize(dictionary, token, meter)
     if (word !== null) visit(word, position)
   }

@@ -33,3 +33,8 @@ export const TOKEN_TYPES = Object.keys(TOKEN_DESCRIPTIONS) as readonly TextToken
 export function tokenNumber(type: TextTokenType): number {
   return TOKEN_TYPES.indexOf(type) + 1
 }
+
+/** Whether the following tokens repeat the text of such a token. */
+export function hasParts(type: TextTokenType): boolean {
+  return type === 'url' || type === 'asciihword' || type === 'hword' || type === 'numhword'
+}

@@ -1,0 +1,76 @@
+/** The built-in triggers that keep a tsvector column up to date. Their arguments name columns, and ignore renames. */
+
+import type { Meter } from '../../../protocol/cost-meter.ts'
+import { isBeforeRow } from '../../../sql/binder/fired-triggers.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { checkArgumentLength } from '../../../sql/functions/costs.ts'
+import { FUNCTION } from '../../../sql/functions/function-numbers.ts'
+import type { TextSearchConfig } from '../../../sql/functions/postgres/text-search/configurations.ts'
+import { vectorOfParts } from '../../../sql/functions/postgres/text-search/documents.ts'
+import { searchObject } from '../../../sql/functions/postgres/text-search/search-objects.ts'
+import { parseObjectName } from '../../../sql/names/object-name.ts'
+import { BUILT_IN_TRIGGERS } from '../../../sql/schema/built-in-triggers.ts'
+import type { ColumnDefinition, TriggerDefinition } from '../../../sql/schema/definition.ts'
+import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
+import type { EventTriggers, RowFields } from './event-triggers.ts'
+
+/** The types that a column may have, by how the error describes them. */
+const TYPES = {
+  tsvector: ['tsvector'],
+  regconfig: ['regconfig', 'oid'],
+  'a character': ['text', 'varchar', 'citext'],
+}
+
+/** Returns the row to store. An update that assigns none of the text columns keeps its vector. Throws SqlFailure. */
+export function withSearchVector(
+  trigger: TriggerDefinition,
+  event: EventTriggers,
+  row: RowFields | null,
+  meter: Meter | undefined,
+): RowFields {
+  if (row === null || !isBeforeRow(trigger))
+    throw new SqlFailure('SEARCH_TRIGGER_MISUSED', ['must fire BEFORE INSERT or UPDATE, FOR EACH ROW'])
+  const [vectorName = '', configName = '', ...textNames] = trigger.args
+  if (textNames.length === 0)
+    throw new SqlFailure('SEARCH_TRIGGER_MISUSED', [
+      'requires a tsvector column, a configuration and at least one text column',
+    ])
+  const { columns, operation, assigned } = event
+  const target = columnIndex(columns, vectorName, 'tsvector')
+  const config =
+    trigger.routine === BUILT_IN_TRIGGERS.tsvector_update_trigger
+      ? qualifiedConfig(configName)
+      : configInColumn(columns, configName, row)
+  const sources = textNames.map((name) => columnIndex(columns, name, 'a character'))
+  if (operation === 'UPDATE' && !sources.some((at) => assigned.includes(columns[at]?.id ?? 0))) return row
+  const texts = sources.map((at) => `${row[at] ?? ''}`)
+  checkArgumentLength(
+    texts.reduce((sum, { length }) => sum + length, 0),
+    FUNCTION.toTsvector,
+  )
+  return row.with(target, vectorOfParts(config, texts, meter, 0))
+}
+
+function columnIndex(columns: readonly ColumnDefinition[], name: string, type: keyof typeof TYPES): number {
+  const column = columns.find((each) => each.name === name)
+  if (column === undefined) throw new SqlFailure('UNKNOWN_COLUMN', [name, ''])
+  if (TYPES[type].includes(builtinOf(column.type)?.name ?? '')) return columns.indexOf(column)
+  throw new SqlFailure('SEARCH_COLUMN_TYPE', [name, type])
+}
+
+function qualifiedConfig(name: string): TextSearchConfig {
+  if (parseObjectName(name).namespace !== '') return searchObject('configuration', name)
+  throw new SqlFailure('INVALID_ARGUMENT', [
+    `text search configuration name "${name}" must be schema-qualified`,
+  ])
+}
+
+function configInColumn(
+  columns: readonly ColumnDefinition[],
+  name: string,
+  row: RowFields,
+): TextSearchConfig {
+  const oid = row[columnIndex(columns, name, 'regconfig')]
+  if (typeof oid !== 'number') throw new SqlFailure('NULL_CONFIGURATION', [name])
+  return searchObject('configuration', oid)
+}

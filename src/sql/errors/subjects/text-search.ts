@@ -1,0 +1,15 @@
+/** SQL errors about text search configurations, headlines and the built-in triggers. */
+
+import type { SqlErrorSpecs } from '../error-spec.ts'
+
+export const textSearchErrors = {
+  UNKNOWN_SEARCH_OBJECT: {
+    number: 3130,
+    state: '42704',
+    text: 'text search {0} does not exist',
+    hint: '{1}',
+  },
+  SEARCH_TRIGGER_MISUSED: { number: 3131, state: '39P01', text: 'tsvector_update_trigger {0}' },
+  SEARCH_COLUMN_TYPE: { number: 3132, state: '42804', text: 'column "{0}" is not of {1} type' },
+  NULL_CONFIGURATION: { number: 3133, state: '22004', text: 'configuration column "{0}" must not be null' },
+} as const satisfies SqlErrorSpecs

@@ -1,0 +1,118 @@
+/** The text search functions that read documents or name configurations. None of them is frozen (F22). */
+
+import type { StatementContext } from '../../../expression/expression.ts'
+import { regVariant } from '../../../types/postgres/builtin-types.ts'
+import { readOid } from '../../../types/postgres/scalar-text.ts'
+import type { TsQuery } from '../../../types/text-search/tsquery.ts'
+import type { Value } from '../../../types/value.ts'
+import { define, nonStrict, type SqlFunction, strict } from '../../function.ts'
+import { FUNCTION } from '../../function-numbers.ts'
+import type { FunctionSet } from '../function-set.ts'
+import type { JsonValue } from '../json-values.ts'
+import type { TextSearchConfig } from './configurations.ts'
+import { defaultConfig, defineConfigured } from './configured.ts'
+import { lexize } from './dictionaries.ts'
+import { vectorOf, vectorOfParts } from './documents.ts'
+import { Headline } from './headline.ts'
+import { readHeadlineOptions } from './headline-options.ts'
+import { inspectionFunctions } from './inspection.ts'
+import { jsonTexts, readScalarKinds, withStrings } from './json-documents.ts'
+import { MatchedText } from './matched-text.ts'
+import { findSearchObject, type SearchObjectKind, searchKindOf, searchObject } from './search-objects.ts'
+
+/** Units of the cost meter for each character of a filter or a list of options, and for starting a headline. */
+const OPTION_COST = 200
+const HEADLINE_COST = 3000
+const STABLE = { isFrozen: false, stability: 'statement', steps: { call: 1000 } } as const
+
+function oidsNamed(kind: SearchObjectKind, value: Value): Value {
+  if (Array.isArray(value)) return value.map((item) => oidsNamed(kind, item))
+  if (typeof value !== 'string') return null
+  return value === '-' ? 0 : /^\d+$/.test(value) ? readOid(value) : searchObject(kind, value).oid
+}
+
+function jsonVector(
+  config: TextSearchConfig,
+  [document, filter = '"string"']: [JsonValue, JsonValue?],
+  { meter }: StatementContext,
+): Value {
+  meter?.charge(OPTION_COST * `${filter}`.length)
+  return vectorOfParts(config, jsonTexts(document, readScalarKinds(filter), meter), meter, 1)
+}
+
+function highlighter(
+  config: TextSearchConfig,
+  [, query, list = '']: [unknown, TsQuery, string?],
+  { meter }: StatementContext,
+): (text: string) => string {
+  meter?.charge(OPTION_COST * list.length)
+  const options = readHeadlineOptions(list)
+  return (text) => {
+    meter?.charge(HEADLINE_COST)
+    return new Headline(new MatchedText(config, text, query, meter), options).toString()
+  }
+}
+
+function lexemesOfToken(oid: number, token: string): string[] {
+  const lexeme = lexize(searchObject('dictionary', oid), token, undefined)
+  return lexeme ? [lexeme] : []
+}
+
+function isVisible(number: number, catalog: string, kind: SearchObjectKind): SqlFunction {
+  const compile = strict((oid: number) => findSearchObject(kind, oid) !== undefined || null)
+  return define(number, `${catalog}_is_visible`, 'oid -> boolean', compile, STABLE)
+}
+
+export const documentSet: FunctionSet = {
+  title: 'Text search documents',
+  hides: [],
+  functions: [
+    // Unlike the casts to other reg types, it is immutable, so that an index key can name a configuration.
+    define(
+      FUNCTION.searchNameToOid,
+      'cast',
+      'any -> oid',
+      nonStrict(([name = null], { type }) =>
+        oidsNamed(searchKindOf(regVariant(type)) as SearchObjectKind, name),
+      ),
+      { isFrozen: false, isSpecialForm: true, steps: { call: 1000, character: 60 } },
+    ),
+    define(
+      4301,
+      'get_current_ts_config',
+      '-> regconfig',
+      () => (_row, frame) => defaultConfig(frame.context).oid,
+      STABLE,
+    ),
+    ...defineConfigured<[string]>(
+      FUNCTION.toTsvector,
+      'to_tsvector',
+      'text -> tsvector',
+      (config, [text], { meter }) => vectorOf(config, text, meter),
+    ),
+    ...defineConfigured(4304, 'to_tsvector', 'json -> tsvector, jsonb -> tsvector', jsonVector),
+    ...defineConfigured(4306, 'json_to_tsvector', 'json jsonb -> tsvector', jsonVector),
+    ...defineConfigured(4308, 'jsonb_to_tsvector', 'jsonb jsonb -> tsvector', jsonVector),
+    ...defineConfigured<[string, TsQuery, string?]>(
+      4310,
+      'ts_headline',
+      'text tsquery [text] -> text',
+      (config, args, context) => highlighter(config, args, context)(args[0]),
+    ),
+    ...defineConfigured<[JsonValue, TsQuery, string?]>(
+      4312,
+      'ts_headline',
+      'json tsquery [text] -> json, jsonb tsquery [text] -> jsonb',
+      (config, args, context) => withStrings(args[0], highlighter(config, args, context), context.meter),
+    ),
+    define(4314, 'ts_lexize', 'regdictionary text -> text[]', strict(lexemesOfToken), {
+      isFrozen: false,
+      steps: { call: 5000, character: 500 },
+    }),
+    isVisible(4315, 'pg_ts_config', 'configuration'),
+    isVisible(4316, 'pg_ts_dict', 'dictionary'),
+    isVisible(4317, 'pg_ts_parser', 'parser'),
+    isVisible(4318, 'pg_ts_template', 'template'),
+  ],
+  setFunctions: inspectionFunctions,
+}
