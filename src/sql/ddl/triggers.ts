@@ -95,8 +95,6 @@ function triggerFunction(resolution: NameResolution, name: QualifiedName): numbe
     throw new SqlFailure('INVALID_DEFINITION', [`function ${shown} must return type trigger`], name.at)
   const builtIn = Object.entries(BUILT_IN_TRIGGERS).find(([each]) => each === name.name)
   if (builtIn !== undefined && ['', PG_CATALOG].includes(name.namespace)) return builtIn[1]
-  if (name.name === 'suppress_redundant_updates_trigger')
-    throw new SqlFailure('NOT_SUPPORTED', [`the function ${shown}()`, 'write it in PL/pgSQL'], name.at)
   throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${shown}()`], name.at)
 }
 

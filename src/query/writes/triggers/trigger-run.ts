@@ -7,9 +7,9 @@ import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/susp
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
 import type { QueryMemory } from '../../runtime/query-memory.ts'
+import { fireBuiltIn } from './built-in-functions.ts'
 import { type BoundTrigger, type EventTriggers, eventTriggers, type RowFields } from './event-triggers.ts'
 import { waiterOfAuthor } from './trigger-waiter.ts'
-import { withSearchVector } from './tsvector-trigger.ts'
 
 /** An entry of the queue. It is reserved first, and has no triggers if it was never filled or has been replaced. */
 export interface QueuedEvent {
@@ -144,7 +144,7 @@ export class TriggerRun {
     if (routine === null) {
       context.beginSlice?.(this.#waiter.slice)
       context.beginRow?.()
-      return withSearchVector(definition, event, newRow, context.meter)
+      return fireBuiltIn(definition, event, oldRow, newRow, context.meter)
     }
     const { operation, table, rowType } = event
     const { name, args, author } = definition

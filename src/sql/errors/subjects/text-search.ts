@@ -9,7 +9,7 @@ export const textSearchErrors = {
     text: 'text search {0} does not exist',
     hint: '{1}',
   },
-  SEARCH_TRIGGER_MISUSED: { number: 3131, state: '39P01', text: 'tsvector_update_trigger {0}' },
+  TRIGGER_MISUSED: { number: 3131, state: '39P01', text: '{0}() {1}' },
   SEARCH_COLUMN_TYPE: { number: 3132, state: '42804', text: 'column "{0}" is not of {1} type' },
   NULL_CONFIGURATION: { number: 3133, state: '22004', text: 'configuration column "{0}" must not be null' },
 } as const satisfies SqlErrorSpecs

@@ -13,11 +13,30 @@ export interface TextSearchConfig {
 
 /** Columns store these OIDs, so they must never change. A language's dictionary has the OID before. */
 const LANGUAGES: Readonly<Record<string, number>> = {
+  arabic: 13_152,
+  armenian: 13_154,
+  basque: 13_156,
+  catalan: 13_158,
+  danish: 13_160,
+  dutch: 13_162,
   english: 13_164,
+  french: 13_168,
+  german: 13_170,
+  hungarian: 13_176,
+  irish: 13_180,
+  italian: 13_182,
+  norwegian: 13_188,
+  portuguese: 13_190,
+  romanian: 13_192,
+  russian: 13_194,
+  spanish: 13_198,
+  swedish: 13_200,
+  tamil: 13_202,
+  turkish: 13_204,
 }
 
-/** PostgreSQL also has these, but no library for Node.js 20 gives the same stems. */
-export const MISSING_LANGUAGES = 'greek'.split(' ')
+/** PostgreSQL also has these, but our libraries lack their stemmers or give other stems. */
+export const MISSING_LANGUAGES = 'finnish greek hindi indonesian lithuanian nepali serbian yiddish'.split(' ')
 
 export const CONFIG_SETTING = 'default_text_search_config'
 export const DEFAULT_CONFIG = 'pg_catalog.english'

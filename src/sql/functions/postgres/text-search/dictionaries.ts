@@ -16,6 +16,7 @@ export interface TextDictionary {
 interface LoadedLanguage {
   readonly stemmer: Stemmer
   readonly stopWords: ReadonlySet<string>
+  readonly cost: typeof LOOKUP_COST
   /** The lexemes of recent tokens. */
   readonly cache: Map<string, string | null>
 }
@@ -28,36 +29,41 @@ const CACHED_LENGTH = 24
 /** Units of the cost meter, for a token and for each of its characters. */
 const LOOKUP_COST = { token: 150, character: 15 }
 const ENGLISH_COST = { token: 800, character: 40 }
-const SNOWBALL_COST = { token: 5000, character: 500 }
+const SNOWBALL_COST = { token: 30_000, character: 5000 }
 
 const languages = new Map<string, LoadedLanguage>()
 let cachedTokens = 0
 
 function loadLanguage(language: string): LoadedLanguage {
   const stopWords = new Set(STOP_WORDS[language]?.split(/\s+/))
-  const loaded = { stemmer: loadStemmer(language), stopWords, cache: new Map() }
+  const cost = language === 'english' ? ENGLISH_COST : SNOWBALL_COST
+  const loaded = { stemmer: loadStemmer(language), stopWords, cost, cache: new Map() }
   languages.set(language, loaded)
   return loaded
 }
 
-/** Returns null for a stop word. The charge ignores the cache, so that the same documents are always refused. */
+/** Returns null for a stop word. */
 export function lexize({ language }: TextDictionary, token: string, meter: Meter | undefined): string | null {
-  const cost = language === null ? LOOKUP_COST : language === 'english' ? ENGLISH_COST : SNOWBALL_COST
-  meter?.charge(cost.token + cost.character * token.length)
+  meter?.charge(LOOKUP_COST.token + LOOKUP_COST.character * token.length)
   if (language === null) return lowerCase(token)
   const loaded = languages.get(language) ?? loadLanguage(language)
   if (token.length > CACHED_LENGTH)
-    return Buffer.byteLength(token) > STEMMED_BYTES ? lowerCase(token) : stem(loaded, token)
+    return Buffer.byteLength(token) > STEMMED_BYTES ? lowerCase(token) : stem(loaded, token, meter)
   const cached = loaded.cache.get(token)
   if (cached !== undefined) return cached
   if (++cachedTokens % CACHED_TOKENS === 0) for (const { cache } of languages.values()) cache.clear()
   const key = detachedText(token)
-  const lexeme = stem(loaded, key)
+  const lexeme = stem(loaded, key, meter)
   loaded.cache.set(key, lexeme)
   return lexeme
 }
 
-function stem({ stemmer, stopWords }: LoadedLanguage, token: string): string | null {
+function stem(
+  { stemmer, stopWords, cost }: LoadedLanguage,
+  token: string,
+  meter: Meter | undefined,
+): string | null {
+  meter?.charge(cost.token + cost.character * token.length)
   const word = lowerCase(token)
   return stopWords.has(word) ? null : stemmer.stem(word) || word
 }

@@ -5,7 +5,7 @@ import { regVariant } from '../../../types/postgres/builtin-types.ts'
 import { readOid } from '../../../types/postgres/scalar-text.ts'
 import type { TsQuery } from '../../../types/text-search/tsquery.ts'
 import type { Value } from '../../../types/value.ts'
-import { define, nonStrict, type SqlFunction, strict } from '../../function.ts'
+import { type CompileCall, define, nonStrict, type SqlFunction, strict } from '../../function.ts'
 import { FUNCTION } from '../../function-numbers.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { JsonValue } from '../json-values.ts'
@@ -53,8 +53,10 @@ function highlighter(
   }
 }
 
-function lexemesOfToken(oid: number, token: string): string[] {
-  const lexeme = lexize(searchObject('dictionary', oid), token, undefined)
+const tokenLexemes: CompileCall = (_call, args) => (row, frame) => {
+  const [oid, token] = args.map((arg) => arg(row, frame))
+  if (oid === null || token === null) return null
+  const lexeme = lexize(searchObject('dictionary', oid as number), token as string, frame.context.meter)
   return lexeme ? [lexeme] : []
 }
 
@@ -105,10 +107,7 @@ export const documentSet: FunctionSet = {
       'json tsquery [text] -> json, jsonb tsquery [text] -> jsonb',
       (config, args, context) => withStrings(args[0], highlighter(config, args, context), context.meter),
     ),
-    define(4314, 'ts_lexize', 'regdictionary text -> text[]', strict(lexemesOfToken), {
-      isFrozen: false,
-      steps: { call: 5000, character: 500 },
-    }),
+    define(4314, 'ts_lexize', 'regdictionary text -> text[]', tokenLexemes, { isFrozen: false }),
     isVisible(4315, 'pg_ts_config', 'configuration'),
     isVisible(4316, 'pg_ts_dict', 'dictionary'),
     isVisible(4317, 'pg_ts_parser', 'parser'),

@@ -6,7 +6,26 @@ export interface Stemmer {
   stem(word: string): string
 }
 
+/** The endings of the second conjugation, which are not removed if their i has a diaeresis. */
+const FRENCH_VERB_ENDING =
+  /Hi(?=(es?|[st]|r(as?|ai(s|t|ent)?|ent|ont|i?(ez|ons))?|ss(ai(s|t|ent)|ante?s?|es?|ent|i?(ez|ons)))?(ments?)?$)/
+
+/** The library predates Snowball 2, which PostgreSQL 15 has. They differ in these letters with a diaeresis. */
+const CORRECTIONS: Readonly<Record<string, (stemmer: Stemmer, word: string) => string>> = {
+  russian: (stemmer, word) => stemmer.stem(word.replaceAll('ё', 'е')),
+  // The diaeresis counts as a consonant before its vowel. No word has an H, because words are in lower case.
+  french: (stemmer, word) =>
+    stemmer
+      .stem(word.replaceAll('ë', 'He').replaceAll('ï', 'Hi').replace(FRENCH_VERB_ENDING, 'Hï'))
+      .replaceAll('He', 'ë')
+      .replaceAll('Hi', 'ï')
+      .replaceAll('H', ''),
+}
+
 export function loadStemmer(language: string): Stemmer {
   const load = createRequire(import.meta.url)
-  return language === 'english' ? load('porter2') : load('snowball-stemmers').newStemmer(language)
+  const stemmer: Stemmer =
+    language === 'english' ? load('porter2') : load('snowball-stemmers').newStemmer(language)
+  const correct = CORRECTIONS[language]
+  return correct === undefined ? stemmer : { stem: (word) => correct(stemmer, word) }
 }

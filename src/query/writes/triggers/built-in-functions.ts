@@ -1,4 +1,6 @@
-/** The built-in triggers that keep a tsvector column up to date. Their arguments name columns, and ignore renames. */
+/** The code of the built-in trigger functions. Their arguments name columns, and do not follow renames. */
+
+import { isSame } from '../../../engine/write-plans/new-row.ts'
 
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { isBeforeRow } from '../../../sql/binder/fired-triggers.ts'
@@ -9,7 +11,7 @@ import type { TextSearchConfig } from '../../../sql/functions/postgres/text-sear
 import { vectorOfParts } from '../../../sql/functions/postgres/text-search/documents.ts'
 import { searchObject } from '../../../sql/functions/postgres/text-search/search-objects.ts'
 import { parseObjectName } from '../../../sql/names/object-name.ts'
-import { BUILT_IN_TRIGGERS } from '../../../sql/schema/built-in-triggers.ts'
+import { BUILT_IN_TRIGGERS, builtInTriggerName } from '../../../sql/schema/built-in-triggers.ts'
 import type { ColumnDefinition, TriggerDefinition } from '../../../sql/schema/definition.ts'
 import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
 import type { EventTriggers, RowFields } from './event-triggers.ts'
@@ -21,20 +23,30 @@ const TYPES = {
   'a character': ['text', 'varchar', 'citext'],
 }
 
-/** Returns the row to store. An update that assigns none of the text columns keeps its vector. Throws SqlFailure. */
-export function withSearchVector(
+/** Returns the row to store, or null to skip it. Throws SqlFailure. */
+export function fireBuiltIn(
   trigger: TriggerDefinition,
   event: EventTriggers,
-  row: RowFields | null,
+  oldRow: RowFields | null,
+  newRow: RowFields | null,
   meter: Meter | undefined,
-): RowFields {
-  if (row === null || !isBeforeRow(trigger))
-    throw new SqlFailure('SEARCH_TRIGGER_MISUSED', ['must fire BEFORE INSERT or UPDATE, FOR EACH ROW'])
+): RowFields | null {
+  if (newRow === null || !isBeforeRow(trigger)) throw misused(trigger, 'must fire before a row is stored')
+  if (trigger.routine !== BUILT_IN_TRIGGERS.suppress_redundant_updates_trigger)
+    return withSearchVector(trigger, event, newRow, meter)
+  if (oldRow === null) throw misused(trigger, 'must fire only on UPDATE')
+  const isRedundant = event.cells.every(({ index }) => isSame(oldRow[index] ?? null, newRow[index] ?? null))
+  return isRedundant ? null : newRow
+}
+
+function misused({ routine }: TriggerDefinition, rule: string): SqlFailure {
+  return new SqlFailure('TRIGGER_MISUSED', [builtInTriggerName(routine) ?? '', rule])
+}
+
+/** An update that assigns none of the text columns keeps its vector. */
+function withSearchVector(trigger: TriggerDefinition, event: EventTriggers, row: RowFields, meter: Meter | undefined): RowFields {
   const [vectorName = '', configName = '', ...textNames] = trigger.args
-  if (textNames.length === 0)
-    throw new SqlFailure('SEARCH_TRIGGER_MISUSED', [
-      'requires a tsvector column, a configuration and at least one text column',
-    ])
+  if (textNames.length === 0) throw misused(trigger, 'requires a tsvector column, a configuration and at least one text column')
   const { columns, operation, assigned } = event
   const target = columnIndex(columns, vectorName, 'tsvector')
   const config =
