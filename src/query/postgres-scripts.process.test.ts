@@ -5,7 +5,7 @@ import { SeededRandom } from '../lib/random.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { RandomCalls } from '../testing/postgres/random-calls.ts'
 import { startReferenceServer } from '../testing/postgres/reference-server.ts'
-import { scriptDifferences, scriptsFor } from '../testing/postgres/scripts.ts'
+import { ctypeOf, scriptDifferences, scriptsFor } from '../testing/postgres/scripts.ts'
 
 test('PostgreSQL gives the recorded answers', async (t) => {
   const server = await startReferenceServer()
@@ -13,7 +13,7 @@ test('PostgreSQL gives the recorded answers', async (t) => {
   t.after(() => server.stop())
   for (const name of await server.withDatabase(scriptsFor))
     assert.deepEqual(
-      await server.withDatabase((client) => scriptDifferences(name, client, 'postgres')),
+      await server.withDatabase((client) => scriptDifferences(name, client, 'postgres'), ctypeOf(name)),
       [],
       name,
     )

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { must } from '../lib/assert.ts'
 import { INTERLEAVINGS, interleavingNames, recordedInterleavings } from './postgres/interleavings.ts'
 import { startReferenceServer } from './postgres/reference-server.ts'
-import { recordedScript, SCRIPTS, scriptsFor } from './postgres/scripts.ts'
+import { ctypeOf, recordedScript, SCRIPTS, scriptsFor } from './postgres/scripts.ts'
 
 const words = process.argv.slice(2)
 const isNamed = (name: string): boolean => words.length === 0 || words.some((word) => name.includes(word))
@@ -13,7 +13,10 @@ try {
   for (const name of interleavingNames().filter(isNamed))
     writeFileSync(INTERLEAVINGS + name, await recordedInterleavings(name, server))
   for (const name of (await server.withDatabase(scriptsFor)).filter(isNamed)) {
-    writeFileSync(SCRIPTS + name, await server.withDatabase((client) => recordedScript(name, client)))
+    writeFileSync(
+      SCRIPTS + name,
+      await server.withDatabase((client) => recordedScript(name, client), ctypeOf(name)),
+    )
   }
 } finally {
   server.stop()

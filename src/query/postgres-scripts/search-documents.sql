@@ -1,3 +1,5 @@
+-- LC_CTYPE C.UTF-8
+
 -- The parser
 SELECT string_agg(alias || ':' || token, ' ') FROM ts_debug('Mail jo.b@post.example.org, see https://example.org:81/a?b=1 or ../lib/x.so &amp; <a href="a>b">v1.2.3</a>') WHERE alias <> 'blank';
 SELECT string_agg(tokid || ':' || token, '|') FROM ts_parse('default', 'well-read café-bar utf8-safe-7 -4 +2.50 6e-3 -1.2.3 a_b 1e5.de ~/x <style>p</style><!-- c --> 日本語 <b');

@@ -5,7 +5,10 @@ import { WireClient } from './wire-client.ts'
 
 export interface ReferenceServer {
   /** Runs `use` with a connection to a new database. Like ours, it is named `kvorum` and is owned by `root`. */
-  withDatabase<T>(use: (client: WireClient, connect: () => Promise<WireClient>) => Promise<T>): Promise<T>
+  withDatabase<T>(
+    use: (client: WireClient, connect: () => Promise<WireClient>) => Promise<T>,
+    ctype?: string,
+  ): Promise<T>
   stop(): void
 }
 
@@ -21,9 +24,10 @@ export async function startReferenceServer(): Promise<ReferenceServer | null> {
   const admin = await WireClient.open(to, { user: 'postgres', database: 'postgres' })
   await admin.query('CREATE ROLE root SUPERUSER LOGIN')
   return {
-    withDatabase: async (use) => {
+    withDatabase: async (use, ctype) => {
       await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
-      await admin.query('CREATE DATABASE kvorum OWNER root')
+      const locale = ctype === undefined ? '' : `TEMPLATE template0 LC_CTYPE '${ctype}'`
+      await admin.query(`CREATE DATABASE kvorum OWNER root ${locale}`)
       const connect = (): Promise<WireClient> => WireClient.open(to, { user: 'root', database: 'kvorum' })
       const client = await connect()
       try {

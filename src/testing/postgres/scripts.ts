@@ -32,6 +32,11 @@ export function scriptNames(): string[] {
   return readdirSync(SCRIPTS).filter((name) => name.endsWith('.sql'))
 }
 
+/** A script's first line can name the locale in which PostgreSQL must classify its characters. */
+export function ctypeOf(name: string): string | undefined {
+  return /^-- LC_CTYPE (\S+)/.exec(readFileSync(SCRIPTS + name, 'utf8'))?.[1]
+}
+
 /** The scripts that a real server can run. That of vectors needs pgvector. */
 export async function scriptsFor(session: ScriptSession): Promise<string[]> {
   const answer = await session.query("SELECT FROM pg_available_extensions WHERE name = 'vector'")

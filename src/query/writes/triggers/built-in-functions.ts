@@ -1,7 +1,5 @@
 /** The code of the built-in trigger functions. Their arguments name columns, and do not follow renames. */
 
-import { isSame } from '../../../engine/write-plans/new-row.ts'
-
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { isBeforeRow } from '../../../sql/binder/fired-triggers.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
@@ -14,6 +12,9 @@ import { parseObjectName } from '../../../sql/names/object-name.ts'
 import { BUILT_IN_TRIGGERS, builtInTriggerName } from '../../../sql/schema/built-in-triggers.ts'
 import type { ColumnDefinition, TriggerDefinition } from '../../../sql/schema/definition.ts'
 import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
+import { postgresText } from '../../../sql/types/postgres/text-form.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
 import type { EventTriggers, RowFields } from './event-triggers.ts'
 
 /** The types that a column may have, by how the error describes them. */
@@ -35,8 +36,17 @@ export function fireBuiltIn(
   if (trigger.routine !== BUILT_IN_TRIGGERS.suppress_redundant_updates_trigger)
     return withSearchVector(trigger, event, newRow, meter)
   if (oldRow === null) throw misused(trigger, 'must fire only on UPDATE')
-  const isRedundant = event.cells.every(({ index }) => isSame(oldRow[index] ?? null, newRow[index] ?? null))
+  const isRedundant = event.columns.every(
+    ({ type, generated }, at) =>
+      generated !== undefined || isIdentical(oldRow[at] ?? null, newRow[at] ?? null, type),
+  )
   return isRedundant ? null : newRow
+}
+
+/** Equal values can differ in their form, as 1.0 and 1.00 do. */
+function isIdentical(a: Value, b: Value, type: SqlType): boolean {
+  if (Object.is(a, b)) return true
+  return a !== null && b !== null && postgresText(a, type, 'UTC') === postgresText(b, type, 'UTC')
 }
 
 function misused({ routine }: TriggerDefinition, rule: string): SqlFailure {
@@ -44,9 +54,15 @@ function misused({ routine }: TriggerDefinition, rule: string): SqlFailure {
 }
 
 /** An update that assigns none of the text columns keeps its vector. */
-function withSearchVector(trigger: TriggerDefinition, event: EventTriggers, row: RowFields, meter: Meter | undefined): RowFields {
+function withSearchVector(
+  trigger: TriggerDefinition,
+  event: EventTriggers,
+  row: RowFields,
+  meter: Meter | undefined,
+): RowFields {
   const [vectorName = '', configName = '', ...textNames] = trigger.args
-  if (textNames.length === 0) throw misused(trigger, 'requires a tsvector column, a configuration and at least one text column')
+  if (textNames.length === 0)
+    throw misused(trigger, 'requires a tsvector column, a configuration and at least one text column')
   const { columns, operation, assigned } = event
   const target = columnIndex(columns, vectorName, 'tsvector')
   const config =

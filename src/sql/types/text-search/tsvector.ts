@@ -267,7 +267,7 @@ export function tsVectorOfSorted(entries: readonly RawEntry[]): TsVector {
 }
 
 /** Adds an entry to the size that a vector has in PostgreSQL, which determines both its limit and its sort order. */
-function contentAfter(content: number, lexemeBytes: number, positionCount: number): number {
+export function contentAfter(content: number, lexemeBytes: number, positionCount: number): number {
   const end = content + lexemeBytes
   return positionCount === 0 ? end : end + (end % 2) + 2 + 2 * positionCount
 }

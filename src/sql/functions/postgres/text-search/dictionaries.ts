@@ -28,7 +28,7 @@ const CACHED_TOKENS = 30_000
 const CACHED_LENGTH = 24
 /** Units of the cost meter, for a token and for each of its characters. */
 const LOOKUP_COST = { token: 150, character: 15 }
-const ENGLISH_COST = { token: 800, character: 40 }
+const ENGLISH_COST = { token: 2000, character: 100 }
 const SNOWBALL_COST = { token: 30_000, character: 5000 }
 
 const languages = new Map<string, LoadedLanguage>()
