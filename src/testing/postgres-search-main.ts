@@ -9,7 +9,7 @@ import { textSearchConfigs } from '../sql/functions/postgres/text-search/configu
 import { isParagraph, manualParagraphs, sampleOf, translatedMessages } from './postgres/installed-texts.ts'
 import { LocalSession } from './postgres/local-session.ts'
 import { startReferenceServer } from './postgres/reference-server.ts'
-import type { WireClient } from './postgres/wire-client.ts'
+import type { WireAnswer, WireClient } from './postgres/wire-client.ts'
 import { pick } from './random-choice.ts'
 
 const [count = 10_000, seed = 1] = process.argv.slice(2).map(Number)
@@ -57,6 +57,11 @@ function withSearch(config: string, body: string): object {
   return { config, body, search: terms.join(' '), options: options.join(' '), flags: random.below(64) }
 }
 
+function rowsOf(answer: WireAnswer): readonly (readonly (string | null)[])[] {
+  if ('error' in answer) throw new Error(JSON.stringify(answer.error))
+  return answer.rows
+}
+
 async function compare(
   client: WireClient,
   subject: string,
@@ -69,15 +74,13 @@ async function compare(
       SELECT config::regconfig, body, search, options, flags
       FROM json_to_recordset('${JSON.stringify(batch).replaceAll("'", "''")}')
         AS t (config text, body text, search text, options text, flags int)) inputs`
-    const [theirs, ours] = await Promise.all([client.query(text), session.query(text)])
-    if (theirs.error || ours.error)
-      throw new Error(JSON.stringify({ theirs: theirs.error, ours: ours.error }))
+    const answers = (await Promise.all([client.query(text), session.query(text)])).map(rowsOf)
     for (const [column, name] of Object.keys(expressions).entries()) {
       const result = results.get(`${subject}, ${name}`) ?? { compared: 0, differences: [] }
       results.set(`${subject}, ${name}`, result)
       result.compared += batch.length
       for (const [row, input] of batch.entries()) {
-        const [expected, actual] = [theirs, ours].map(({ rows }) => must(rows[row], 'row')[column])
+        const [expected, actual] = answers.map((rows) => must(rows[row], 'row')[column])
         if (expected !== actual) result.differences.push(JSON.stringify({ input, expected, actual }, null, 2))
       }
     }

@@ -5,9 +5,9 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import { searchKindOf } from '../functions/postgres/text-search/search-objects.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
-import { searchKindOf } from '../functions/postgres/text-search/search-objects.ts'
 import { isCastable } from '../types/cast.ts'
 import {
   isBinaryCoercible,

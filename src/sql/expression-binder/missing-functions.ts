@@ -98,7 +98,7 @@ const NAMES =
   float8_stddev_samp float8_var_pop float8_var_samp float8abs float8div float8eq float8ge float8gt float8in
   float8larger float8le float8lt float8mi float8mul float8ne float8out float8pl float8recv float8send float8smaller
   float8um float8up flt4_mul_cash flt8_mul_cash fmgr_c_validator fmgr_internal_validator fmgr_sql_validator
-  gb18030_to_utf8 gbk_to_utf8 generate_series_int4_support generate_series_int8_support get_current_ts_config
+  gb18030_to_utf8 gbk_to_utf8 generate_series_int4_support generate_series_int8_support
   getpgusername ginarrayconsistent ginarrayextract ginarraytriconsistent ginhandler ginqueryarrayextract gisthandler
   gtsquery_compress gtsquery_consistent gtsquery_penalty gtsquery_picksplit gtsquery_same gtsquery_union
   has_foreign_data_wrapper_privilege has_language_privilege has_parameter_privilege
@@ -134,12 +134,12 @@ const NAMES =
   iso_to_win866 isopen isparallel isperp isvertical johab_to_utf8 json_agg_finalfn json_agg_transfn
   json_array_element json_array_element_text json_in json_object_agg_finalfn json_object_agg_transfn
   json_object_field json_object_field_text json_out json_recv json_send
-  json_to_tsvector jsonb_agg_finalfn jsonb_agg_transfn jsonb_array_element jsonb_array_element_text jsonb_cmp
+  jsonb_agg_finalfn jsonb_agg_transfn jsonb_array_element jsonb_array_element_text jsonb_cmp
   jsonb_delete jsonb_delete_path jsonb_eq jsonb_ge jsonb_gt jsonb_hash jsonb_hash_extended jsonb_in jsonb_le jsonb_lt
   jsonb_ne jsonb_object_agg_finalfn jsonb_object_agg_transfn jsonb_object_field jsonb_object_field_text jsonb_out
   jsonb_path_exists_opr jsonb_path_exists_tz jsonb_path_match_opr jsonb_path_match_tz jsonb_path_query_array_tz
   jsonb_path_query_first_tz jsonb_path_query_tz jsonb_recv jsonb_send
-  jsonb_subscript_handler jsonb_to_tsvector jsonpath_in jsonpath_out jsonpath_recv jsonpath_send koi8r_to_iso
+  jsonb_subscript_handler jsonpath_in jsonpath_out jsonpath_recv jsonpath_send koi8r_to_iso
   koi8r_to_mic koi8r_to_utf8 koi8r_to_win1251 koi8r_to_win866 koi8u_to_utf8 language_handler_in language_handler_out
   latin1_to_mic latin2_to_mic latin2_to_win1250 latin3_to_mic latin4_to_mic like likejoinsel likesel line
   line_distance line_eq line_horizontal line_in line_interpt line_intersect line_out line_parallel line_perp
@@ -224,9 +224,9 @@ const NAMES =
   timestamptztypmodout timetypmodin timetypmodout timetz timetz_cmp timetz_eq timetz_ge timetz_gt timetz_hash
   timetz_hash_extended timetz_in timetz_larger timetz_le timetz_lt timetz_mi_interval timetz_ne timetz_out
   timetz_pl_interval timetz_recv timetz_send timetz_smaller timetzdate_pl timetztypmodin timetztypmodout to_ascii
-  to_regcollation to_regoper to_regoperator to_regrole to_tsquery to_tsvector trigger_in
-  trigger_out ts_debug ts_delete ts_filter ts_headline ts_lexize ts_match_qv ts_match_tq ts_match_tt ts_match_vq
-  ts_parse ts_rank ts_rank_cd ts_rewrite ts_stat ts_token_type ts_typanalyze tsm_handler_in tsm_handler_out
+  to_regcollation to_regoper to_regoperator to_regrole to_tsquery trigger_in
+  trigger_out ts_delete ts_filter ts_match_qv ts_match_tq ts_match_tt ts_match_vq
+  ts_rank ts_rank_cd ts_rewrite ts_stat ts_typanalyze tsm_handler_in tsm_handler_out
   tsmatchjoinsel tsmatchsel tsmultirange tsq_mcontained tsq_mcontains tsquery_and tsquery_cmp tsquery_eq tsquery_ge
   tsquery_gt tsquery_le tsquery_lt tsquery_ne tsquery_not tsquery_or tsquery_phrase tsqueryin tsqueryout tsqueryrecv
   tsquerysend tsrange tsrange_subdiff tstzmultirange tstzrange tstzrange_subdiff tsvector_cmp tsvector_concat

@@ -49,6 +49,8 @@ export type TypeVariant =
   | 'regproc'
   | 'regprocedure'
   | 'regrole'
+  | 'regconfig'
+  | 'regdictionary'
 
 /** F10: what identifies a composite type, the row type of a table or view, or a domain. */
 export interface TypeIdentity {

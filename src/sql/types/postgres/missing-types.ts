@@ -7,7 +7,7 @@ const DATA_TYPES = `aclitem 1033 1034, box 603 1020, cid 29 1012, cidr 650 651, 
   macaddr8 774 775, money 790 791, nummultirange 4532 6151, numrange 3906 3907, path 602 1019,
   pg_brin_bloom_summary 4600, pg_brin_minmax_multi_summary 4601, pg_dependencies 3402, pg_lsn 3220 3221,
   pg_mcv_list 5017, pg_ndistinct 3361, pg_snapshot 5038 5039, point 600 1017, polygon 604 1027, refcursor 1790 2201,
-  regcollation 4191 4192, regconfig 3734 3735, regdictionary 3769 3770, regoper 2203 2208, regoperator 2204 2209,
+  regcollation 4191 4192, regoper 2203 2208, regoperator 2204 2209,
   tid 27 1010, timetz 1266 1270, tsmultirange 4533 6152, tsrange 3908 3909,
   tstzmultirange 4534 6153, tstzrange 3910 3911, txid_snapshot 2970 2949,
   xid 28 1011, xid8 5069 271, xml 142 143`

@@ -1,21 +1,20 @@
 /** Conversion of documents to tsvector. */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
-import { compareTexts } from '../../../types/compare.ts'
 import {
   checkContentLength,
   contentAfter,
   MAX_POSITIONS,
   type TsVector,
-  tsVectorOfSorted,
+  tsVectorOf,
 } from '../../../types/text-search/tsvector.ts'
 import type { TextSearchConfig } from './configurations.ts'
 import { visitLexemes } from './lexemes.ts'
 
 /** Units of the cost meter for sorting and encoding a distinct lexeme, and its memory until then. */
-const LEXEME_COST = 3000
+const LEXEME_COST = 4000
 const CHARACTER_COST = 40
-const LEXEME_BYTES = 250
+const LEXEME_BYTES = 400
 
 export function vectorOf(config: TextSearchConfig, text: string, meter: Meter | undefined): TsVector {
   return vectorOfParts(config, [text], meter, 0)
@@ -49,6 +48,5 @@ export function vectorOfParts(
     if (hasLexeme) last += gap
   }
   meter?.release(LEXEME_BYTES * found.size)
-  const lexemes = [...found.keys()].sort(compareTexts)
-  return tsVectorOfSorted(lexemes.map((lexeme) => ({ lexeme, positions: found.get(lexeme) as number[] })))
+  return tsVectorOf(Array.from(found, ([lexeme, positions]) => ({ lexeme, positions })))
 }
