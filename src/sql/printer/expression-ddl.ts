@@ -6,6 +6,7 @@ import { writtenArguments } from '../expression-binder/session-zone.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { printName } from '../names/print-name.ts'
+import { SqlTokens } from '../parser/lexer.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
 import { type ExtensionName, extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { isGateway } from '../schema/gateway-expressions.ts'
@@ -66,7 +67,7 @@ export class DdlPrinter {
     const definitions = this.#definitions
     if (isGateway(stored))
       return withAuthorMark(
-        qualifyCalls(withCurrentNames(stored, table, definitions), definitions),
+        qualifyCalls(withoutParentheses(withCurrentNames(stored, table, definitions)), definitions),
         stored,
         definitions,
       )
@@ -113,4 +114,16 @@ function keywordCall(call: CallExpression, print: (part: Expression) => string):
   const args = writtenArguments(call)
   if (name === 'extract') return `EXTRACT(${args.map(print).join(' FROM ')})`
   return args.length === 0 && KEYWORDS.test(name) ? name.toUpperCase() : null
+}
+
+/** A statement puts the text in parentheses, which would otherwise add up with each export and import. */
+function withoutParentheses(text: string): string {
+  const tokens = new SqlTokens()
+  tokens.read(text, 'postgres')
+  const last = tokens.count - 1
+  for (let at = 0, depth = 0; at < last; at++) {
+    depth += Number(tokens.slice(at) === '(') - Number(tokens.slice(at) === ')')
+    if (depth === 0) return text
+  }
+  return last < 2 ? text : withoutParentheses(text.slice(tokens.starts[1], tokens.ends[last - 1]))
 }
