@@ -7,6 +7,7 @@ import { foldName } from '../../sql/names/name-match.ts'
 import {
   createdAfterTables,
   isAddedAfterRows,
+  latePrerequisites,
   nextValueAt,
   type ObjectDdl,
   type SchemaDdl,
@@ -39,6 +40,7 @@ export class MissingObjects {
   readonly #late: ReadonlySet<ObjectDdl>
   /** The OIDs that the recreated objects have in the backup. Tables are not among them. */
   readonly #created = new Set<number>()
+  readonly #prerequisites: ReadonlyMap<number, readonly ObjectDdl[]>
   readonly #tables: ReadonlyMap<number, ObjectDdl>
   /** The objects of the running cluster by keyOf(), each with the next value if it is a sequence. */
   readonly #running = new Map<string, string | null>()
@@ -50,6 +52,7 @@ export class MissingObjects {
     this.#create = create
     this.#all = [...ddl.objects()]
     this.#late = createdAfterTables(this.#all)
+    this.#prerequisites = latePrerequisites(this.#all, this.#late)
     this.#tables = new Map(
       this.#all.flatMap((object) => (object.kind === 'table' ? [[object.oid, object]] : [])),
     )
@@ -85,6 +88,18 @@ export class MissingObjects {
     }
   }
 
+  /** Moves a table whose routines need other tables after those. */
+  inCreationOrder(tables: Iterable<TableDefinition>): TableDefinition[] {
+    const rank = ({ oid = -1 }: TableDefinition): number => this.#prerequisites.get(oid)?.length ?? 0
+    return [...tables].sort((a, b) => rank(a) - rank(b))
+  }
+
+  /** Creates what the table needs, and what could not precede all tables. */
+  async beforeTable({ oid = -1 }: TableDefinition): Promise<void> {
+    for (const object of this.#prerequisites.get(oid) ?? [])
+      if (this.#late.has(object)) await this.#createIfMissing(object)
+  }
+
   /** P6: call it before the rows are written, so that a concurrent INSERT cannot draw the key of a restored row. */
   async advanceCounters({ oid = -1 }: TableDefinition): Promise<void> {
     for (const needed of this.#tables.get(oid)?.dependsOn ?? []) {
@@ -106,11 +121,11 @@ export class MissingObjects {
     }
   }
 
-  /** The tables, their triggers, and all that these depend on. */
+  /** The tables, their triggers and checks, and all that these depend on. */
   #neededBy(tables: readonly TableDefinition[]): ReadonlySet<ObjectDdl> {
     const oids = new Set(tables.map(({ oid = -1 }) => oid))
     const own = this.#all.filter(({ kind, oid, dependsOn: [table = 0] }) =>
-      oids.has(kind === 'trigger' ? table : oid),
+      oids.has(kind === 'trigger' || kind === 'check' ? table : oid),
     )
     return new Set(withDependencies(this.#all, own))
   }
@@ -139,6 +154,7 @@ export class MissingObjects {
   async #createIfMissing(object: ObjectDdl): Promise<boolean> {
     const { kind, namespace, name, statements } = object
     if (statements.length === 0 || this.#running.has(keyOf(object))) return false
+    if (this.#late.has(object) && this.#created.has(object.oid)) return false
     this.#created.add(object.oid)
     return this.#create(`${kind} ${namespace === '' ? name : `${namespace}.${name}`}`, object)
   }

@@ -292,7 +292,7 @@ test('F1: routines and types are recreated, and triggers after the rows of their
   for (const node of [backup, running]) await runOn(node)(`DROP TABLE shop.log; ${FIXTURE_CODE}`, postgres)
   // One overload of days() stays.
   await runOn(running)(
-    'DROP TYPE code.ranked CASCADE; DROP TABLE code.tasks CASCADE; DROP FUNCTION code.note; DROP DOMAIN code.effort',
+    'DROP TYPE code.ranked CASCADE; DROP TABLE code.tasks, code.tags CASCADE; DROP FUNCTION code.note; DROP DOMAIN code.effort',
     postgres,
   )
   const { notes, counts } = await bring()

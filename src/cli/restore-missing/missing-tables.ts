@@ -95,8 +95,9 @@ export class MissingTables {
     }
     await this.#objects.beforeTables(gone, isNamed)
     const unfinished = new StagingTables(sql, running)
-    for (const table of parentsFirst(tables)) {
+    for (const table of this.#objects.inCreationOrder(parentsFirst(tables))) {
       const found = presentOf(table)
+      if (found === null) await this.#objects.beforeTable(table)
       if (table.kind === 'stream') this.#fail('rows of STREAM tables are not restored', table)
       else if (found === 'taken')
         counts.failToCreate('another table now has this name', `table ${nameOf(table)}`, node.rowsOf(table))
@@ -108,12 +109,12 @@ export class MissingTables {
       const found = presentOf(table)
       return found === null || (found !== 'taken' && !isSameTable(known(table), found))
     })
-    await this.#addConstraints(new Set(recreated.map(({ oid }) => oid)))
     await this.#objects.afterTables(recreated, isNamed)
+    await this.#addConstraints(new Set(recreated.map(({ oid }) => oid)))
     this.#task.users.noteSkipped()
   }
 
-  /** Adds the foreign keys from and to these tables, and their NOT VALID checks, also after an interrupted run. */
+  /** Adds the foreign keys from and to these tables, and their late checks, also after an interrupted run. */
   async #addConstraints(recreated: ReadonlySet<number | undefined>): Promise<void> {
     const { sql, node } = this.#task
     const lost = node.definitions.tables.flatMap((table) =>

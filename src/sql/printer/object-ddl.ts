@@ -22,9 +22,8 @@ import {
   withTriggers,
 } from '../schema/definition.ts'
 import { definingOid } from '../schema/extensions.ts'
-import { gatewayExpressionsOf, routinesUsedBy } from '../schema/gateway-expressions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
-import { neededBy, typeDependency } from '../schema/needed-objects.ts'
+import { neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf } from '../schema/object-kinds.ts'
 import { allUsersOf, isIdentitySequence } from '../schema/object-users.ts'
 import type {
@@ -117,6 +116,24 @@ export function withDependencies<Item extends Pick<ObjectDdl, 'oid' | 'dependsOn
   return all.filter((item) => found.has(item))
 }
 
+/**
+ * F15: a table can need a routine that needs another table. This returns, for each such table, the tables and the
+ * objects of `late` that must precede it. A table therefore has a longer list than any table in its list.
+ */
+export function latePrerequisites<Item extends ObjectDdl>(
+  all: readonly Item[],
+  late: ReadonlySet<ObjectDdl>,
+): ReadonlyMap<number, readonly Item[]> {
+  const oids = new Set([...late].map(({ oid }) => oid))
+  const tables = all.filter(
+    ({ kind, dependsOn }) => kind === 'table' && dependsOn.some((oid) => oids.has(oid)),
+  )
+  const isLate = (each: Item): boolean => each.kind === 'table' || late.has(each)
+  return new Map(tables.map((table) => [table.oid, withDependencies(all, [table]).filter(isLate)]))
+}
+
+const CIRCULAR = 'it depends on itself, so its statement fails in an empty database'
+
 export class SchemaDdl {
   readonly #definitions: Definitions
   readonly #postgres: DdlPrinter
@@ -132,7 +149,7 @@ export class SchemaDdl {
     }
   }
 
-  /** Every object, in an order in which they can be created. */
+  /** Every object, in an order in which they can be created, except as latePrerequisites() says. */
   *objects(): Generator<ObjectDdl> {
     for (const database of this.#all('database')) yield this.#database(database)
     for (const namespace of this.#definitions.namespaces) yield this.#namespace(namespace)
@@ -158,18 +175,13 @@ export class SchemaDdl {
       needsRoutines ? !dependents.has(object) : object.kind === 'domain' && !hasFields(object)
     yield* this.#ordered(members.filter(isEarly))
     for (const table of tables) {
-      const blocking = gatewayExpressionsOf({
-        ...table,
-        checks: table.checks.filter((check) => !isLateCheck(check)),
-      })
-        .flatMap((stored) => routinesUsedBy(stored, this.#definitions))
-        .find((routine) => dependents.has(routine))
-      yield {
-        ...this.table(table),
-        ...(blocking && {
-          warning: `it needs the function ${blocking.name}, which is created after the tables`,
-        }),
-      }
+      const ddl = this.table(table)
+      const isCircular =
+        needsRoutines &&
+        allUsersOf(this.#definitions, [ddl.oid]).some(
+          ({ kind, oid }) => kind === 'routine' && ddl.dependsOn.includes(oid),
+        )
+      yield isCircular ? { ...ddl, warning: CIRCULAR } : ddl
     }
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
@@ -193,12 +205,13 @@ export class SchemaDdl {
       table.primaryKeyIncluded !== undefined ||
       databaseOf(table.namespace) !== DEFAULT_DATABASE
     const dialect = isPostgres ? 'postgres' : 'classic'
+    const early = { ...table, checks: table.checks.filter((check) => !isLateCheck(check)) }
     const ddl = new TableDdl(
       new DdlPrinter(this.#definitions, dialect, databaseOf(table.namespace)),
-      { ...table, checks: table.checks.filter((check) => !isLateCheck(check)) },
+      early,
       sequences,
     )
-    const needed = [...expressions, ...indexes].flatMap(({ dependsOn = [] }) =>
+    const needed = [...expressionsOf(early), ...indexes].flatMap(({ dependsOn = [] }) =>
       dependsOn.map(({ oid }) => oid),
     )
     const dependsOn = [...types, ...needed, ...sequences.map(({ oid }) => oid)]
@@ -256,7 +269,10 @@ export class SchemaDdl {
       ]
       return {
         ...this.#member({ kind: 'check', oid, namespace, name }, statements),
-        dependsOn: [table.oid ?? 0],
+        dependsOn: [
+          table.oid ?? 0,
+          ...oidsIn(condition).map((each) => definingOid(this.#definitions, databaseOf(namespace), each)),
+        ],
       }
     })
   }
@@ -287,9 +303,7 @@ export class SchemaDdl {
             : this.#type(object)
       const isCircular = ddl.dependsOn.some((oid) => missing.has(oid))
       missing.delete(object.oid)
-      yield isCircular
-        ? { ...ddl, warning: 'it depends on itself, so its statement fails in an empty database' }
-        : ddl
+      yield isCircular ? { ...ddl, warning: CIRCULAR } : ddl
     }
   }
 

@@ -13,8 +13,9 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE FUNCTION label(t text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN code.trimmed(t); END';
   CREATE FUNCTION trimmed(t text) RETURNS text IMMUTABLE RETURN btrim(t);
   CREATE DOMAIN tag AS text CHECK (label(VALUE) ~ '^[a-z]');
+  CREATE FUNCTION last_task() RETURNS integer STABLE RETURN (SELECT max(id) FROM tasks);
   CREATE TABLE tags (name tag PRIMARY KEY DEFAULT label('new'), short text GENERATED ALWAYS AS (label(name)) STORED,
-    added date CHECK (added <= CURRENT_DATE));
+    task integer DEFAULT last_task(), added date CHECK (added <= CURRENT_DATE));
   CREATE UNIQUE INDEX ON tags (label(name)) WHERE name !~ 'x';
   INSERT INTO tags VALUES (' new');
   CREATE TYPE ranked AS (rank bigint, task tasks);
@@ -26,7 +27,8 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE VIEW agenda AS SELECT r.rank, days(r.task) AS days FROM ranking() r;
   CREATE OR REPLACE FUNCTION open_tasks() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM code.agenda';
   CREATE FUNCTION sizes(a agenda[], t tasks[], e effort) RETURNS SETOF agenda LANGUAGE sql AS 'SELECT unnest(a)';
-  CREATE PROCEDURE add_task(id integer) LANGUAGE sql AS 'INSERT INTO code.tasks VALUES (id)';
+  CREATE PROCEDURE add_task(id integer) LANGUAGE sql AS $$ INSERT INTO code.tasks VALUES (id);
+    INSERT INTO code.tags DEFAULT VALUES ON CONFLICT (code.label(name)) WHERE name !~ 'x' DO NOTHING $$;
   CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $body$
     DECLARE unused code.history.line%TYPE; task code.tasks%ROWTYPE := NEW;
     BEGIN INSERT INTO code.history VALUES (TG_ARGV[0] || $$; $$ || task.id); RETURN NULL; END $body$;
@@ -40,7 +42,6 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
 export const FIXTURE_CODE_USE = `CALL code.add_task(2);
-  INSERT INTO code.tags DEFAULT VALUES ON CONFLICT (code.label(name)) WHERE name !~ 'x' DO NOTHING;
   SELECT concat_ws(' / ', code.open_tasks(),
     (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','),
     (SELECT short FROM code.tags))

@@ -11,6 +11,7 @@ import { printText } from '../../../sql/printer/expression.ts'
 import {
   createdAfterTables,
   isAddedAfterRows,
+  latePrerequisites,
   type ObjectDdl,
   withDependencies,
 } from '../../../sql/printer/object-ddl.ts'
@@ -59,15 +60,11 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   }
   const objects = wantedObjects(await readDefinitions(link), table === undefined ? null : tables)
   const newer = objects.filter(({ isClassic }) => !isClassic)
-  const late = createdAfterTables(objects)
+  const late = new Set(createdAfterTables(objects))
+  const prerequisites = latePrerequisites(objects, late)
   const find = (kind: string, namespace: string, name: string | null | undefined): DumpedObject | undefined =>
     newer.find((one) => one.kind === kind && one.namespace === namespace && one.name === name)
-  // P3: if the import made `public` an alias of `default`, it would merge tables of the same name.
-  const names = new Set(tables.map(({ namespace, name }) => `${namespace}.${name}`.toLowerCase()))
-  if (
-    tables.some(({ namespace, name }) => namespace === 'default' && names.has(`public.${name.toLowerCase()}`))
-  )
-    yield `${aliasStatement(ALIAS_OFF)};\n`
+  if (wouldMergeTables(tables)) yield `${aliasStatement(ALIAS_OFF)};\n`
   for (const [name, options] of await textsOf(
     link,
     'SELECT name, options FROM system.namespaces ORDER BY name',
@@ -82,7 +79,11 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   }
   for (const object of newer)
     if (object.kind !== 'table' && !late.has(object) && !isAddedAfterRows(object)) yield script.text(object)
+  const before = ({ namespace, name }: TransferTable) =>
+    prerequisites.get(find('table', namespace, name)?.oid ?? 0) ?? []
+  if (prerequisites.size > 0) tables.sort((a, b) => before(a).length - before(b).length)
   for (const one of tables) {
+    for (const needed of before(one)) if (late.delete(needed)) yield `\n${script.text(needed)}`
     const object = find('table', one.namespace, one.name)
     const generated = object === undefined ? await alwaysGenerated(link, one) : []
     const options = await tableOptions(task, one)
@@ -103,6 +104,14 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
 }
 
+/** P3: whether making `public` an alias of `default` in the import would merge tables of the same name. */
+function wouldMergeTables(tables: readonly TransferTable[]): boolean {
+  const names = new Set(tables.map(({ namespace, name }) => `${namespace}.${name}`.toLowerCase()))
+  return tables.some(
+    ({ namespace, name }) => namespace === 'default' && names.has(`public.${name.toLowerCase()}`),
+  )
+}
+
 /** All objects, or the constraints and triggers of `tables` and the objects that they need. */
 function wantedObjects(
   all: readonly DumpedObject[],
@@ -114,8 +123,8 @@ function wantedObjects(
   const wanted = all.filter(isWanted)
   const owners = new Set(withDependencies(all, wanted).map(({ oid }) => oid))
   const parts = all.filter((part) => isAddedAfterRows(part) && owners.has(part.dependsOn[0] ?? 0))
-  const triggers = parts.filter(({ kind }) => kind === 'trigger')
-  return [...new Set([...withDependencies(all, [...wanted, ...triggers]), ...parts])]
+  const withCode = parts.filter(({ kind }) => kind !== 'foreign key')
+  return [...new Set([...withDependencies(all, [...wanted, ...withCode]), ...parts])]
 }
 
 /** The counters are read after the rows, so that none is behind a value that was exported. */
