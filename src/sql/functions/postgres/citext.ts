@@ -80,7 +80,7 @@ const PATTERN_ORDERS: Readonly<Record<string, (order: number) => boolean>> = {
 const TO_ARRAY = 'citext citext [text] -> text[]'
 
 export const citextSet: FunctionSet = {
-  title: 'citext',
+  title: 'Case-insensitive text (citext)',
   hides: [],
   functions: ofExtension('citext', [
     caseless(4700, 'regexp_match', TO_ARRAY, (call, text, pattern, flags) =>
