@@ -30,3 +30,16 @@ test('ascending and descending keys do not make the tree deep', () => {
   for (let n = 0; n < 30_000; n++) map = map.with(`a${500_000 + n}`, n).with(`b${500_000 - n}`, n)
   assert.equal([...map.range()].length, 60_000)
 })
+
+test('withAll() passes old values, leaves the old map, and keeps the tree shallow', () => {
+  const keyOf = (n: number): string => `${n}`.padStart(6, '0')
+  const count = (_key: string, old = 0): number => old + 1
+  const first = new PersistentMap<number>().withAll([keyOf(0)], count)
+  let map = first
+  // Without rebalancing, ascending batches would overflow the stack.
+  for (let n = 0; n < 45_000; n += 3) map = map.withAll([n, n + 1, n + 2, n + 3].map(keyOf), count)
+  const entries = [...map.range('', keyOf(45_000))]
+  assert.equal(entries.length, 45_000)
+  assert.ok(entries.every(({ key, value }, n) => key === keyOf(n) && value === (n % 3 === 0 ? 2 : 1)))
+  assert.equal(first.get(keyOf(0)), 1)
+})

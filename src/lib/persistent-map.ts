@@ -30,6 +30,30 @@ export class PersistentMap<V> {
     return new PersistentMap(inserted(this.#root, key, value))
   }
 
+  /**
+   * Sets many keys, and copies each affected node only once. `keys` must be distinct and sorted. `update` is given the
+   * previous value of a key, and returns its new one.
+   */
+  withAll(keys: readonly string[], update: (key: string, old: V | undefined) => V): PersistentMap<V> {
+    const merge = (node: Tree<V>, from: number, to: number): Tree<V> => {
+      if (from === to) return node
+      let at = node === null ? (from + to) >> 1 : from
+      for (let end = to; node !== null && at < end; ) {
+        const middle = (at + end) >> 1
+        if ((keys[middle] as string) < node.key) at = middle + 1
+        else end = middle
+      }
+      const key = keys[at] as string
+      const isSet = node === null || (at < to && key === node.key)
+      return concatenated(
+        merge(node?.left ?? null, from, at),
+        isSet ? { key, value: update(key, node?.value) } : node,
+        merge(node?.right ?? null, isSet ? at + 1 : at, to),
+      )
+    }
+    return new PersistentMap(merge(this.#root, 0, keys.length))
+  }
+
   /** The entries with from <= key < to. A null `to` means no bound. */
   *range(from = '', to: string | null = null, isReverse = false): Generator<MapEntry<V>, undefined> {
     const path: TreeNode<V>[] = []
@@ -55,6 +79,15 @@ function inserted<V>(node: Tree<V>, key: string, value: V): TreeNode<V> {
   return key < node.key
     ? balanced(inserted(node.left, key, value), node, node.right)
     : balanced(node.left, node, inserted(node.right, key, value))
+}
+
+/** Like balanced(), for trees of any two heights. */
+function concatenated<V>(left: Tree<V>, entry: MapEntry<V>, right: Tree<V>): TreeNode<V> {
+  if (left !== null && left.height > heightOf(right) + 1)
+    return balanced(left.left, left, concatenated(left.right, entry, right))
+  if (right !== null && right.height > heightOf(left) + 1)
+    return balanced(concatenated(left, entry, right.left), right, right.right)
+  return joined(left, entry, right)
 }
 
 function balanced<V>(left: Tree<V>, entry: MapEntry<V>, right: Tree<V>): TreeNode<V> {

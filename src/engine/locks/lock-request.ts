@@ -19,6 +19,8 @@ export interface LockRequest {
 
 /** Is told every lock that a change needs. It never throws: its owner acts on the requests after the change has run. */
 export interface LockCheck {
+  /** P15: the local run lacks a lock and will be repeated, so it can skip work that needs none. */
+  readonly isMissingSome?: boolean
   /** False if no request could matter, so that callers need not build names. */
   readonly isChecking: boolean
   /** With `isMomentary`, the change only has to wait for the lock's holders, and need not keep the lock. */

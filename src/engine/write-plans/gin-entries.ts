@@ -21,16 +21,12 @@ export const NO_VALUE = Buffer.alloc(0)
 
 /** This many bytes of an indexed value count as a token, and an entry counts once for this many bytes of its key. */
 const [VALUE_BYTES, ENTRY_BYTES] = [32, 64]
-/** The memory of an entry's key, apart from its bytes. */
-const ENTRY_MEMORY = 64
 
 export interface RowTokens {
   readonly entries: readonly ByteString[]
   /** What the row counts toward sqlRowTokens and sqlChangedTokens. */
   readonly count: number
 }
-
-export const NO_TOKENS: RowTokens = { entries: [], count: 0 }
 
 /** For a row that is to be indexed. Throws SqlFailure. */
 export function checkedTokens(
@@ -91,14 +87,6 @@ export function hasSameTokens(indexes: readonly IndexShape[], a: Tuple, b: Tuple
     meter.release(meter.heldBytes - held)
     return isIdentical(first, second)
   })
-}
-
-/** The entries that only `own` has. They count as memory until the command ends. */
-export function entriesOnlyIn(own: RowTokens, other: RowTokens, meter: Meter): readonly ByteString[] {
-  const shared = own.count > 0 && other.count > 0 ? new Set(other.entries) : null
-  const entries = shared === null ? own.entries : own.entries.filter((entry) => !shared.has(entry))
-  for (const { length } of entries) meter.hold(ENTRY_MEMORY + length)
-  return entries
 }
 
 /** One for each key, or none if a partial index leaves the row out. */

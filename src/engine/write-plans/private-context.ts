@@ -21,7 +21,7 @@ import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import type { SnapshotCheck, WriteContext } from './write-context.ts'
-import type { TokenCounts, WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
+import type { TokenCounts, WriteSet, WrittenEntries, WrittenRecord, WrittenRecords } from './write-set.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
@@ -75,6 +75,7 @@ export class PrivateContext implements WriteContext {
   readonly stampMs: number
   readonly isMetered = true
   readonly replicated = null
+  readonly entries: WrittenEntries[] = []
   readonly #store: LayeredStore
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
@@ -162,7 +163,7 @@ export class PrivateContext implements WriteContext {
       checkWithoutStoredFiles(table, row)
   }
 
-  /** Ends the run, and returns its changes. */
+  /** Ends the run, and returns its changes other than `entries`. */
   finish(): WrittenRecords {
     this.rows.commit()
     const { written } = this.#store
@@ -240,7 +241,7 @@ class LayeredStore implements EngineStore {
     this.written.push([
       key,
       {
-        bytes: value?.length ? copyToKeep(value, 0, value.length) : value,
+        bytes: value && copyToKeep(value, 0, value.length),
         replacedSeq: replaced ? seqOf(replaced) : 0,
       },
     ])

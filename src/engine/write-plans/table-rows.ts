@@ -23,14 +23,7 @@ import { countChanges } from '../tables/parquet/owner-records.ts'
 import type { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { removeExpired } from './expired.ts'
-import {
-  checkedTokens,
-  entriesOnlyIn,
-  hasSameTokens,
-  NO_TOKENS,
-  NO_VALUE,
-  storedTokens,
-} from './gin-entries.ts'
+import { GinWriter } from './gin-writer.ts'
 import {
   entriesOf,
   entryValuesOf,
@@ -262,7 +255,7 @@ export class TableRows {
     }
     const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
     // This comes after all reads of the rows, so that a miss does not repeat the extraction.
-    if (this.shape.gins.length > 0) this.#changeTokens(steps)
+    if (this.shape.gins.length > 0) this.#ginWriter().change(steps, this.clearedIndexes)
     if (this.shape.hasFiles) this.#changeFiles(changes)
     this.feed?.flush()
     this.onChange?.(steps)
@@ -314,10 +307,7 @@ export class TableRows {
     found: readonly { readonly key: ByteString; readonly row: Tuple }[],
   ): void {
     const { rows } = this.#context
-    if (this.shape.gins.includes(index)) {
-      for (const { key, row } of found) this.#backfillTokens(index, key, row)
-      return
-    }
+    if (this.shape.gins.includes(index)) return this.#ginWriter().backfill(index, found)
     const entries = found.map(({ key, row }) => this.#entriesOf(index, row, key)[0] ?? null)
     rows.need(entries.flatMap((entry) => (entry === null || entry.holder === null ? [] : [entry.key])))
     entries.forEach((entry, i) => {
@@ -330,36 +320,8 @@ export class TableRows {
     })
   }
 
-  #backfillTokens(index: IndexShape, key: ByteString, row: Tuple): void {
-    const { entries, count } = checkedTokens(this.keyspace, this.shape.gins, row, key, this.meter)
-    this.#countTokens(key, 0, count)
-    const prefix = this.keyspace.index(index.definition.id)
-    for (const entry of entries) if (entry.startsWith(prefix)) this.#context.rows.putIndex(entry, NO_VALUE)
-  }
-
-  /** F19: writes the difference. All removals come first, because a row may take the key that another one vacates. */
-  #changeTokens(steps: readonly Step[]): void {
-    const { keyspace, meter } = this
-    const { table, gins } = this.shape
-    const { rows } = this.#context
-    const filled = gins.filter((index) => !this.clearedIndexes.includes(index))
-    const entered = mapRows(steps, ({ before, after, key }) => {
-      const row = before && this.#before.set(table, keyspace.row(before.key), before.bytes)
-      const mayStay = row !== null && after !== null && before?.key === key && filled.length === gins.length
-      if (mayStay && hasSameTokens(gins, row, after, meter)) return []
-      const from = before && row ? storedTokens(keyspace, filled, row, before.key, meter) : NO_TOKENS
-      const to = after ? checkedTokens(keyspace, gins, after, key, meter) : NO_TOKENS
-      if (before !== null) this.#countTokens(before.key, from.count, 0)
-      if (after !== null) this.#countTokens(key, 0, to.count)
-      for (const entry of entriesOnlyIn(from, to, meter)) rows.putIndex(entry, null)
-      return entriesOnlyIn(to, from, meter)
-    })
-    for (const entries of entered) for (const entry of entries) rows.putIndex(entry, NO_VALUE)
-  }
-
-  #countTokens(key: ByteString, removed: number, added: number): void {
-    this.#budget.takeTokens(removed + added)
-    this.#context.noteTokens?.(this.keyspace.row(key), removed, added)
+  #ginWriter(): GinWriter {
+    return new GinWriter(this.#context, this.shape, this.keyspace, this.#budget)
   }
 
   #stepOf({ before, after }: RowChange): Step {

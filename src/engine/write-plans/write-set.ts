@@ -6,6 +6,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
 import { indexAt, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
+import { NO_VALUE } from './gin-entries.ts'
 
 export interface WrittenRecord {
   /** Null if it is deleted. */
@@ -23,6 +24,12 @@ export interface TokenCounts {
 }
 
 export type WrittenRecords = readonly (readonly [ByteString, WrittenRecord])[]
+
+/** Entries of one table's GIN indexes that are all added, or all removed. They are distinct. */
+export interface WrittenEntries {
+  readonly keys: readonly ByteString[]
+  readonly areAdded: boolean
+}
 
 export interface TableWrites {
   readonly records: PersistentMap<WrittenRecord>
@@ -49,6 +56,10 @@ export const NO_WRITES: TableWrites = {
   hasReplaced: false,
   stagings: null,
 }
+/** F19: all GIN entries share these two records, and thus take only the memory of a tree node and a key. */
+const ADDED_ENTRY: WrittenRecord = { bytes: NO_VALUE, replacedSeq: 0 }
+const REMOVED_ENTRY: WrittenRecord = { bytes: null, replacedSeq: 0 }
+const ENTRY_BYTES = 110
 /** The memory of a tree node, its record and the objects of its key and buffer. */
 const RECORD_BYTES = 250
 /** What a change copies: the path to each of its records, and an entry for each table. */
@@ -144,6 +155,24 @@ export class WriteSet {
     return new WriteSet(tables, supersededBytes)
   }
 
+  /** F19: like with(), but much faster for the many entries of GIN indexes. */
+  withEntries({ keys, areAdded }: WrittenEntries): WriteSet {
+    if (keys[0] === undefined) return this
+    const table = tableAt(keys[0])
+    const writes = this.writesOf(table)
+    let { changedBytes, heldBytes } = writes
+    const records = writes.records.withAll(keys.toSorted(), (key, old) => {
+      if (old === undefined) {
+        changedBytes += key.length
+        heldBytes += heldBytesOf(key, ADDED_ENTRY)
+      }
+      return areAdded ? ADDED_ENTRY : REMOVED_ENTRY
+    })
+    const tables = new Map(this.#tables).set(table, { ...writes, records, changedBytes, heldBytes })
+    const copied = Math.min(PATH_BYTES * keys.length, writes.heldBytes) + TABLE_BYTES * tables.size
+    return new WriteSet(tables, this.supersededBytes + copied)
+  }
+
   /** Forgets the entries and tombstones of one index. */
   withoutIndex(table: number, index: number): WriteSet {
     let writes = this.writesOf(table)
@@ -200,6 +229,7 @@ function counted(
   }
 }
 
-function heldBytesOf(key: ByteString, { bytes }: WrittenRecord): number {
-  return RECORD_BYTES + key.length + (bytes?.length ?? 0)
+function heldBytesOf(key: ByteString, record: WrittenRecord): number {
+  if (record === ADDED_ENTRY || record === REMOVED_ENTRY) return ENTRY_BYTES + key.length
+  return RECORD_BYTES + key.length + (record.bytes?.length ?? 0)
 }

@@ -7,7 +7,7 @@
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/private-context.ts'
-import { WriteSet, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -237,11 +237,11 @@ export class Transaction implements ReadingTransaction {
   }
 
   /** Adds changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
-  keep(records: WrittenRecords, definitions: Definitions): void {
+  keep(records: WrittenRecords, definitions: Definitions, entries: readonly WrittenEntries[] = []): void {
     const batched = this.batchedTable
     if (batched !== null && records.some(([key]) => tableAt(key) === batched.id))
       throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits.sqlChangedRows}`])
-    const writeSet = this.#state.writeSet.with(records)
+    const writeSet = entries.reduce((set, each) => set.withEntries(each), this.#state.writeSet.with(records))
     this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
   }
 

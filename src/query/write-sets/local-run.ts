@@ -173,7 +173,8 @@ export class LocalRun<T> {
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
-      if (outcome.kind === 'done') call.transaction.keep(context.finish(), context.tables.definitions)
+      if (outcome.kind === 'done')
+        call.transaction.keep(context.finish(), context.tables.definitions, context.entries)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))

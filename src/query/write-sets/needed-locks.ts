@@ -28,6 +28,10 @@ export class NeededLocks implements LockCheck {
     this.#definitions = definitions
   }
 
+  get isMissingSome(): boolean {
+    return this.missing.size > 0
+  }
+
   require(request: LockRequest, isMomentary = false): void {
     const { name, mode } = request
     ;(isMomentary ? this.#momentary : this.#required).add(name)

@@ -12,16 +12,16 @@ function list(length: number, item: (at: number) => string, separator = ', '): s
   return Array.from({ length }, (_none, at) => item(at)).join(separator)
 }
 
-/** Three rows that each have nearly the most tokens fill a command. */
+/** Two rows that each have nearly the most tokens fill a command. */
 function ginCase(what: string, type: string, value: string, operatorClass = ''): SqlCase {
   return {
-    name: `UPDATE that adds 3 rows to a GIN index, each with ${what}`,
+    name: `UPDATE that adds 2 rows to a GIN index, each with ${what}`,
     dialect: 'postgres',
     setup: [
       'CREATE EXTENSION pg_trgm',
       `CREATE TABLE searched (id int PRIMARY KEY, value ${type}, is_shown boolean)`,
       `CREATE INDEX ON searched USING gin (value ${operatorClass}) WHERE is_shown`,
-      ...[1, 2, 3].map((id) => `INSERT INTO searched SELECT ${id}, ${value}`),
+      ...[1, 2].map((id) => `INSERT INTO searched SELECT ${id}, ${value}`),
     ],
     request: 'UPDATE searched SET is_shown = true',
   }
@@ -33,7 +33,7 @@ export const SQL_CASES: readonly SqlCase[] = [
     'tsvector',
     "string_agg(n::text, ' ')::tsvector FROM generate_series(1, 75000) n",
   ),
-  ginCase('600 000 equal JSON numbers', 'jsonb', "('[' || repeat('-1,', 600000) || '1]')::jsonb"),
+  ginCase('500 000 equal JSON numbers', 'jsonb', "('[' || repeat('1,', 500000) || '1]')::jsonb"),
   ginCase(
     '90 000 trigrams',
     'text',

@@ -1,0 +1,94 @@
+/** GinWriter (F19): maintains the GIN indexes of one table for TableRows. Its methods throw SqlFailure. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { mapRows } from '../../sql/errors/rows.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { Tuple } from '../../sql/types/value.ts'
+import type { WriteBudget } from './budget.ts'
+import { checkedTokens, hasSameTokens, NO_VALUE, type RowTokens, storedTokens } from './gin-entries.ts'
+import type { RowChange } from './returned-rows.ts'
+import type { IndexShape, TableShape } from './table-shape.ts'
+import type { WriteContext } from './write-context.ts'
+
+const NO_TOKENS: RowTokens = { entries: [], count: 0 }
+/** The memory of an entry's key, apart from its bytes. */
+const ENTRY_MEMORY = 64
+
+export class GinWriter {
+  readonly #context: WriteContext
+  readonly #shape: TableShape
+  readonly #keyspace: TableKeyspace
+  readonly #budget: WriteBudget
+
+  constructor(context: WriteContext, shape: TableShape, keyspace: TableKeyspace, budget: WriteBudget) {
+    this.#context = context
+    this.#shape = shape
+    this.#keyspace = keyspace
+    this.#budget = budget
+  }
+
+  backfill(index: IndexShape, found: readonly { readonly key: ByteString; readonly row: Tuple }[]): void {
+    const prefix = this.#keyspace.index(index.definition.id)
+    const entered: ByteString[] = []
+    for (const { key, row } of found) {
+      const { entries, count } = checkedTokens(
+        this.#keyspace,
+        this.#shape.gins,
+        row,
+        key,
+        this.#context.meter,
+      )
+      this.#count(key, 0, count)
+      for (const entry of entries) if (entry.startsWith(prefix)) entered.push(entry)
+    }
+    this.#put(entered, true)
+  }
+
+  /** Writes the difference. `key` is that of `after`, and the old rows have no entries in `cleared`. */
+  change(
+    changes: readonly (RowChange & { readonly key: ByteString })[],
+    cleared: readonly IndexShape[],
+  ): void {
+    const keyspace = this.#keyspace
+    const { table, gins } = this.#shape
+    const { meter, locks } = this.#context
+    if (locks.isMissingSome === true) return
+    const filled = gins.filter((index) => !cleared.includes(index))
+    const old = new StoredRow(meter)
+    const left: ByteString[] = []
+    const entered: ByteString[] = []
+    mapRows(changes, ({ before, after, key }) => {
+      if (before !== null) old.set(table, keyspace.row(before.key), before.bytes)
+      const mayStay = after !== null && before?.key === key && filled.length === gins.length
+      if (mayStay && hasSameTokens(gins, old, after, meter)) return
+      const from = before ? storedTokens(keyspace, filled, old, before.key, meter) : NO_TOKENS
+      const to = after ? checkedTokens(keyspace, gins, after, key, meter) : NO_TOKENS
+      if (before !== null) this.#count(before.key, from.count, 0)
+      if (after !== null) this.#count(key, 0, to.count)
+      addDifference(left, from, to)
+      addDifference(entered, to, from)
+    })
+    // All removals come first, because a row may take the key that another one vacates.
+    this.#put(left, false)
+    this.#put(entered, true)
+  }
+
+  #count(key: ByteString, removed: number, added: number): void {
+    this.#budget.takeTokens(removed + added)
+    this.#context.noteTokens?.(this.#keyspace.row(key), removed, added)
+  }
+
+  #put(keys: readonly ByteString[], areAdded: boolean): void {
+    const { entries, rows, meter } = this.#context
+    for (const { length } of keys) meter.hold(ENTRY_MEMORY + length)
+    if (entries !== undefined) entries.push({ keys, areAdded })
+    else for (const key of keys) rows.putIndex(key, areAdded ? NO_VALUE : null)
+  }
+}
+
+/** Adds the entries that only `own` has. */
+function addDifference(to: ByteString[], own: RowTokens, other: RowTokens): void {
+  const shared = own.count > 0 && other.count > 0 ? new Set(other.entries) : null
+  for (const entry of own.entries) if (shared === null || !shared.has(entry)) to.push(entry)
+}
