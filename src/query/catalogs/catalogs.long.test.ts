@@ -235,7 +235,7 @@ test('P26: what is not supported is refused by name', async () => {
   for (const [text, name] of [
     ['CREATE CONSTRAINT TRIGGER x AFTER INSERT ON t EXECUTE FUNCTION f()', /trigger/i],
     ['CREATE INDEX ON t USING spgist (tags)', /spgist/i],
-    ["SELECT 'a'::tsvector", /tsvector/],
+    ["SELECT 'a'::xml", /xml/],
     ['CREATE TABLE r (during int4range)', /int4range/],
     ['CREATE TABLE p (id integer) PARTITION BY RANGE (id)', /partition/i],
     ['ALTER TABLE t ENABLE ROW LEVEL SECURITY', /row.*security/i],
@@ -271,6 +271,6 @@ test('regprocedure is refused while a node may not know it', async () => {
 })
 
 test('a probe does not find a type that is refused', async () => {
-  const text = "SELECT to_regtype('tsvector'), to_regtype('money[]'), to_regtype('bit'), 'tsvector'::regtype"
-  assert.deepEqual(await rowsOf(new LocalSession(), text), [[null, null, 'bit', 'tsvector']])
+  const text = "SELECT to_regtype('xml'), to_regtype('money[]'), to_regtype('bit'), 'xml'::regtype"
+  assert.deepEqual(await rowsOf(new LocalSession(), text), [[null, null, 'bit', 'xml']])
 })

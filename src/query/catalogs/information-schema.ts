@@ -177,7 +177,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
         : owner !== null || extension !== null
           ? 'USER-DEFINED'
           : postgresTypeText(withoutModifiers(type)),
-    character_maximum_length: kind === 'text' ? first : null,
+    character_maximum_length: kind === 'text' || kind === 'bit' || kind === 'varbit' ? first : null,
     character_octet_length:
       kind !== 'text' || builtinOf(type)?.length !== -1 ? null : first === null ? 2 ** 30 : 4 * first,
     numeric_precision: kind === 'numeric' ? first : (BITS[kind] ?? null),

@@ -115,8 +115,6 @@ SELECT * FROM xmltable('/part' PASSING '<part/>' COLUMNS id int);
 --> refused
 SELECT COLLATION FOR (label) FROM part;
 --> refused
-SELECT x'abc';
---> refused
 SELECT regconfig('simple');
 --> refused
 SELECT 'pg_statistic'::regclass;

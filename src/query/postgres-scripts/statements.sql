@@ -29,7 +29,7 @@ SELECT k[0], array_lower(k, 1) FROM (SELECT indkey::int2[] AS k FROM pg_index WH
 --> k smallint | array_lower integer
 --> 1 | 0
 
-SELECT to_tsvector('a') @@ plainto_tsquery('a');
+SELECT ts_rewrite('a'::tsquery, 'SELECT target, substitute FROM aliases');
 --> refused
 SELECT pg_relation_filepath('t');
 --> refused

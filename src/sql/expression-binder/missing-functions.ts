@@ -28,7 +28,7 @@ const OVERLOADS: readonly (readonly [names: RegExp, parameters: string])[] = [
   [/^(has_\w+_privilege|pg_has_role)$/, 'oid any any [text]'],
   [/^pg_get_viewdef$/, 'oid int'],
   [/^pg_terminate_backend$/, 'int bigint'],
-  [/^@@$/, 'text text'],
+  [/^ts_rewrite$/, 'tsquery text'],
   [/^(\*(=|<>|[<>]=?)|~[<>]=?~)$/, 'record record'],
 ]
 

@@ -7,12 +7,19 @@ import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
-import { measureCall, VECTOR_TYPES, type WorstCall, WorstCalls } from '../../testing/sql/worst-calls.ts'
+import {
+  measureCall,
+  SEARCH_TYPES,
+  VECTOR_TYPES,
+  type WorstCall,
+  WorstCalls,
+} from '../../testing/sql/worst-calls.ts'
 import { CLASSIC, POSTGRES, type SqlEnvironment } from '../environment.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
 import type { SqlFunction } from './function.ts'
-import { allFunctions, postgresFunctions } from './function-table.ts'
+import { FUNCTION } from './function-numbers.ts'
+import { allFunctions, functionOf, postgresFunctions } from './function-table.ts'
 
 function spent(text: string): number {
   const { expression, inputs } = boundExpression(text)
@@ -133,6 +140,16 @@ test('Q8: nor does a call that takes or returns vectors', () => {
   const worst = new WorstCalls(new SeededRandom(1), POSTGRES, VECTOR_TYPES)
   const calls = callable.flatMap((callee) => [...worst.of(callee)]).filter(({ name }) => /VECTOR/.test(name))
   assert.ok(calls.length > 100)
+  assert.deepEqual(
+    calls.filter(takesTooLong).map(({ name }) => name),
+    [],
+  )
+})
+
+test('Q8: nor does a cast or comparison of tsvector, tsquery or bit strings', () => {
+  const worst = new WorstCalls(new SeededRandom(1), POSTGRES, SEARCH_TYPES)
+  const calls = [FUNCTION.explicitCast, FUNCTION.less].flatMap((number) => [...worst.of(functionOf(number))])
+  assert.ok(calls.length > 30)
   assert.deepEqual(
     calls.filter(takesTooLong).map(({ name }) => name),
     [],

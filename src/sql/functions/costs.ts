@@ -12,7 +12,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { LONG_KINDS } from '../types/descriptors.ts'
-import { hasKind, isJsonPath, isVectorKind, type TypeKind } from '../types/sql-type.ts'
+import { hasKind, isJsonPath, isVectorKind, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
 import { isIntegerType } from './function.ts'
 import { CASTS, FUNCTION } from './function-numbers.ts'
@@ -190,6 +190,14 @@ const COMPARISONS: ReadonlySet<number> = new Set([
 const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 80 }
 const PARSED_PATH: LengthSurcharge = { cost: 2_000, bytes: 200 }
 
+const PARSED_LEXEMES: LengthSurcharge = { cost: 600, bytes: 80 }
+const DECODED_LEXEMES: LengthSurcharge = { cost: 100, bytes: 20 }
+const PRINTED_BITS: LengthSurcharge = { cost: 10, bytes: 0 }
+
+function hasLexemes(type: SqlType): boolean {
+  return hasKind(type, 'tsvector') || hasKind(type, 'tsquery')
+}
+
 function evaluatesPath(number: number): boolean {
   return functionOf(number).signatures[0]?.parameters[1] === 'jsonpath'
 }
@@ -214,16 +222,20 @@ export function lengthSurcharge(call: CallExpression, at: number): LengthSurchar
   const { function: number, args } = call
   if (CASTS.has(number) ? isJsonPath(call.type) : at === 1 && evaluatesPath(number)) return PARSED_PATH
   if (parsesJson(call, at)) return PARSED_JSON
+  const { type } = must(args[at], 'argument')
+  if (CASTS.has(number) && hasLexemes(call.type)) return PARSED_LEXEMES
+  if (hasLexemes(type) && (COMPARISONS.has(number) || returnsText(call))) return DECODED_LEXEMES
+  if ((hasKind(type, 'bit') || hasKind(type, 'varbit')) && returnsText(call)) return PRINTED_BITS
   if (PRINTING.has(number) && args[at]?.type.kind === 'embedding') return { cost: PRINTED_NUMBER, bytes: 0 }
-  if (args[at]?.type.kind === 'vector' && printsVector(call)) return { cost: PRINTED_NUMBER, bytes: 0 }
+  if (args[at]?.type.kind === 'vector' && returnsText(call)) return { cost: PRINTED_NUMBER, bytes: 0 }
   // An array index with a fraction makes the search keep a table entry for each element.
   if (at === 0 && JSON_READERS.includes(number) && args.some(isReal)) return { cost: 500, bytes: 100 }
   const cost = CHARACTER_SURCHARGES.get(number)
   return cost === undefined ? null : { cost, bytes: 0 }
 }
 
-/** Whether a call turns its vector into text or JSON. */
-function printsVector({ type: { kind } }: CallExpression): boolean {
+/** Whether a call turns its arguments into text or JSON. */
+function returnsText({ type: { kind } }: CallExpression): boolean {
   return kind === 'text' || kind === 'json' || kind === 'jsonb'
 }
 
@@ -235,6 +247,7 @@ function isReal({ type }: Expression): boolean {
 export function outputCost(kind: TypeKind): number {
   // An aggregate may divide a long numeric, or take its root.
   if (kind === 'numeric') return 100
+  if (kind === 'tsvector' || kind === 'tsquery') return DECODED_LEXEMES.cost
   // An element may be a timestamp, which is slow to print.
   if (kind === 'array' || kind === 'record') return 50
   return isVectorKind(kind) ? PRINTED_NUMBER : 10

@@ -30,6 +30,7 @@ import { sessionSet } from './postgres/session.ts'
 import { trigramSet } from './postgres/similarity.ts'
 import { stringSet } from './postgres/strings.ts'
 import { documentSet } from './postgres/text-search/document-functions.ts'
+import { searchQuerySet } from './postgres/text-search/query-functions.ts'
 import { searchValueSet } from './postgres/text-search/value-functions.ts'
 import { timeSet } from './postgres/times.ts'
 import { unaccentSet } from './postgres/unaccent.ts'
@@ -79,6 +80,7 @@ export const postgresSets: readonly FunctionSet[] = [
   citextSet,
   bitSet,
   searchValueSet,
+  searchQuerySet,
   documentSet,
   vectorSet,
   trigramSet,

@@ -1,11 +1,13 @@
 /** Generator of random SQL values of any type, with edge cases as frequent as ordinary values. */
 
 import type { Random } from '../../lib/random.ts'
+import { BitString } from '../../sql/types/bit-string.ts'
 import { castValue } from '../../sql/types/cast.ts'
 import { inetOf } from '../../sql/types/inet.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { readJsonb } from '../../sql/types/jsonb.ts'
 import type { PlainKind, SqlType } from '../../sql/types/sql-type.ts'
+import { readTsQuery, readTsVector } from '../../sql/types/text-search/text-input.ts'
 import type { Integer, Value } from '../../sql/types/value.ts'
 
 /** The types that a column may have. */
@@ -113,6 +115,13 @@ function randomPostgresValue(random: Random, type: SqlType): Value {
         prefix: random.below(6),
       })
     }
+    case 'tsvector':
+      return readTsVector(`a:${1 + random.below(3)} ${pick(random, ['', 'b', 'a1:2A,5'])}`)
+    case 'tsquery':
+      return readTsQuery(pick(random, ['a', 'a:* <-> !b', 'a:*B | b']))
+    case 'bit':
+    case 'varbit':
+      return new BitString(type.modifiers?.[0] ?? random.below(12), random.bytes(2))
     case 'oid':
       return near(random, [2, 2 ** 32 - 3])
     case 'jsonb':

@@ -14,6 +14,7 @@ import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { FunctionSignature, ParameterType, SqlFunction } from '../../sql/functions/function.ts'
 import { declaredType, parameterAt } from '../../sql/functions/function.ts'
 import { FUNCTION } from '../../sql/functions/function-numbers.ts'
+import { BitString } from '../../sql/types/bit-string.ts'
 import { isCastable } from '../../sql/types/cast.ts'
 import { readJsonb } from '../../sql/types/jsonb.ts'
 import { readNumeric } from '../../sql/types/numeric.ts'
@@ -21,6 +22,8 @@ import { canCast } from '../../sql/types/postgres/cast-rules.ts'
 import { VECTOR_DIMENSIONS_MAX } from '../../sql/types/postgres/vector.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
+import { readTsQuery, readTsVector } from '../../sql/types/text-search/text-input.ts'
+import { TsQuery } from '../../sql/types/text-search/tsquery.ts'
 import { ELEMENT_EXTENT, type Value } from '../../sql/types/value.ts'
 import { fixedStatementContext } from './expressions.ts'
 import { randomValue } from './random-values.ts'
@@ -58,6 +61,7 @@ const POSTGRES_TARGETS = [
 ]
 /** The types from and to which a vector can be cast. */
 export const VECTOR_TYPES = 'vector vector[] real[] numeric[] text'.split(' ').map(declaredType)
+export const SEARCH_TYPES = 'tsvector tsquery varbit text'.split(' ').map(declaredType)
 const LONG_NUMERICS = [`0.${'7'.repeat(990)}`, '7'.repeat(490), `1.${'0'.repeat(490)}7`].map(readNumeric)
 
 /** Long values as a beginning, a repeated part and an end. `#` stands for a counter. */
@@ -71,6 +75,14 @@ const JSON_SHAPES: readonly Shape[] = [
   ['{', '"#":1,', '"a":1}'],
   ['{', '"\\n":[],', '"a":1}'],
   ['"', '\\ud83d\\ude00', '"'],
+]
+const TSVECTOR_SHAPES: readonly Shape[] = [
+  ['', 'a# ', ''],
+  ['', 'a#:9,8A,7,6,5,4,3,2,1 ', ''],
+]
+const TSQUERY_SHAPES: readonly Shape[] = [
+  ['', 'a&b&c&d&e|', 'a'],
+  ['', '!a:*B<0>!a:*<1>!a#<0>a:*|', 'a'],
 ]
 const TEXT_SHAPES: readonly Shape[] = [
   ...['a', ' ', 'ä', '€', '😀', "'", '\\', '\x01', '%a', '_', '9', 'DD', 'J'].map(
@@ -108,6 +120,7 @@ function textOf([first, repeated, last]: Shape, length: number): string {
 
 /** A flat copy that shares nothing with `value`. */
 function copyOf(value: Value): Value {
+  if (value instanceof TsQuery) return new TsQuery(value.bytes)
   return typeof value === 'string' ? Buffer.from(value).toString() : value
 }
 
@@ -175,6 +188,16 @@ export class WorstCalls {
     if (kind === 'bytes') return [(length) => Buffer.alloc(length, 'fe00', 'hex')]
     if (kind === 'vector') return [(length) => this.#vector(length)]
     if (type.kind === 'array' && type.element.kind === 'vector') return [(length) => [this.#vector(length)]]
+    if (kind === 'bit' || kind === 'varbit')
+      return [(length) => new BitString(length, Buffer.alloc(length, 0xfe))]
+    if (kind === 'tsvector')
+      return TSVECTOR_SHAPES.map(
+        (shape) => (length) => readTsVector(textOf(shape, Math.min(length, 500_000))),
+      )
+    if (kind === 'tsquery')
+      return TSQUERY_SHAPES.map((shape) => (length) => readTsQuery(textOf(shape, Math.min(length, 8_000))))
+    if (kind === 'text' && this.#types === SEARCH_TYPES)
+      return [...TSVECTOR_SHAPES, ...TSQUERY_SHAPES].map(shaped)
     if (kind === 'json') return JSON_SHAPES.map(shaped)
     if (kind === 'jsonb')
       return JSON_SHAPES.map((shape) => (length) => readJsonb(shaped(shape)(length) as string))

@@ -197,6 +197,9 @@ function withModifiers(value: Value, type: SqlType, settings: CastSettings): Val
   if (value === null) return null
   if (isComposite(elementOf(type))) return withFittedFields(value, type, settings.timeZone)
   if (type.kind === 'decimal') return fitNumeric(value as Decimal, type.precision, type.scale)
+  // Padding can make each bit string much longer.
+  if (type.kind === 'array' && type.element.kind === 'bit')
+    return mapElements(value as readonly Value[], (item) => withModifiers(item, type.element, settings))
   if (type.kind === 'array' && 'modifiers' in type.element)
     return (value as readonly Value[]).map((item) => withModifiers(item, type.element, settings))
   if (!('modifiers' in type) || type.modifiers?.[0] === undefined) return value

@@ -12,6 +12,8 @@ import {
   tsQueryOf,
 } from './tsquery.ts'
 import {
+  checkContentLength,
+  MAX_CONTENT_BYTES,
   MAX_POSITION,
   type TsEntry,
   type TsVector,
@@ -35,12 +37,16 @@ const POSITION_WEIGHT = /[\dDd]*(?:[A-Ca-c*]\d*)?/y
 const OPERAND_MARKS = /:[A-Da-d*]*/y
 const PHRASE_OPERATOR = /<(?:-|\d+)>/y
 
+/** No value prints as more. It bounds the work for COPY and parameters, which the cost meter does not see. */
+const MAX_INPUT_LENGTH = 4 * MAX_CONTENT_BYTES
+
 export class SearchScanner {
   readonly #text: string
   readonly #type: keyof typeof BARE_RUNS
   #at = 0
 
   constructor(text: string, type: keyof typeof BARE_RUNS) {
+    checkContentLength(type, text.length, MAX_INPUT_LENGTH)
     this.#text = checkNoNul(text)
     this.#type = type
   }

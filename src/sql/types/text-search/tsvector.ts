@@ -213,8 +213,11 @@ function u32At(bytes: Buffer, at: number): number {
 /** Builds a vector from entries in any order. It merges equal lexemes, and sorts their positions. */
 export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
   const merged = new Map<string, number[]>()
+  let characters = 0
   for (const { lexeme, positions } of entries) {
     const known = merged.get(lexeme)
+    if (known === undefined) characters += lexeme.length
+    checkContentLength('tsvector', characters)
     if (known === undefined) merged.set(lexeme, positions.slice())
     else for (const position of positions) known.push(position)
   }
@@ -277,7 +280,10 @@ export function checkLexemeLength(length: number): number {
   return length
 }
 
-export function checkContentLength(type: 'tsvector' | 'tsquery', length: number): void {
-  if (length > MAX_CONTENT_BYTES)
-    throw new SqlFailure('SEARCH_VALUE_TOO_LONG', [type, `${length}`, `${MAX_CONTENT_BYTES}`])
+export function checkContentLength(
+  type: 'tsvector' | 'tsquery',
+  length: number,
+  most = MAX_CONTENT_BYTES,
+): void {
+  if (length > most) throw new SqlFailure('SEARCH_VALUE_TOO_LONG', [type, `${length}`, `${most}`])
 }

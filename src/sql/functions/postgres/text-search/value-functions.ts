@@ -1,6 +1,5 @@
 /** The operators and functions of tsvector and tsquery that need no configuration. */
 
-import type { Meter } from '../../../../protocol/cost-meter.ts'
 import type { Evaluate } from '../../../expression/expression.ts'
 import { type SqlType, TEXT } from '../../../types/sql-type.ts'
 import {
@@ -21,6 +20,7 @@ import {
   type SqlFunction,
   signature,
   strict,
+  strictInContext,
 } from '../../function.ts'
 import { FUNCTION } from '../../function-numbers.ts'
 import { defineSet, type SetRows } from '../../set-function.ts'
@@ -49,17 +49,9 @@ function matching(at: number): CompileCall {
   }
 }
 
-/** Like strict(), for a function that charges its own work. */
-function metered(evaluate: (values: never, meter: Meter | undefined) => Value): CompileCall {
-  return (_call, args) => (row, frame) => {
-    const values = args.map((arg) => arg(row, frame))
-    return values.includes(null) ? null : evaluate(values as never, frame.context.meter)
-  }
-}
-
 /** It is not frozen, because it uses the runtime's logarithm and exponential function. */
 function ranking(number: number, name: string, rankOf: Ranking): SqlFunction {
-  const compile = metered((values: Value[], meter) => {
+  const compile = strictInContext(({ meter }, ...values: Value[]) => {
     const scores = Array.isArray(values[0]) ? checkedScores(values.shift() as number[]) : DEFAULT_SCORES
     return rankOf(scores, values[0] as TsVector, values[1] as TsQuery, (values[2] ?? 0) as number, meter)
   })
@@ -79,7 +71,7 @@ function decoding(
   signatures: string,
   evaluate: (...args: never[]) => Value,
 ): SqlFunction {
-  const compile = metered((values: Value[], meter) => {
+  const compile = strictInContext(({ meter }, ...values: Value[]) => {
     for (const value of values) {
       const count = value instanceof TsVector ? value.count : Array.isArray(value) ? value.length : 0
       meter?.charge(LEXEME_COST * count)
@@ -148,7 +140,9 @@ function* lexemeRows([vector]: readonly [TsVector]): SetRows {
 }
 
 const count = strict((value: TsVector | TsQuery) => value.count)
-const rewrite = metered((queries: [TsQuery, TsQuery, TsQuery], meter) => rewriteQuery(...queries, meter))
+const rewrite = strictInContext(({ meter }, ...queries: [TsQuery, TsQuery, TsQuery]) =>
+  rewriteQuery(...queries, meter),
+)
 const JOINING = 'tsquery tsquery -> tsquery'
 const MATCHING = { steps: { call: 300 } }
 
