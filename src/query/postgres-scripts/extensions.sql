@@ -14,7 +14,6 @@ SELECT similarity('harbor', 'harbour'), tools.similarity('harbor', 'harbour'), '
 SELECT show_trgm('a');
 SELECT public.show_trgm('a');
 SELECT 'a'::text OPERATOR(public.%) 'b';
-SELECT NULL::tools.pg_trgm;
 SET search_path = tools, public;
 SELECT similarity('a', 'a'), own.* FROM own;
 SELECT pg_catalog.show_trgm('a');
@@ -34,6 +33,7 @@ ALTER EXTENSION unaccent UPDATE;
 SELECT * FROM near;
 CREATE EXTENSION pgcrypto;
 CREATE EXTENSION IF NOT EXISTS unaccent;
+SELECT NULL::unaccent;
 SELECT extname, extversion, extnamespace::regnamespace::text FROM pg_extension;
 SELECT * FROM pg_available_extensions WHERE name IN ('btree_gin', 'btree_gist', 'citext', 'pg_trgm', 'pgcrypto', 'unaccent');
 

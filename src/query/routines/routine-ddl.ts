@@ -2,6 +2,7 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
+import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
 import { ROUTINES_LEVEL } from '../../sql/environment.ts'
@@ -57,6 +58,7 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
     if (!statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [after.name])
     after = inPlaceOfRoutine(definitions, old, after)
   }
+  checkNotOfExtension(definitions, after)
   // A dump turns the setting off. It creates every routine as root, and only then names the owner.
   if (old === undefined && session.setting('check_function_bodies') === 'on')
     refuseServiceOverloads(definitions, after)
@@ -68,6 +70,7 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
 export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }, done) => {
   const old = findRoutine(call, target)
   const after = altered(call, old, change)
+  checkNotOfExtension(call.definitions, after)
   const message = `Altered ${word} ${routineLabel(call.definitions, old)}`
   if (after !== old) return changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
   const isIgnored = change.kind === 'owner' && OWNERS.get(change.to.text) !== old.author

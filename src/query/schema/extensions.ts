@@ -1,6 +1,7 @@
 /** CREATE, ALTER and DROP EXTENSION (F22). Any account may run a CREATE or DROP that has nothing to do. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { checkExtensionNamesFree } from '../../sql/ddl/extension-names.ts'
 import { checkTypeNameFree } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -75,4 +76,5 @@ function refuseMissing({ text, at }: Name): never {
 
 function checkNamesFree({ definitions }: NameResolution, namespace: string, name: Name): void {
   checkTypeNameFree(definitions, namespace, name)
+  checkExtensionNamesFree(definitions, namespace, name.text)
 }

@@ -163,6 +163,7 @@ export function currentSource(
     return qualifyCalls(
       withCurrentNames({ source, references }, table, definitions, keepsLayout),
       definitions,
+      table.namespace,
     )
   if (source !== undefined && isUpToDate(source, stored, table)) return qualifyCalls(source, definitions)
   const value = expression.kind === 'value' ? (values[expression.index] ?? null) : null

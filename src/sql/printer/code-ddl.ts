@@ -44,7 +44,7 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
       new QueryMeter(),
       exportStyle(definitions, routine.namespace),
     )
-    return (stored.typeOid === undefined ? qualifyCallsInStatements : qualifyCalls)(text, definitions)
+    return (stored.typeOid === undefined ? qualifyCallsInStatements : qualifyCalls)(text, definitions, routine.namespace)
   }
   const create = atomically([
     // The body may name objects that are created later, or that no longer exist.
@@ -74,7 +74,7 @@ export function triggerDdl(
     condition:
       condition === undefined
         ? null
-        : qualifyCalls(withCurrentNames(condition, table, definitions), definitions),
+        : qualifyCalls(withCurrentNames(condition, table, definitions), definitions, table.namespace),
   })
   return {
     name: `${name} on ${table.name}`,

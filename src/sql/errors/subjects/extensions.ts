@@ -21,4 +21,10 @@ export const extensionErrors = {
     text: '{0}() would take too long for this text (sqlCallSteps)',
     hint: 'pass a shorter text',
   },
+  OVERLOAD_OF_EXTENSION: {
+    number: 3144,
+    state: '42501',
+    text: 'the function {0} of a service cannot share its schema and name with a function of an extension',
+    hint: 'rename it, or use another schema',
+  },
 } as const satisfies SqlErrorSpecs

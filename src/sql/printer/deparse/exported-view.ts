@@ -6,8 +6,10 @@ import { viewEnvironment } from '../../binder/views.ts'
 import { POSTGRES, VIEW_ROWS_LEVEL } from '../../environment.ts'
 import { QueryMeter } from '../../expression-binder/query-meter.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
+import { printName } from '../../names/print-name.ts'
 import type { Definitions } from '../../schema/definition.ts'
-import { databaseOf } from '../../schema/namespace-names.ts'
+import { EXTENSIONS, installedExtension } from '../../schema/extensions.ts'
+import { databaseOf, schemaName } from '../../schema/namespace-names.ts'
 import type { ViewDefinition } from '../../schema/objects.ts'
 import { pathNamespaces } from '../../schema/resolver.ts'
 import { qualifyCallsInStatements } from '../built-in-calls.ts'
@@ -19,7 +21,7 @@ export function exportedQuery(definitions: Definitions, view: ViewDefinition): s
   const printed = needsPrinting(definitions, view) ? printedQuery(definitions, view) : null
   const text =
     printed !== null && printed.length <= limits.sqlViewLength ? printed : viewText(definitions, view)
-  return view.queryDialect === 'postgres' ? qualifyCallsInStatements(text, definitions) : text
+  return view.queryDialect === 'postgres' ? qualifyCallsInStatements(text, definitions, view.namespace) : text
 }
 
 /**
@@ -32,6 +34,7 @@ function needsPrinting(definitions: Definitions, view: ViewDefinition): boolean 
   return (
     timeZone !== 'UTC' ||
     functionRows.length > 0 ||
+    view.dependsOn.some(({ oid }) => oid === EXTENSIONS.pg_trgm.oid) ||
     references.some(({ kind }) => kind !== 'constant') ||
     pathNamespaces({ definitions, environment: viewEnvironment(view, POSTGRES) }).length > 1 ||
     sources.some((source) => !isUnchanged(definitions, source))
@@ -56,6 +59,9 @@ export function exportStyle(definitions: Definitions, namespace: string): ViewSt
     input: (input) => printer.qualified(input),
     function: (name) => quoteIdentifier(name),
     routine: (routine) => printer.qualified(routine),
-    operator: (symbol) => symbol,
+    operator: (symbol, name) => {
+      const extension = installedExtension(definitions, databaseOf(namespace), name)
+      return extension === null ? symbol : `OPERATOR(${printName(schemaName(definitions, extension.namespace))}.${symbol})`
+    },
   }
 }

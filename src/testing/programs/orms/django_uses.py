@@ -18,6 +18,7 @@ from django.db.models import Count, F, OuterRef, Subquery, Sum
 from django.db.models.functions import TruncMonth
 
 from blog.models import Author, Label, Post
+from django_search import run_search_steps
 
 USE_CHANGED_MODELS = """
 from django.db.models import F
@@ -162,4 +163,5 @@ with step("flush"):
     manage("flush", "--noinput")
     equal((Post.objects.count(), Author.objects.create(email="ann").id), (0, 1))
 
+run_search_steps()
 finish()

@@ -1,0 +1,80 @@
+/** The privileges, versions and limits of extensions. postgres-scripts/extensions.sql has PostgreSQL's answers. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { SeededRandom } from '../../lib/random.ts'
+import { EXTENSIONS_LEVEL } from '../../sql/environment.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { TestAccount } from '../../testing/queries/accounts.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+import type { BcryptSpec } from '../runtime/bcrypt-job.ts'
+import { NodeCrypto } from '../runtime/node-crypto.ts'
+
+/** The function returns the rows as text, or the error. */
+function connect(...options: ConstructorParameters<typeof LocalSession>): (text: string) => Promise<string> {
+  const session = new LocalSession(...options)
+  return async (text) => {
+    const answer = await session.query(text)
+    return 'error' in answer
+      ? `${answer.error.C} ${answer.error.M} ${answer.error.H}`
+      : answer.rows.join('\n')
+  }
+}
+
+test('F22: an extension needs its cluster version, and the error for an unknown one lists them all', async () => {
+  const root = connect(new SqlNode({ engineLevel: EXTENSIONS_LEVEL - 1 }))
+  assert.match(await root('CREATE EXTENSION pgcrypto'), /^57P03/)
+  assert.match(await root('CREATE EXTENSION hstore'), /^0A000 .* btree_gin, btree_gist, citext, .*, vector/)
+  assert.match(await root("SELECT digest('a', 'md5')"), /^42883 .*CREATE EXTENSION pgcrypto/)
+})
+
+test('F22: a service creates an extension, but can neither drop it nor overload its functions', async () => {
+  const node = new SqlNode()
+  const user = connect(node, { principal: new TestAccount('ann', 'user').principal })
+  const service = connect(node, { principal: new TestAccount('app', 'service').principal })
+  assert.equal(await user('DROP EXTENSION IF EXISTS pgcrypto'), '')
+  assert.match(await user('CREATE EXTENSION pgcrypto'), /^42501/)
+  assert.equal(await service('CREATE EXTENSION pgcrypto'), '')
+  assert.equal(await user('SELECT length(gen_random_bytes(3))'), '3')
+  assert.match(await service('DROP EXTENSION pgcrypto'), /^42501/)
+  assert.match(
+    await service("CREATE FUNCTION crypt(varchar, text) RETURNS text RETURN ''"),
+    /^42501 .* extension/,
+  )
+})
+
+test('F22: a call that would take too long is refused', async () => {
+  const root = connect(new SqlNode())
+  await root('CREATE EXTENSION pgcrypto; CREATE EXTENSION pg_trgm')
+  for (const call of [
+    "crypt('a', gen_salt('bf', 15))",
+    "word_similarity('abc', repeat('ab ', 20000))",
+    'normalize(repeat(chr(769) || chr(803), 10000))',
+  ])
+    assert.match(await root(`SELECT ${call}`), /^54000/)
+})
+
+test('F22: bcrypt hashes run one at a time, accounts take turns, and an abandoned hash is skipped', () => {
+  const started: string[] = []
+  const running: (() => void)[] = []
+  const crypto = new NodeCrypto(new SeededRandom(1), {
+    run(spec, done) {
+      started.push((spec as BcryptSpec).password)
+      assert.equal(
+        running.push(() => done(null, 'hash')),
+        1,
+      )
+      return { cancel() {} }
+    },
+  })
+  const calls = ['a1', 'a2', 'a3', 'b1'].map((password) =>
+    crypto
+      .accessOf(new TestAccount(password.charAt(0), 'user').principal)
+      .bcrypt({ ready() {} }, password, ''),
+  )
+  for (const call of calls) call.next()
+  calls[1]?.return('')
+  while (running.length > 0) running.pop()?.()
+  assert.deepEqual(started, ['a1', 'b1', 'a3'])
+  assert.equal(calls[2]?.next().value, 'hash')
+})
