@@ -38,6 +38,11 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   ALTER TABLE tasks DISABLE TRIGGER paused;
   COMMENT ON FUNCTION days(tasks) IS 'an overload';
   COMMENT ON TRIGGER noted ON tasks IS 'a trigger';
+  CREATE EXTENSION pg_trgm;
+  CREATE EXTENSION pgcrypto;
+  CREATE FUNCTION fingerprint(line text) RETURNS bytea IMMUTABLE RETURN digest(line, 'sha1');
+  CREATE TABLE keys (name text CHECK (similarity(name, 'root') < 1), secret bytea DEFAULT gen_random_bytes(8));
+  CREATE VIEW news AS SELECT line FROM history WHERE line % 'new';
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */

@@ -103,11 +103,14 @@ class Extent {
 
   /** Shrinks to the longest of its most similar suffixes, and returns that similarity. */
   shrink(): number {
+    const all = this.#flags
     let shared = this.#shared
     let total = this.#total
+    let best = shared / total
     for (let at = this.#start; shared > 0; at++) {
-      const flags = this.#flags[at] as number
-      if (flags & MAY_START && shared * this.#total > this.#shared * total) {
+      const flags = all[at] as number
+      if (flags & MAY_START && shared / total > best) {
+        best = shared / total
         this.#start = at
         this.#shared = shared
         this.#total = total
@@ -116,11 +119,11 @@ class Extent {
       if (flags & SEARCHED) shared--
       else total--
     }
-    return Math.fround(this.#shared / this.#total)
+    return Math.fround(best)
   }
 }
 
-const SHRINK_STEPS = 3
+const SHRINK_STEPS = 6
 
 /**
  * The highest similarity of `word` to an extent of `text`, which consists of whole words if `isStrict` is set. The
@@ -165,7 +168,7 @@ function showTrigrams(text: string): string[] {
     })
 }
 
-const TRAITS = { isFrozen: false, steps: { call: 2_000, character: 120 } } as const
+const TRAITS = { isFrozen: false, steps: { call: 2_000, character: 200 } } as const
 /** The memory that a measure needs for each character. */
 const CHARACTER_BYTES = 64
 
@@ -208,7 +211,7 @@ export const trigramSet: FunctionSet = {
     measured(4612, 'strict_word_similarity', inWords),
     define(4613, 'show_trgm', 'text -> text[]', strict(showTrigrams), {
       ...TRAITS,
-      steps: { call: 2_000, character: 600 },
+      steps: { call: 2_000, character: 1_000 },
     }),
     onGateway(4614, 'show_limit', '-> real', 'statement', (_gateway, _args, context) =>
       Math.fround(thresholdOf(FUNCTION.similar, context)),

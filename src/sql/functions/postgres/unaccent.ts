@@ -52,20 +52,29 @@ const MARKS = [
   [0x20e2, 0x20e4],
 ] as const
 
-let replacements: ReadonlyMap<string, string> | undefined
+let table: ReadonlyMap<number, string> | undefined
 
-function* decodedRules(): Generator<[string, string]> {
+function* decodedRules(): Generator<[number, string]> {
   for (const rule of RULES.split(/\s+/)) {
     const colon = rule.indexOf(':')
-    for (const character of rule.slice(0, colon)) yield [character, rule.slice(colon + 1)]
+    for (const character of rule.slice(0, colon)) yield [character.codePointAt(0) as number, rule.slice(colon + 1)]
   }
   for (const [first, last] of MARKS)
-    for (let point: number = first; point <= last; point++) yield [String.fromCharCode(point), '']
+    for (let point: number = first; point <= last; point++) yield [point, '']
 }
 
 export function unaccent(text: string): string {
-  replacements ??= new Map(decodedRules())
-  return text.replace(/[^\0-\x7f]/gu, (character) => replacements?.get(character) ?? character)
+  table ??= new Map(decodedRules())
+  const parts: string[] = []
+  let from = 0
+  for (let at = 0; at < text.length; at++) {
+    const point = text.codePointAt(at) as number
+    const replacement = point < 0x80 ? undefined : table.get(point)
+    if (replacement === undefined) continue
+    parts.push(text.slice(from, at) + replacement)
+    from = at + (point > 0xffff ? 2 : 1)
+  }
+  return parts.join('') + text.slice(from)
 }
 
 /** As in PostgreSQL, it is not immutable, so an index needs a function of the application around it. */
