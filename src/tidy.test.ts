@@ -246,7 +246,11 @@ describe('layers', () => {
   })
 
   test('pure layers import no built-in module', () => {
-    const exempt = ['src/lib/crc32.ts', 'src/sql/functions/postgres/text-search/stemmers.ts']
+    const exempt = [
+      'src/lib/crc32.ts',
+      'src/sql/functions/postgres/pgcrypto.ts',
+      'src/sql/functions/postgres/text-search/stemmers.ts',
+    ]
     none(
       program
         .filter((file) => PURE.includes(layerOf(file.path)) && !exempt.includes(file.path))

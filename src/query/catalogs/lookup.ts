@@ -180,7 +180,10 @@ export class SchemaLookup implements CatalogLookup {
   nameOf(variant: TypeVariant, oid: number): string | null {
     const objects = this.#objects
     const searchKind = searchKindOf(variant)
-    if (searchKind !== null) return findSearchObject(searchKind, oid)?.name ?? null
+    if (searchKind !== null) {
+      const found = findSearchObject(searchKind, oid)
+      return found ? this.#extensionQualifier(extensionOfOid(oid)) + found.name : null
+    }
     switch (variant) {
       case 'regclass': {
         const relation = objects.relation(oid)

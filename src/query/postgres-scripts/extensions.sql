@@ -78,6 +78,7 @@ SELECT pgp_sym_encrypt('a', 'key');
 
 -- unaccent and normalization
 SELECT unaccent('Crème brûlée, Straße, Łódź, Æsir, ёж, ½ “x” 東京'), unaccent(U&'e\0301');
+SELECT unaccent('public.unaccent', 'é'), ts_lexize('unaccent', 'Île'), ts_lexize('unaccent', 'isle');
 SELECT normalize(U&'e\0301') = 'é', length(normalize('é', NFD)), normalize('ﬁ²', NFKC), pg_catalog.normalize('ﬁ', 'nfkd');
 SELECT 'é' IS NORMALIZED, 'é' IS NFD NORMALIZED, 'ﬁ' IS NOT NFKC NORMALIZED, NULL IS NORMALIZED;
 SELECT is_normalized('a', 'NFX');

@@ -16,14 +16,14 @@ export function seesExtension(
   name: ExtensionName,
   schema = '',
 ): boolean {
+  const { oid, hasType } = EXTENSIONS[name]
+  // A stored text keeps its meaning when extensions are created or moved.
+  if (environment.dependsOn?.some((each) => each.oid === oid)) return true
   const extension = definitions && installedExtension(definitions, environment.database, name)
   if (definitions === null || extension === null) return false
-  const { oid, hasType } = EXTENSIONS[name]
   // What an operation on a type means must not depend on the search path.
   if (hasType && schema === '') return true
-  // A stored text keeps its meaning when extensions are created or moved.
-  if (environment.dependsOn !== undefined) return environment.dependsOn.some((each) => each.oid === oid)
-  if (environment.dialect === 'classic') return false
+  if (environment.dependsOn !== undefined || environment.dialect === 'classic') return false
   const resolution = { definitions, environment }
   const searched = schema === '' ? pathNamespaces(resolution) : [lookUpNamespace(resolution, schema)]
   return searched.some((namespace) => namespace?.name === extension.namespace)

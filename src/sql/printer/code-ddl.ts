@@ -44,7 +44,11 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
       new QueryMeter(),
       exportStyle(definitions, routine.namespace),
     )
-    return (stored.typeOid === undefined ? qualifyCallsInStatements : qualifyCalls)(text, definitions, routine.namespace)
+    return (stored.typeOid === undefined ? qualifyCallsInStatements : qualifyCalls)(
+      text,
+      definitions,
+      routine.namespace,
+    )
   }
   const create = atomically([
     // The body may name objects that are created later, or that no longer exist.

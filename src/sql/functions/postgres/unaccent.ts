@@ -3,6 +3,10 @@
  * which is derived from the Unicode Character Database and CLDR's Latin-ASCII transliteration (Unicode License).
  */
 
+import { limits } from '../../../protocol/limits.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import type { StatementContext } from '../../expression/expression.ts'
+import { EXTENSIONS } from '../../schema/extensions.ts'
 import { define, ofExtension, strict } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 
@@ -57,13 +61,13 @@ let table: ReadonlyMap<number, string> | undefined
 function* decodedRules(): Generator<[number, string]> {
   for (const rule of RULES.split(/\s+/)) {
     const colon = rule.indexOf(':')
-    for (const character of rule.slice(0, colon)) yield [character.codePointAt(0) as number, rule.slice(colon + 1)]
+    for (const character of rule.slice(0, colon))
+      yield [character.codePointAt(0) as number, rule.slice(colon + 1)]
   }
-  for (const [first, last] of MARKS)
-    for (let point: number = first; point <= last; point++) yield [point, '']
+  for (const [first, last] of MARKS) for (let point: number = first; point <= last; point++) yield [point, '']
 }
 
-export function unaccent(text: string): string {
+function unaccent(text: string): string {
   table ??= new Map(decodedRules())
   const parts: string[] = []
   let from = 0
@@ -77,11 +81,31 @@ export function unaccent(text: string): string {
   return parts.join('') + text.slice(from)
 }
 
+/** The name of a dictionary is resolved without the schema, so this one is found under any qualifier. */
+export const UNACCENT_DICTIONARY = { oid: EXTENSIONS.unaccent.oid, name: 'unaccent', language: null }
+
+function withDictionary(oid: number, text: string): string {
+  if (oid === UNACCENT_DICTIONARY.oid) return unaccent(text)
+  throw new SqlFailure('NOT_SUPPORTED', ['unaccent() with another dictionary', ''])
+}
+
 /** As in PostgreSQL, it is not immutable, so an index needs a function of the application around it. */
 const TRAITS = { isFrozen: false, stability: 'statement', steps: { call: 500, character: 60 } } as const
+
+/** For ts_lexize(). The dictionary recognizes only the tokens that it changes. */
+export function unaccentLexemes(token: string, context: StatementContext): string[] | null {
+  const steps = TRAITS.steps.character * token.length
+  if (steps > limits.sqlCallSteps) throw new SqlFailure('CALL_TOO_SLOW', ['ts_lexize'])
+  context.spend?.(steps)
+  const lexeme = unaccent(token)
+  return lexeme === token ? null : [lexeme]
+}
 
 export const unaccentSet: FunctionSet = {
   title: 'unaccent',
   hides: [],
-  functions: ofExtension('unaccent', [define(4630, 'unaccent', 'text -> text', strict(unaccent), TRAITS)]),
+  functions: ofExtension('unaccent', [
+    define(4630, 'unaccent', 'text -> text', strict(unaccent), TRAITS),
+    define(4631, 'unaccent', 'regdictionary text -> text', strict(withDictionary), TRAITS),
+  ]),
 }

@@ -61,7 +61,9 @@ export function exportStyle(definitions: Definitions, namespace: string): ViewSt
     routine: (routine) => printer.qualified(routine),
     operator: (symbol, name) => {
       const extension = installedExtension(definitions, databaseOf(namespace), name)
-      return extension === null ? symbol : `OPERATOR(${printName(schemaName(definitions, extension.namespace))}.${symbol})`
+      return extension === null
+        ? symbol
+        : `OPERATOR(${printName(schemaName(definitions, extension.namespace))}.${symbol})`
     },
   }
 }

@@ -9,6 +9,7 @@ import { type CompileCall, define, nonStrict, type SqlFunction, strict } from '.
 import { FUNCTION } from '../../function-numbers.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { JsonValue } from '../json-values.ts'
+import { UNACCENT_DICTIONARY, unaccentLexemes } from '../unaccent.ts'
 import type { TextSearchConfig } from './configurations.ts'
 import { defaultConfig, defineConfigured } from './configured.ts'
 import { lexize } from './dictionaries.ts'
@@ -56,6 +57,7 @@ function highlighter(
 const tokenLexemes: CompileCall = (_call, args) => (row, frame) => {
   const [oid, token] = args.map((arg) => arg(row, frame))
   if (oid === null || token === null) return null
+  if (oid === UNACCENT_DICTIONARY.oid) return unaccentLexemes(token as string, frame.context)
   const lexeme = lexize(searchObject('dictionary', oid as number), token as string, frame.context.meter)
   return lexeme ? [lexeme] : []
 }

@@ -1,9 +1,10 @@
-/** Lookup of text search objects by name or OID. All are in pg_catalog, so no result depends on the schema. */
+/** Lookup of text search objects by name or OID. No result depends on the schema. */
 
 import { SqlFailure } from '../../../errors/failure.ts'
 import { parseObjectName } from '../../../names/object-name.ts'
 import { PG_CATALOG } from '../../../schema/namespace-names.ts'
 import type { TypeVariant } from '../../../types/sql-type.ts'
+import { UNACCENT_DICTIONARY } from '../unaccent.ts'
 import { MISSING_LANGUAGES, textSearchConfigs } from './configurations.ts'
 
 export const DEFAULT_PARSER = { oid: 3722, name: 'default' }
@@ -30,8 +31,10 @@ export function findSearchObject<Kind extends SearchObjectKind>(
   key: number | string,
 ): ObjectOf<Kind> | undefined {
   const objects: readonly ObjectOf<Kind>[] = searchObjects[kind]
-  if (typeof key === 'number') return objects.find(({ oid }) => oid === key)
+  const added = kind === 'dictionary' ? (UNACCENT_DICTIONARY as ObjectOf<Kind>) : undefined
+  if (typeof key === 'number') return key === added?.oid ? added : objects.find(({ oid }) => oid === key)
   const { namespace, name } = parseObjectName(key)
+  if (name === added?.name) return added
   if (namespace !== '' && namespace !== PG_CATALOG) return undefined
   if (MISSING_LANGUAGES.includes(kind === 'dictionary' ? name.replace(/_stem$/, '') : name))
     throw new SqlFailure('NOT_SUPPORTED', [`the text search ${kind} "${name}"`, choices(kind)])
