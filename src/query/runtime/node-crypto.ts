@@ -1,6 +1,6 @@
 /**
  * NodeCrypto (F22): the random bytes and bcrypt hashes of pgcrypto. A node computes one hash at a time. Accounts take
- * turns, and a statement that ends gives up its position, so the queue is no longer than the list of running statements.
+ * turns, and a statement that ends gives up its position, so only running statements are queued.
  */
 
 import { AccountQueue } from '../../api/account-queue.ts'

@@ -1,5 +1,5 @@
 /**
- * Trigrams, as pg_trgm extracts them. A trigram is a number of 24 bits: three ASCII characters, or a hash of any others.
+ * Trigrams, as pg_trgm extracts them. Each is a number of 24 bits: three ASCII characters, or a hash of any others.
  * Similarities count colliding trigrams as equal, so an index must too. Index entries make this file frozen (F19).
  */
 

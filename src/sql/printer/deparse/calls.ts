@@ -159,8 +159,14 @@ function specialSpelling(
     return ['(', separated(operands.reverse(), ' AT TIME ZONE '), ')']
   }
   const form = terms[1]?.bare?.replaceAll("'", '') ?? ''
-  if (word === 'is') return ['(', build.operand(written[0] as PrintedTerm, { kind: 'conversion' }), ` IS ${form && `${form} `}NORMALIZED)`]
-  if (word === 'normalize' && (at === 0 || source.word(at - 1) !== '.')) return ['NORMALIZE(', first, form && `, ${form}`, ')']
+  if (word === 'is')
+    return [
+      '(',
+      build.operand(written[0] as PrintedTerm, { kind: 'conversion' }),
+      ` IS ${form && `${form} `}NORMALIZED)`,
+    ]
+  if (word === 'normalize' && (at === 0 || source.word(at - 1) !== '.'))
+    return ['NORMALIZE(', first, form && `, ${form}`, ')']
   if (word === 'overlaps') return ['((', first, ', ', second, ') OVERLAPS (', third, ', ', fourth, '))']
   if (word === 'trim')
     return [`TRIM(${TRIMMED[name]}`, second === '' ? '' : [' ', second], ' FROM ', first, ')']
