@@ -201,7 +201,10 @@ export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, stat
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
     return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
   const ddl = ddlContext(host, call, table)
-  const after = withIndex(nextVersion(table), statement, ddl, 'idx')
+  const plan = (context = ddl): TableDefinition => withIndex(nextVersion(table), statement, context, 'idx')
+  const after = mayHaveShardedRows(host, table)
+    ? explainingAssumedRows(table, plan, () => plan(ddlContext(host, call, table, 0)))
+    : plan()
   const made = after.indexes.at(-1) as IndexDefinition
   const message = substitutionNotice(made)
   const notice = message === null ? undefined : ({ severity: 'NOTICE', code: '00000', message } as const)

@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { GATEWAY_EXPRESSIONS_LEVEL } from '../../sql/environment.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 after(lowerRowLimit())
 
@@ -139,4 +141,29 @@ test('F26: only an administrator attaches a routine to a USER table', async () =
   )
   assert.equal(await run(service, "ALTER TABLE u ADD CHECK (id::text ~ '1')"), '')
   assert.equal(await run(root, 'CREATE INDEX ON u (twice(id))'), '0A000')
+})
+
+test('F15: a search uses the hidden column, but neither `classic` nor a topic shows it', async () => {
+  const session = await sessionWith(
+    'CREATE TABLE notes (id int PRIMARY KEY, body text)',
+    "CREATE INDEX words ON notes USING gin (to_tsvector('english', body))",
+    "INSERT INTO notes SELECT n, 'cats' FROM generate_series(1, 200) n; ANALYZE notes",
+    'CREATE TOPIC news',
+    "ALTER TOPIC news ADD SOURCE notes ON UPDATE WITH (payload = 'full')",
+  )
+  await session.node.rows("UPDATE notes SET body = 'running dogs' WHERE id = 1")
+  const search = "FROM notes WHERE to_tsvector('english', body) @@ 'run'"
+  assert.equal(await run(session, `SELECT * ${search}`), '1,running dogs')
+  assert.match(await run(session, `EXPLAIN DELETE ${search}`), /using index words/)
+  for (const text of ['SELECT * FROM notes WHERE id = 1', 'CONSUME FROM news FROM EARLIEST']) {
+    const shown = `${await session.node.rows(text)}`
+    assert.match(shown, /running dogs/)
+    assert.doesNotMatch(shown, /'dog'/)
+  }
+})
+
+test('F15: gateway expressions require their cluster version', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: GATEWAY_EXPRESSIONS_LEVEL - 1 }))
+  for (const check of ["v ~ 'a'", 'v < now()::text'])
+    assert.equal(await run(session, `CREATE TABLE t (v text CHECK (${check}))`), '0A000')
 })

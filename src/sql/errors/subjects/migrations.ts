@@ -58,6 +58,8 @@ export const migrationErrors = {
     number: 1421,
     state: '0A000',
     text: 'a transaction cannot index or validate the sharded table {0}, which counts as having rows even if it is empty',
-    hint: 'add each index or constraint with a statement of its own, outside a transaction',
+    hint:
+      'add each index or constraint with a statement of its own, outside a transaction; ' +
+      'if a check is still refused, add it as NOT VALID',
   },
 } as const satisfies SqlErrorSpecs
