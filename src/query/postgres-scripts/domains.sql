@@ -226,10 +226,32 @@ SELECT ROW(2, 1, 9)::rising;
 --> error 23514
 SELECT ROW(1, 2, 9)::rising_far;
 --> error 23514
-ALTER TYPE extent RENAME ATTRIBUTE low TO least;
---> refused
-ALTER TYPE extent ALTER ATTRIBUTE low TYPE numeric;
---> refused
-ALTER DOMAIN rising SET DEFAULT ROW(1, 2, 3);
+ALTER TYPE extent RENAME ATTRIBUTE low TO bottom;
+ALTER TYPE extent ALTER ATTRIBUTE bottom TYPE text;
+--> error 42883
+ALTER TYPE extent ALTER ATTRIBUTE bottom TYPE bigint;
+ALTER TYPE extent DROP ATTRIBUTE high, ADD ATTRIBUTE high int;
+--> error 2BP01
+SELECT ROW(5000000000, 1, 9)::rising;
+--> error 23514
+CREATE FUNCTION width(extent) RETURNS int RETURN $1.high;
+CREATE TYPE wrapper AS (inside extent);
+CREATE DOMAIN wide AS wrapper CHECK ((VALUE).inside.width > (VALUE).inside.bottom);
+ALTER FUNCTION width(extent) RENAME TO breadth;
+--> error 42725
+ALTER TYPE wrapper RENAME ATTRIBUTE inside TO part;
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('rising_check', 'wide_check') ORDER BY conname;
+--> pg_get_constraintdef text
+--> CHECK (((VALUE).bottom < (VALUE).high))
+--> CHECK ((width((VALUE).part) > (VALUE).part.bottom))
+SELECT ROW(ROW(2, 1, 0))::wide;
+--> error 23514
+ALTER TYPE extent DROP ATTRIBUTE bottom CASCADE;
+SELECT conname FROM pg_constraint WHERE conname ~ '^(rising|wide)_' ORDER BY 1;
+--> conname name
+--> rising_check1
+--> rising_far_check
+ALTER DOMAIN rising SET DEFAULT ROW(2, 3);
+ALTER TYPE extent RENAME ATTRIBUTE high TO top;
 ALTER TYPE extent DROP ATTRIBUTE step;
 --> refused

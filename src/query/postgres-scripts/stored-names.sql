@@ -97,3 +97,19 @@ SELECT viewname FROM pg_views WHERE schemaname = 'own' ORDER BY 1;
 --> results
 --> unnested
 --> whole
+-- A function can be written as a field of a parameter, and of a row in a trigger's condition.
+ALTER FUNCTION doubled RENAME TO twice;
+CREATE FUNCTION quadrupled(r u) RETURNS int RETURN 2 * r.twice;
+CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+CREATE TRIGGER small BEFORE INSERT ON u FOR EACH ROW WHEN (NEW.twice + (NEW).quadrupled < 10) EXECUTE FUNCTION skip();
+ALTER FUNCTION twice RENAME TO doubled;
+INSERT INTO u (y) VALUES (1), (2) RETURNING u.quadrupled;
+--> quadrupled integer
+--> 8
+-- The table changes while the body runs, and its arbiter calls a stored function.
+CREATE TABLE late (first int, second int, third int);
+CREATE FUNCTION parity(int) RETURNS int IMMUTABLE RETURN $1 % 2;
+CREATE UNIQUE INDEX ON late (parity(second));
+CREATE FUNCTION shrink() RETURNS void LANGUAGE sql AS 'ALTER TABLE late DROP IF EXISTS first';
+CREATE FUNCTION running(n int) RETURNS json BEGIN ATOMIC SELECT shrink(); INSERT INTO late (second, third) VALUES (2, 3), (4, 5) ON CONFLICT (parity(second)) DO NOTHING; SELECT to_json(b) FROM (SELECT (a.late).second, n::text FROM (SELECT late FROM late) a) b; END;
+SELECT running(1);

@@ -71,6 +71,38 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
   assert.deepEqual(await Promise.all(waiting), ['42723', '2BP01', '2BP01'])
 })
 
+test('F1: a body that cannot be printed keeps its spelling, with the current names of objects', async () => {
+  const run = sessionOn(new SqlNode())
+  await run(`CREATE TYPE pair AS (a int); CREATE TABLE t (n int); INSERT INTO t VALUES (4);
+    CREATE FUNCTION f() RETURNS int RETURN (SELECT TRY_CAST(t.n AS int) + ('(1)'::pair).a FROM t);
+    ALTER TYPE pair RENAME ATTRIBUTE a TO b; ALTER TYPE pair RENAME TO single;
+    ALTER TABLE t RENAME n TO m; ALTER TABLE t RENAME TO u`)
+  assert.equal(await run(`${await run("SELECT pg_get_functiondef('f'::regproc)")}; SELECT f()`), '5')
+})
+
+test('F1: a temporary routine cannot read a dropped column', async () => {
+  const run = sessionOn(new SqlNode())
+  await run(`CREATE TABLE t (a int, b int); INSERT INTO t VALUES (1, 2);
+    CREATE FUNCTION pg_temp.f() RETURNS int RETURN (SELECT b FROM t);
+    CREATE FUNCTION pg_temp.g() RETURNS int BEGIN ATOMIC DELETE FROM t RETURNING b; END; ALTER TABLE t DROP b`)
+  assert.deepEqual([await run('SELECT pg_temp.f()'), await run('SELECT pg_temp.g()')], ['42703', '42703'])
+})
+
+test('F1: an unquoted body is authorized for its table, not for the one that has taken its name', async () => {
+  const node = new SqlNode()
+  const root = sessionOn(node)
+  await root(`CREATE TABLE t (n int) WITH (access_level = 'dba');
+    CREATE FUNCTION reads() RETURNS int RETURN (SELECT n FROM t);
+    CREATE PROCEDURE writes() BEGIN ATOMIC DELETE FROM t; END;
+    ALTER TABLE t RENAME TO secret; CREATE TABLE t (n int)`)
+  await node.rows("CREATE USER app WITH PASSWORD 'long enough 1' ROLE service")
+  const app = sessionOn(node, await node.principalOf('app'))
+  assert.deepEqual(
+    [await app('TABLE t'), await app('SELECT reads()'), await app('CALL writes()')],
+    ['', '42501', '42501'],
+  )
+})
+
 test('R20: the length, inputs and overloads of a routine are limited', async () => {
   const run = sessionOn(new SqlNode())
   const create = (inputs: number, body = ''): string =>

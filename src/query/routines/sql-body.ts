@@ -23,7 +23,7 @@ export interface SqlRoutineBody extends Pick<PlProgram, 'parameters' | 'found' |
   readonly statements: readonly (EmbeddedSql & { readonly parsed: ParsedStatement })[]
   /** Whether a.b is a field of an argument depends on its type, which can differ between calls. */
   readonly fields: readonly { readonly slot: number; readonly field: string; readonly exists: boolean }[]
-  /** If its fields or constants are those of one schema: a set of just that, which does not keep it in memory. */
+  /** If its rows or constants are those of one schema: a set of just that, which does not keep it in memory. */
   readonly schema: WeakSet<Definitions> | null
 }
 
@@ -101,7 +101,7 @@ function parseBody(
     }
   })
   const found = variableAt('found', parameters.length)
-  const schema = bodyNames?.references?.some((each) => each.fields ?? each.constant)
+  const schema = bodyNames?.references?.some(({ kind }) => kind === 'row' || kind === 'constant')
     ? new WeakSet([definitions])
     : null
   return { schema, parameters, found, slots: found.slot + 1, statements, fields: [...fields.values()] }

@@ -9,7 +9,7 @@ import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
-import { withTypeUsers } from '../../sql/ddl/type-users.ts'
+import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
@@ -49,17 +49,15 @@ const ARRAY = 0x2a
 export function changeSchema(
   host: QueryHost,
   call: StatementCall,
-  planned: Partial<PlannedChange>,
+  change: Partial<PlannedChange>,
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
   const { transaction, actor, definitions, parsed } = call
-  let change = planned
   try {
     const committed = transaction && host.group.state.tables.definitions
     authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
-    // The domains keep their meaning, so rewriting them requires no privilege.
-    change = withTypeUsers(call, change)
+    checkTypeUsers(call, change)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }

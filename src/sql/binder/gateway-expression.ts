@@ -22,6 +22,7 @@ import type { GatewayExpression, StoredExpression } from '../schema/definition-p
 import { declaredIndex, isGateway, type StoredGatewayExpression } from '../schema/gateway-expressions.ts'
 import { DEFAULT_NAMESPACE, databaseOf } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
+import { currentType } from '../schema/user-types.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { readPostgresText } from '../types/postgres/text-form.ts'
 import { hasKind, type SqlType } from '../types/sql-type.ts'
@@ -74,7 +75,7 @@ export function bindStored(stored: StoredExpression, around: Surroundings): Boun
   const last = known.get(stored)
   if (last && (!stored.gateway?.isMutable || isSameEnvironment(last.environment, environment))) return last
   const { expression, values } = isGateway(stored)
-    ? bindGateway(stored, around, stored.expression.type)
+    ? bindGateway(stored, around, currentType(stored.expression.type, definitions))
     : stored
   const bound = { expression, values, evaluate: compile(expression), environment }
   cache.set(definitions, known.set(stored, bound))
@@ -90,7 +91,9 @@ export function bindGateway(
   const { author, isMutable } = stored.gateway
   const definitions = must(around.definitions, 'schema of a stored expression')
   const columns = stored.expression.args.flatMap((arg) =>
-    arg.kind === 'column' ? { id: arg.column, name: `c${arg.column}`, arg } : [],
+    arg.kind === 'column'
+      ? { id: arg.column, name: `c${arg.column}`, arg: { ...arg, type: currentType(arg.type, definitions) } }
+      : [],
   )
   // The objects that it names are in its own database. If there are none, any database will do.
   const [object] = stored.dependsOn.flatMap(

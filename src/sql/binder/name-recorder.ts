@@ -26,7 +26,7 @@ import type { BindingObserver } from './statement.ts'
 import { objectsInConstant, storedConstant } from './stored-constants.ts'
 import { sourceColumns, type ViewInput } from './view-inputs.ts'
 
-export type BindingHooks = Pick<StatementInputs, 'onBound' | 'onLiteral' | 'onRoutine' | 'recordsNames'>
+export type BindingHooks = Pick<StatementInputs, 'onBound' | 'onLiteral' | 'onRoutine'>
 
 export class NameRecorder implements BindingObserver {
   readonly hasReferences: boolean
@@ -71,7 +71,6 @@ export class NameRecorder implements BindingObserver {
     this.#tables.clear()
     this.#origins.clear()
     const result = bind({
-      recordsNames: true,
       onBound: (syntax, expression) => {
         this.#bound.set(syntax, expression)
         this.#noteRecord(expression)

@@ -181,6 +181,8 @@ function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = false): st
     case 'column':
     case 'call':
       return syntax.name
+    case 'parameter':
+      return syntax.variable?.name ?? null
     case 'star':
       return syntax.table
     case 'field':

@@ -18,7 +18,7 @@ import { withCurrentConstants } from './stored-constants.ts'
 type Node = ExpressionSyntax | SourceSyntax | WriteSyntax
 type Of<Kind extends Node['kind']> = Extract<Node, { readonly kind: Kind }>
 
-/** The trees are copies, which the caller may change. Their fields and constants are those of `definitions`. */
+/** The trees are copies, which the caller may change. Their rows and constants are those of `definitions`. */
 export function parseStored(
   text: string,
   names: StoredNames,
@@ -60,8 +60,12 @@ class Meanings {
         if (this.#find('fields', at)) return this.#field(node.args[0] as ExpressionSyntax, node.name, at)
         // The schema of an extension may have another name now.
         return { ...node, ...(node.schema && { schema: '' }), routine: this.#find('routine', at)?.oid ?? 0 }
-      case 'column':
-        return this.#parameter(node) ?? this.#attributeCall({ ...node, kind: 'star' }, node.name, at) ?? node
+      case 'column': {
+        const row = { ...node, kind: 'star' } as const
+        return (
+          this.#attributeCall(this.#parameter(row) ?? row, node.name, at) ?? this.#parameter(node) ?? node
+        )
+      }
       case 'star':
         return this.#parameter(node) ?? node
       case 'field':
@@ -115,11 +119,8 @@ class Meanings {
   }
 
   #field(operand: ExpressionSyntax, name: string | null, at: number): ExpressionSyntax {
-    const { oid = 0, fields } = this.#find('fields', at) ?? {}
-    if (fields === undefined) return { kind: 'field', operand, name, at }
-    const indexes = new Map(numberedFields(this.#definitions, oid).map(({ id }, index) => [id, index]))
-    const selected = fields.map((field) => ({ name: field.name, index: indexes.get(field.id) ?? -1 }))
-    return { kind: 'field', operand, name, selected, at }
+    const selected = this.#find('fields', at)?.fields
+    return { kind: 'field', operand, name, ...(selected && { selected }), at }
   }
 
   /** A row of a composite type has NULL in the fields that were added since. */

@@ -91,7 +91,14 @@ class WriteBinder {
     )
     const former = syntax.stored?.()
     this.#table = former
-      ? { ...this.#current, name: former.name, columns: formerColumns(this.#current, former.columns) }
+      ? {
+          ...this.#current,
+          name: former.name,
+          columns: [
+            ...formerColumns(this.#current, former.columns),
+            ...this.#current.columns.filter(({ isHidden }) => isHidden),
+          ],
+        }
       : this.#current
     this.#isPlain = isPostgresCompatible(this.#table, context, syntax.table.namespace)
     this.#foreignExpressions = this.#queryExpressions

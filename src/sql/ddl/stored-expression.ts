@@ -74,7 +74,7 @@ export function storedDefault(
   const bound = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
   const typed = coerce(bound, type, 'assignment', syntax.at, names.inputs)
   const stored = keep(typed, written, null, ddl, 'DEFAULT')
-  if (!isFrozen(stored.expression))
+  if (!isFrozen(stored.expression) || hasPart(type, isComposite))
     return keepText({ written, bound: typed, names, table: null, what: 'DEFAULT', isMutable: true }, ddl)
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
@@ -112,7 +112,9 @@ export function storedCheck(
   const isMutable = isMutableCall(bound, names) || dependsOnZone(bindWith, ddl.inputs)
   if (!isMutable || mayKeepText(written, ddl)) {
     const stored = keep(bound, written, table, ddl, 'CHECK')
-    if (!isMutable && isFrozen(stored.expression)) return stored
+    // F10: only text can follow the fields of a domain's base type.
+    const hasFields = table.columns.some(({ type }) => hasPart(type, isComposite))
+    if (!isMutable && !hasFields && isFrozen(stored.expression)) return stored
     return keepText({ written, bound, names, table, what: 'CHECK', isMutable }, ddl)
   }
   const hint = 'a CHECK constraint must always give the same result for the same row'

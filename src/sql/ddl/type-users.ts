@@ -1,8 +1,9 @@
 /**
  * The users of composite and row types (F10). They refer to a type by OID and see its current fields, so a change of
- * the type must leave each of them valid. A view names types and fields in its text, and is bound again to test that.
+ * the type must leave each of them valid. Their texts are bound again to test that.
  */
 
+import { bindStored } from '../binder/gateway-expression.ts'
 import { bindStoredView } from '../binder/stored-view.ts'
 import { bindTriggerCondition } from '../binder/trigger-condition.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -16,24 +17,26 @@ import {
   triggersOf,
 } from '../schema/definition.ts'
 import { allUsersOf } from '../schema/object-users.ts'
-import { isUserType, type SchemaObject, type ViewColumn, type ViewDefinition } from '../schema/objects.ts'
+import {
+  type DomainDefinition,
+  isUserType,
+  type SchemaObject,
+  type ViewColumn,
+  type ViewDefinition,
+} from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
 import { tablesUsing } from './dependencies.ts'
-import { withCurrentFields } from './domain-fields.ts'
 import { withChange } from './schema-draft.ts'
 
-/**
- * Adds the domains whose checks must follow a changed type. Throws SqlFailure if `change` makes a type too large or
- * recursive, alters a view, or breaks a view, domain or trigger.
- */
-export function withTypeUsers<Change extends Partial<SchemaChange>>(
+/** Throws SqlFailure if `change` makes a type too large or recursive, or breaks a view, domain or trigger. */
+export function checkTypeUsers(
   { definitions, environment }: NameResolution,
-  change: Change,
-): Change {
+  change: Partial<SchemaChange>,
+): void {
   const tables = (change.tables ?? [])
     .filter(({ id }) => id !== 0)
     .map((table) => ({ ...table, after: table.after?.pending ?? table.after }))
@@ -54,9 +57,7 @@ export function withTypeUsers<Change extends Partial<SchemaChange>>(
   )
   const changed =
     users.some(isAffected) || conditional.size > 0 ? withChange(definitions, { ...change, tables }) : null
-  if (changed === null) return change
-  const objects = new Map(change.objects?.map((object) => [object.oid, object]))
-  const isPending = change.tables?.some(({ after }) => after?.pending !== undefined) === true
+  if (changed === null) return
   const meter = new QueryMeter()
   for (const before of conditional) {
     const table = changed.tableByOid(before?.oid ?? 0)
@@ -72,8 +73,7 @@ export function withTypeUsers<Change extends Partial<SchemaChange>>(
   for (const before of users.filter(isAffected)) {
     const after = changed.objectByOid(before.oid)
     if (after !== null && isTypeOwner(after)) definedType(after, changed)
-    const domain = after?.kind === 'domain' ? withCurrentFields(after, definitions, changed, isPending) : null
-    if (domain !== null) objects.set(domain.oid, { oid: domain.oid, after: domain })
+    if (after?.kind === 'domain') checkDomain(after, { definitions: changed, environment, meter })
     if (before.kind !== 'view' || after?.kind !== 'view' || before.text !== after.text) continue
     const columns = columnsIn(definitions, before)
     if (columns === null || columns === columnsIn(changed, after)) continue
@@ -83,10 +83,23 @@ export function withTypeUsers<Change extends Partial<SchemaChange>>(
       hint,
     ])
   }
-  return objects.size === 0 ? change : { ...change, objects: [...objects.values()] }
 }
 
-/** A trigger's condition follows the columns of OLD and NEW, but names all other fields in its text. */
+/** As in PostgreSQL, a check that does not fit a field's new type fails with its own error. */
+function checkDomain(
+  { name, checks, default: value }: DomainDefinition,
+  around: Parameters<typeof bindStored>[1],
+): void {
+  for (const { condition } of checks) bindStored(condition, around)
+  try {
+    if (value !== undefined) bindStored(value, around)
+  } catch (error) {
+    if (!(error instanceof SqlFailure)) throw error
+    const hint = `drop the default of the domain ${name} first`
+    throw new SqlFailure('NOT_SUPPORTED', ['this change of the base type of a domain', hint])
+  }
+}
+
 function checkConditions(
   table: TableDefinition,
   resolution: Omit<NameResolution, 'namespace'>,

@@ -5,6 +5,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
@@ -14,8 +15,9 @@ import type { GatewayExpression, SourceReference } from '../schema/definition-pa
 import { extensionOfOid, installedExtension, typeOfExtension } from '../schema/extensions.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { ExtensionDefinition } from '../schema/objects.ts'
+import { numberedFields } from '../schema/user-types.ts'
 import type { SessionClock } from '../types/postgres/text-settings.ts'
-import { elementOf } from '../types/sql-type.ts'
+import { elementOf, isComposite, type SqlType } from '../types/sql-type.ts'
 import { sourceOf } from './source-text.ts'
 
 export class WrittenNames {
@@ -23,6 +25,7 @@ export class WrittenNames {
   readonly inputs: StatementInputs
   readonly #given: StatementInputs
   readonly #found: SourceReference[] = []
+  readonly #types = new Map<ExpressionSyntax | undefined, SqlType>()
   readonly #needed = new Set<number>()
 
   constructor(given: StatementInputs) {
@@ -35,6 +38,10 @@ export class WrittenNames {
       onBound: (part, bound) => {
         const { type } = bound
         given.onBound?.(part, bound)
+        this.#types.set(part, type)
+        if (part.kind === 'field') this.#noteField(part.at + 1, part.name, part.operand)
+        if (part.kind === 'call' && bound.kind === 'call' && bound.function === CONTAINER.field)
+          this.#noteField(part.at, part.name, part.args[0])
         this.#needed.add(typeDependency(type))
         this.#noteExtension(typeDependency(type))
         const extension = this.#noteExtension(extensionDependency(bound))
@@ -50,7 +57,19 @@ export class WrittenNames {
         if (part.kind === 'cast' && named?.kind === 'record' && named.named?.name === part.type.name)
           found.push({ at: part.type.at, oid: named.named.owner })
       },
-      onRoutine: ({ at }, { definition }) => found.push({ at, oid: definition.oid }),
+      onRoutine: (call, { definition }) => {
+        const { at } = call
+        let [row] = call.kind === 'call' ? call.args : []
+        while (row?.kind === 'field') row = row.operand
+        // In a[1].f and g().f, no parenthesis shows where the argument starts.
+        if (row !== undefined && row.at < at && row.kind !== 'column' && row.kind !== 'star')
+          throw new SqlFailure(
+            'NOT_SUPPORTED',
+            ['a function that is written as a field here', `write ${definition.name}(…)`],
+            at,
+          )
+        found.push({ at, oid: definition.oid })
+      },
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = given.values[index]
         if (typeof literal !== 'string' || definitions === null) return
@@ -59,6 +78,14 @@ export class WrittenNames {
         if (relation?.oid !== undefined && relation.kind !== 'system') found.push({ at, oid: relation.oid })
       },
     }
+  }
+
+  #noteField(at: number, name: string | null, record: ExpressionSyntax | undefined): void {
+    const [type, { definitions }] = [this.#types.get(record), this.#given]
+    if (type === undefined || !isComposite(type) || definitions === null) return
+    const oid = type.named.owner
+    const field = numberedFields(definitions, oid).find((each) => each.name === name)?.id
+    if (field !== undefined) this.#found.push({ at, oid, field })
   }
 
   /** The fixed OID makes the extension's names visible to the text, and the installed one identifies the database. */
@@ -111,7 +138,10 @@ export class WrittenNames {
     return {
       source,
       references: [...references, ...found.map((each) => ({ ...each, at: each.at - first }))],
-      dependsOn: [...objects].map((oid) => ({ oid, column: 0 })),
+      dependsOn: [
+        ...[...objects].map((oid) => ({ oid, column: 0 })),
+        ...found.flatMap(({ oid = 0, field }) => (field ? { oid, column: field } : [])),
+      ],
     }
   }
 }

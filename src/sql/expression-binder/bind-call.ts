@@ -95,13 +95,6 @@ export function bindAsAttribute(
   if (routines.length === 0) return null
   const value = known ?? binder.bind(row)
   if (chooseRoutine(routines, syntax, [value.type], inputs) === null) return null
-  // An expression in a table's definition identifies a routine by the token of its call.
-  if (inputs.onRoutine !== undefined && !inputs.recordsNames)
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['a function that is written as a column here', `write ${name}(…)`],
-      at,
-    )
   return bindCall(binder, syntax, null, [value])
 }
 

@@ -8,12 +8,14 @@ import { arrayOf } from '../functions/postgres/arrays.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { isExpanded } from '../parser/walk.ts'
+import { numberedFields } from '../schema/user-types.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import {
   BOOLEAN,
+  isComposite,
   type RowType,
   type SqlType,
   TEXT,
@@ -82,7 +84,7 @@ export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fi
   if (syntax.kind === 'star')
     return scope.starColumns?.(qualifierOf(scope, syntax)) ?? tableRow(scope, syntax).fields
   const record = binder.bind(syntax.operand)
-  return selectedFields(record, syntax).map(({ name, index }) => ({
+  return selectedFields(record, syntax, binder.scope.inputs).map(({ name, index }) => ({
     name,
     expression: fieldAt(isConstructor(record) ? record : binder.copy(record, syntax.at), index),
   }))
@@ -92,11 +94,24 @@ export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fi
 export function selectedFields(
   record: Expression,
   { name, selected, at }: Of<'field'>,
-): NonNullable<Of<'field'>['selected']> {
+  { definitions }: StatementInputs,
+): readonly { readonly name: string; readonly index: number }[] {
   const fields = fieldsOf(record, name ?? '*', at)
-  const dropped = selected?.find(({ index }) => fields[index] === undefined)
-  if (dropped !== undefined) throw new SqlFailure('UNKNOWN_FIELD', [dropped.name], at)
-  if (selected !== undefined) return selected
+  if (selected !== undefined && definitions !== null && isComposite(record.type)) {
+    // The argument of a running function can have an older form of its type, so the positions may differ.
+    const positions = new Map(fields.map((field, index) => [field.name, index]))
+    const byId = new Map(
+      numberedFields(definitions, record.type.named.owner).map((field) => [
+        field.id,
+        positions.get(field.name),
+      ]),
+    )
+    return selected.map((field) => {
+      const index = byId.get(field.id)
+      if (index === undefined) throw new SqlFailure('UNKNOWN_FIELD', [field.name], at)
+      return { name: field.name, index }
+    })
+  }
   if (name === null) return fields.map((field, index) => ({ name: field.name, index }))
   const index = fields.findIndex((field) => field.name === name)
   return index === -1 ? [] : [{ name, index }]
@@ -186,7 +201,7 @@ export function bindField(
   if (column !== undefined) return column.expression
   const record = binder.bind(operand)
   if (name === null) return record
-  const [field] = selectedFields(record, syntax)
+  const [field] = selectedFields(record, syntax, binder.scope.inputs)
   const found = field === undefined ? otherwise(name, record) : fieldAt(record, field.index)
   if (found === null) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
   return found

@@ -275,8 +275,11 @@ class ExpressionBinder implements Binder {
     const found = this.column(syntax) ?? (table === '' ? bindRowName(this.scope, name, at) : null)
     if (found !== null) return found
     const isPostgres = this.scope.inputs.environment.dialect === 'postgres'
-    if (isPostgres && table !== '' && !isSourceName(this.scope, table))
+    if (isPostgres && table !== '' && !isSourceName(this.scope, table)) {
+      const ofParameter = syntax.rowParameter && bindAsAttribute(this, name, syntax.rowParameter, at)
+      if (ofParameter) return ofParameter
       throw new SqlFailure('UNKNOWN_SOURCE', [table], at)
+    }
     const call = isPostgres && table !== '' && bindAsAttribute(this, name, { ...syntax, kind: 'star' }, at)
     if (call) return call
     if (isPostgres && POSTGRES_SYSTEM_COLUMNS.has(name))

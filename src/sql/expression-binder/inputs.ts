@@ -51,8 +51,6 @@ export interface StatementInputs extends CoercionInputs {
   readonly onBound?: (syntax: ExpressionSyntax, expression: Expression) => void
   /** Is told of each call of a routine in the text itself. It throws where those are not allowed. */
   readonly onRoutine?: ((syntax: ExpressionSyntax, call: WrittenRoutineCall) => void) | undefined
-  /** The hooks are those of a NameRecorder, which can also record a call that is written as row.f. */
-  readonly recordsNames?: boolean
   /** F26: within a view, who wrote it. */
   readonly author?: number | undefined
   /** How many defaults of parameters are being bound. */

@@ -5,7 +5,7 @@
  */
 
 import type { QualifiedName } from '../names/object-name.ts'
-import type { ViewSource } from '../schema/objects.ts'
+import type { SourceColumn, ViewSource } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 
@@ -47,7 +47,13 @@ export type ExpressionSyntax = Positioned &
         }
       }
     /** `isQuoted` hints that a string may have been meant. */
-    | (ColumnQualifier & { readonly kind: 'column'; readonly name: string; readonly isQuoted: boolean })
+    | (ColumnQualifier & {
+        readonly kind: 'column'
+        readonly name: string
+        readonly isQuoted: boolean
+        /** The parameter that has the qualifier's name but no such field, so that p.f can mean f(p). */
+        readonly rowParameter?: ExpressionSyntax
+      })
     /** ORDER BY 2, GROUP BY 2: a one-based position in the select list. */
     | { readonly kind: 'ordinal'; readonly number: number }
     /** A lower-case word that is part of the statement's shape, such as the field of EXTRACT. */
@@ -161,8 +167,8 @@ export type ExpressionSyntax = Positioned &
         readonly kind: 'field'
         readonly operand: ExpressionSyntax
         readonly name: string | null
-        /** In stored text: the former names of the fields, and their indexes today. */
-        readonly selected?: readonly { readonly name: string; readonly index: number }[]
+        /** In stored text: the fields that it meant when it was written. */
+        readonly selected?: readonly SourceColumn[]
       }
     /** EXISTS (SELECT …), (SELECT …) and ARRAY (SELECT …). */
     | { readonly kind: 'exists' | 'subquery' | 'array query'; readonly query: QuerySyntax }
@@ -259,9 +265,7 @@ export type SourceSyntax = Positioned &
         readonly isRowsFrom?: boolean
         readonly hasOrdinality: boolean
         /** In stored text: the fields that each call returned when the text was written. */
-        readonly formerFields?: Readonly<
-          Record<number, readonly { readonly id: number; readonly name: string }[]>
-        >
+        readonly formerFields?: Readonly<Record<number, readonly SourceColumn[]>>
         readonly alias: string
         readonly columns: readonly Name[]
       }

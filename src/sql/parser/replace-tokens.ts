@@ -19,7 +19,8 @@ export function replaceTokens(
     const other = replacement(at, tokens) ?? (isSchemaOfCall ? replacement(at + 2, tokens) : undefined)
     if (other === undefined) continue
     result += text.slice(from, tokens.starts[at]) + gap((tokens.starts[at] as number) - 1) + other
-    while (at + 2 < tokens.count && tokens.slice(at + 1) === '.') at += 2
+    const isField = at > 0 && tokens.slice(at - 1) === '.' && !isSchemaOfCall
+    while (!isField && at + 2 < tokens.count && tokens.slice(at + 1) === '.') at += 2
     from = tokens.ends[at] as number
     result += gap(from)
   }

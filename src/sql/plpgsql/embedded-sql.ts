@@ -50,7 +50,9 @@ export function replaceVariables(
     if (node.kind !== 'column') return null
     const { namespace = '', table, name } = node
     const number = numberOf([namespace, table, name])
-    return number === null ? node : { kind: 'parameter', number, variable: { table, name, conflict }, at }
+    if (number !== null) return { kind: 'parameter', number, variable: { table, name, conflict }, at }
+    const row = table === '' || conflict !== 'column' ? null : replace({ ...node, kind: 'star' })
+    return row?.kind === 'field' ? { ...node, rowParameter: row.operand } : node
   }
   const statement = mapSyntax(
     parsed.statement,

@@ -1,7 +1,7 @@
 /** Stored source text (P25), with the names that its columns, objects and labels have today. */
 
 import { printName } from '../names/print-name.ts'
-import { TEXT } from '../parser/lexer.ts'
+import { SqlTokens, TEXT } from '../parser/lexer.ts'
 import { unquote } from '../parser/literals.ts'
 import { replaceTokens } from '../parser/replace-tokens.ts'
 import type { ColumnDefinition, Definitions } from '../schema/definition.ts'
@@ -10,6 +10,8 @@ import { typeOfExtension } from '../schema/extensions.ts'
 import { routinesUsedBy } from '../schema/gateway-expressions.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import { isUserType, SERVICE_AUTHOR } from '../schema/objects.ts'
+import { routineOf } from '../schema/routines.ts'
+import { numberedFields } from '../schema/user-types.ts'
 import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
 import { printText } from './expression.ts'
@@ -23,12 +25,16 @@ export function withCurrentNames(
 ): string {
   const byToken = new Map(references.map((reference) => [reference.at, reference]))
   const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
+  const calls = definitions && attributeCalls({ source, references }, definitions)
   return replaceTokens(
     source,
     (at, tokens) => {
-      const { column, oid, type } = byToken.get(at) ?? {}
+      if (calls?.has(at)) return calls.get(at)
+      const { column, oid, field, type } = byToken.get(at) ?? {}
       if (column !== undefined) return names.get(column)
       if (definitions === null) return undefined
+      const selected = field && numberedFields(definitions, oid ?? 0).find(({ id }) => id === field)
+      if (field !== undefined) return selected ? printName(selected.name) : undefined
       if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
       const object = definitions.objectByOid(oid ?? 0) ?? definitions.tableByOid(oid ?? 0)
       if (object === null) return undefined
@@ -43,6 +49,42 @@ export function withCurrentNames(
     },
     keepsLayout,
   )
+}
+
+/** The replacements, by token, that turn row.f and (row).f into calls, which can name the schema of the routine. */
+function attributeCalls(
+  { source, references }: Pick<GatewayExpression, 'source' | 'references'>,
+  definitions: Definitions,
+): ReadonlyMap<number, string> {
+  const edits = new Map<number, string>()
+  const calls = references.filter(({ oid }) => oid && routineOf(definitions, oid)).sort((a, b) => a.at - b.at)
+  if (calls.length === 0) return edits
+  const tokens = new SqlTokens()
+  tokens.read(source, 'postgres')
+  for (const { at, oid = 0 } of calls) {
+    const routine = routineOf(definitions, oid)
+    if (routine === null || tokens.slice(at + 1) === '(') continue
+    const name = `${printName(schemaName(definitions, routine.namespace))}.${printName(routine.name)}`
+    if (tokens.slice(at) !== '.') edits.set(at, `${name}(${tokens.slice(at)}.*)`)
+    else {
+      const first = operandStart(tokens, at)
+      edits
+        .set(first, `(${name}(${edits.get(first) ?? tokens.slice(first)}`)
+        .set(at, '))')
+        .set(at + 1, '')
+    }
+  }
+  return edits
+}
+
+/** The parenthesis that opens the operand of the field selection at `dot`. */
+function operandStart(tokens: SqlTokens, dot: number): number {
+  for (let at = dot - 1, depth = 0; at > 0; at--) {
+    const token = tokens.slice(at)
+    depth += token === ')' || token === ']' ? 1 : token === '(' || token === '[' ? -1 : 0
+    if (depth === 0 && token === '(') return at
+  }
+  return 0
 }
 
 /** `then` has the labels as they were written. */

@@ -76,6 +76,7 @@ const REFERENCE = recordOf<SourceReference>({
   column: [2, U32],
   oid: [3, U32],
   type: [4, TYPE],
+  field: [5, U32],
 })
 const STORED_FIELDS: TaggedFields<StoredExpression> = {
   source: [1, STRING, 'note'],

@@ -40,6 +40,8 @@ export interface SourceReference {
   readonly at: number
   readonly column?: number
   readonly oid?: number
+  /** F10: the token names the field with this id, of the type that `oid` defines. */
+  readonly field?: number
   /** The type of the string, with only the labels that it contains. */
   readonly type?: SqlType
 }

@@ -402,7 +402,7 @@ export class ExpressionPrinter implements TermPrinter {
   /** `name` is the one that the text knows, and `suffix` selects the field today. */
   #selected(syntax: Of<'field'>): { name: string; type: SqlType; suffix: string }[] {
     const record = this.source.bound(syntax.operand)
-    return selectedFields(record, syntax).map(({ name, index }) => {
+    return selectedFields(record, syntax, this.source.inputs).map(({ name, index }) => {
       const field = (record.type.kind === 'record' && record.type.fields[index]) || unprintable()
       return { name, type: field.type, suffix: `.${quoteIdentifier(field.name)}` }
     })
