@@ -238,12 +238,11 @@ CREATE FUNCTION width(extent) RETURNS int RETURN $1.high;
 CREATE TYPE wrapper AS (inside extent);
 CREATE DOMAIN wide AS wrapper CHECK ((VALUE).inside.width > (VALUE).inside.bottom);
 ALTER FUNCTION width(extent) RENAME TO breadth;
---> error 42725
 ALTER TYPE wrapper RENAME ATTRIBUTE inside TO part;
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('rising_check', 'wide_check') ORDER BY conname;
 --> pg_get_constraintdef text
 --> CHECK (((VALUE).bottom < (VALUE).high))
---> CHECK ((width((VALUE).part) > (VALUE).part.bottom))
+--> CHECK ((breadth((VALUE).part) > (VALUE).part.bottom))
 SELECT ROW(ROW(2, 1, 0))::wide;
 --> error 23514
 ALTER TYPE extent DROP ATTRIBUTE bottom CASCADE;

@@ -113,3 +113,5 @@ CREATE UNIQUE INDEX ON late (parity(second));
 CREATE FUNCTION shrink() RETURNS void LANGUAGE sql AS 'ALTER TABLE late DROP IF EXISTS first';
 CREATE FUNCTION running(n int) RETURNS json BEGIN ATOMIC SELECT shrink(); INSERT INTO late (second, third) VALUES (2, 3), (4, 5) ON CONFLICT (parity(second)) DO NOTHING; SELECT to_json(b) FROM (SELECT (a.late).second, n::text FROM (SELECT late FROM late) a) b; END;
 SELECT running(1);
+--> running json
+--> {"second":2,"n":"1"}

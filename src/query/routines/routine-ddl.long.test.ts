@@ -95,8 +95,7 @@ test('F1: an unquoted body is authorized for its table, not for the one that has
     CREATE FUNCTION reads() RETURNS int RETURN (SELECT n FROM t);
     CREATE PROCEDURE writes() BEGIN ATOMIC DELETE FROM t; END;
     ALTER TABLE t RENAME TO secret; CREATE TABLE t (n int)`)
-  await node.rows("CREATE USER app WITH PASSWORD 'long enough 1' ROLE service")
-  const app = sessionOn(node, await node.principalOf('app'))
+  const app = sessionOn(node, 'service')
   assert.deepEqual(
     [await app('TABLE t'), await app('SELECT reads()'), await app('CALL writes()')],
     ['', '42501', '42501'],

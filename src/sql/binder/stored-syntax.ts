@@ -11,7 +11,7 @@ import type { ParsedStatement } from '../parser/syntax.ts'
 import { mapSyntax } from '../parser/walk.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
-import type { NameReference, StoredNames } from '../schema/objects.ts'
+import type { NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { withCurrentConstants } from './stored-constants.ts'
 
@@ -36,11 +36,13 @@ export function parseStored(
 class Meanings {
   readonly #names: StoredNames
   readonly #definitions: Definitions
+  readonly #sources: ReadonlyMap<number, ViewSource>
   readonly #references: ReadonlyMap<string, NameReference>
 
   constructor(names: StoredNames, definitions: Definitions) {
     this.#names = names
     this.#definitions = definitions
+    this.#sources = new Map(names.sources.map((source) => [source.at, source]))
     this.#references = new Map(names.references?.map((each) => [`${each.kind} ${each.at}`, each]))
   }
 
@@ -89,7 +91,7 @@ class Meanings {
 
   #table(node: Of<'table'> | WriteSyntax): Node {
     const { table } = node
-    const source = this.#names.sources.find(({ at }) => at === table.at)
+    const source = this.#sources.get(table.at)
     const oid = (source ?? this.#find('sequence', table.at))?.oid
     // A system table has no OID here, and the caller's search path must not hide it.
     const namespace =
