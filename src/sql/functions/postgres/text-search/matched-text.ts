@@ -34,7 +34,7 @@ const OPERAND_COST = 400
 const COMPARISON_COST = 15
 const LOOKUP_COST = 15
 const NODE_COST = 60
-const TOKEN_BYTES = 130
+const TOKEN_BYTES = 200
 
 export class MatchedText {
   readonly tokens: MatchedToken[] = []

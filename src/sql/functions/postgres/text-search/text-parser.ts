@@ -29,7 +29,7 @@ import type { TextTokenType } from './token-types.ts'
 const NONE = -1
 /** Units of the cost meter. */
 const TOKEN_COST = 60
-const READ_COST = 12
+const READ_COST = 20
 
 /** The types of a token that has only ASCII letters, any letters, or digits too. */
 type WordTypes = readonly [TextTokenType, TextTokenType, TextTokenType]
