@@ -13,7 +13,7 @@ import { bindAsJson, withOneJsonType } from './classic-json.ts'
 import { coerce } from './coerce.ts'
 import { withDomainChecks } from './domain-check.ts'
 import { assume, type StatementInputs } from './inputs.ts'
-import { namedType } from './named-type.ts'
+import { checkTypeVersion, namedType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import type { Binder } from './scope.ts'
 import { textLength } from './text-length.ts'
@@ -55,6 +55,7 @@ export function bindSetCall(
   const cast = castArguments(signature, bound, name, at, inputs)
   const result = resultOf(signature, cast, inputs)
   const fields = result.kind === 'record' && callee.columns.length > 1 ? result.fields : []
+  for (const { type } of fields) if (type.kind === 'oid') checkTypeVersion(type, inputs.environment)
   const columns = callee.columns.map((column, i, all) => ({
     name: column || name,
     type: fields[i]?.type ?? (i === all.length - 1 ? result : TEXT),

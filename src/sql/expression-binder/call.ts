@@ -211,7 +211,7 @@ export function resultOf(
   // A call can make a value of a type that the statement does not name.
   if (inputs.environment.clusterVersion < SEARCH_TYPES_LEVEL) {
     for (const type of [result, ...args.map((arg) => arg.type)])
-      if (isLaterKind(type.kind)) checkTypeVersion(type, inputs.environment)
+      if (isLaterKind(type.kind) || type.kind === 'oid') checkTypeVersion(type, inputs.environment)
   }
   // A computed value need not satisfy the domain of its operand.
   const isComputed =

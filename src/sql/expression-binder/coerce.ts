@@ -5,7 +5,6 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
-import { searchKindOf } from '../functions/postgres/text-search/search-objects.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
 import { isCastable } from '../types/cast.ts'
@@ -286,9 +285,8 @@ function castOfName(
   const { kind } = other.kind === 'array' ? other.element : other
   if (kind !== 'text' && kind !== 'unknown') return null
   const texts: SqlType = (toReg ? type : from).kind === 'array' ? { kind: 'array', element: TEXT } : TEXT
-  const lookup = searchKindOf(regVariant(type)) === null ? FUNCTION.nameToOid : FUNCTION.searchNameToOid
   return toReg
-    ? castTo(coerceInPostgres(expression, texts, 'explicit', at, inputs), type, at, lookup)
+    ? castTo(coerceInPostgres(expression, texts, 'explicit', at, inputs), type, at, FUNCTION.nameToOid)
     : coerceInPostgres(castTo(expression, texts, at, FUNCTION.oidToName), type, how, at, inputs)
 }
 

@@ -59,7 +59,6 @@ export const FUNCTION = {
   waitingDomainCheck: 904,
   nameToOid: 1950,
   oidToName: 1951,
-  searchNameToOid: 4300,
   toTsvector: 4302,
   nameByte: 3020,
   /** tsvector @@ tsquery, and the reverse. */

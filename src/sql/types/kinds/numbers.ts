@@ -10,6 +10,7 @@ import { fitNumeric, readNumeric } from '../numeric.ts'
 import { filled, int16, int32, int64, sized } from '../postgres/binary-fields.ts'
 import { readBoolean, readFloat, readOid, readWhole } from '../postgres/scalar-text.ts'
 import type { PlainType, TypeVariant } from '../sql-type.ts'
+import { readRegconfig, regconfigText } from '../text-search/regconfig.ts'
 import { checkParameter } from '../type-syntax.ts'
 import { type Decimal, type Integer, NUMERIC_DIGITS } from '../value.ts'
 
@@ -156,7 +157,7 @@ function regType(variant: TypeVariant, ownOid: number, arrayOid: number): Catalo
   return { name: variant, variant, oid: ownOid, arrayOid, length: 4, category: 'N' }
 }
 
-/** In a result, a value of a reg type has been replaced with its name. */
+/** In a result, a value of a reg type other than regconfig has been replaced with its name. */
 export const oid: TypeDescriptor<number | string, PlainType> = {
   number: 24,
   catalog: [
@@ -175,8 +176,8 @@ export const oid: TypeDescriptor<number | string, PlainType> = {
   parquet: 'int64',
   isPreferred: true,
   castsTo: { int: 'assignment', bigint: 'assignment' },
-  text: String,
-  readText: readOid,
+  text: (value, { variant }) => (variant === 'regconfig' ? regconfigText(value as number) : `${value}`),
+  readText: (text, { variant }) => (variant === 'regconfig' ? readRegconfig(text) : readOid(text)),
   binary(value, { variant }) {
     if (typeof value === 'number') return int32(value)
     throw new SqlFailure('NOT_SUPPORTED', [`the binary format of ${variant}`, 'cast it to oid'])

@@ -164,10 +164,10 @@ export function postgresTypeText(given: SqlType): string {
   return sqlName.replace(/(?= with)|$/, `(${modifiers.join(',')})`)
 }
 
-/** The variant of a reg type such as regclass, or of an array of one; otherwise null. */
+/** The variant of a reg type whose names are in the catalogs, or of an array of one; otherwise null. */
 export function regVariant(type: SqlType): TypeVariant | null {
   if (type.kind === 'array') return regVariant(type.element)
-  return type.kind === 'oid' ? (type.variant ?? null) : null
+  return type.kind === 'oid' && type.variant !== 'regconfig' ? (type.variant ?? null) : null
 }
 
 /** The type in which each part of a reg type is text, also within records. It is `type` itself if there is none. */

@@ -1,11 +1,9 @@
 /** The text search functions that read documents or name configurations. None of them is frozen (F22). */
 
 import type { StatementContext } from '../../../expression/expression.ts'
-import { regVariant } from '../../../types/postgres/builtin-types.ts'
-import { readOid } from '../../../types/postgres/scalar-text.ts'
 import type { TsQuery } from '../../../types/text-search/tsquery.ts'
 import type { Value } from '../../../types/value.ts'
-import { type CompileCall, define, nonStrict, type SqlFunction, strict } from '../../function.ts'
+import { type CompileCall, define, type SqlFunction, strict } from '../../function.ts'
 import { FUNCTION } from '../../function-numbers.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { JsonValue } from '../json-values.ts'
@@ -19,18 +17,12 @@ import { readHeadlineOptions } from './headline-options.ts'
 import { inspectionFunctions } from './inspection.ts'
 import { jsonTexts, readScalarKinds, withStrings } from './json-documents.ts'
 import { MatchedText } from './matched-text.ts'
-import { findSearchObject, type SearchObjectKind, searchKindOf, searchObject } from './search-objects.ts'
+import { findSearchObject, type SearchObjectKind, searchObject } from './search-objects.ts'
 
 /** Units of the cost meter for each character of a filter or a list of options, and for starting a headline. */
 const OPTION_COST = 200
 const HEADLINE_COST = 3000
 const STABLE = { isFrozen: false, stability: 'statement', steps: { call: 1000 } } as const
-
-function oidsNamed(kind: SearchObjectKind, value: Value): Value {
-  if (Array.isArray(value)) return value.map((item) => oidsNamed(kind, item))
-  if (typeof value !== 'string') return null
-  return value === '-' ? 0 : /^\d+$/.test(value) ? readOid(value) : searchObject(kind, value).oid
-}
 
 function jsonVector(
   config: TextSearchConfig,
@@ -71,16 +63,6 @@ export const documentSet: FunctionSet = {
   title: 'Text search documents',
   hides: [],
   functions: [
-    // Unlike the casts to other reg types, it is immutable, so that an index key can name a configuration.
-    define(
-      FUNCTION.searchNameToOid,
-      'cast',
-      'any -> oid',
-      nonStrict(([name = null], { type }) =>
-        oidsNamed(searchKindOf(regVariant(type)) as SearchObjectKind, name),
-      ),
-      { isFrozen: false, isSpecialForm: true, steps: { call: 1000, character: 60 } },
-    ),
     define(
       4301,
       'get_current_ts_config',

@@ -4,8 +4,9 @@ import { SqlFailure } from '../../../errors/failure.ts'
 import { parseObjectName } from '../../../names/object-name.ts'
 import { PG_CATALOG } from '../../../schema/namespace-names.ts'
 import type { TypeVariant } from '../../../types/sql-type.ts'
+import { MISSING_LANGUAGES } from '../../../types/text-search/regconfig.ts'
 import { UNACCENT_DICTIONARY } from '../unaccent.ts'
-import { MISSING_LANGUAGES, textSearchConfigs } from './configurations.ts'
+import { textSearchConfigs } from './configurations.ts'
 
 export const DEFAULT_PARSER = { oid: 3722, name: 'default' }
 export const TEMPLATES = { simple: 3727, snowball: 13_150 }

@@ -7,8 +7,9 @@ export interface Stemmer {
 }
 
 /** The endings of the second conjugation, which are not removed if their i has a diaeresis. */
-const FRENCH_VERB_ENDING =
-  /Hi(?!ssement)(?=(es?|[st]|r(as?|ai(s|t|ent)?|ent|ont|i?(ez|ons))?|ss(ai(s|t|ent)|ante?s?|es?|ent|i?(ez|ons)))?(ments?)?$)/
+const FRENCH_ENDINGS =
+  'es?|[st]|r(as?|ai(s|t|ent)?|ent|ont|i?(ez|ons))?|ss(ai(s|t|ent)|ante?s?|es?|ent|i?(ez|ons))'
+const FRENCH_VERB_ENDING = new RegExp(`Hi(?!ssement)(?=(${FRENCH_ENDINGS})?(ments?)?$)`)
 
 /** The library predates Snowball 2, which PostgreSQL 15 has. They differ in these letters with a diaeresis. */
 const CORRECTIONS: Readonly<Record<string, (stemmer: Stemmer, word: string) => string>> = {
