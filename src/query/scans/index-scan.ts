@@ -5,6 +5,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EntryRow } from '../../sql/executor/entry-row.ts'
@@ -16,7 +17,7 @@ import type { TokenCondition } from '../../sql/planner/token-matching.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
 import type { SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { KEY_BYTES } from './key-lookups.ts'
-import { type ScanSteps, SteppedScan } from './scan-steps.ts'
+import { ScanStepper, type ScanSteps } from './scan-steps.ts'
 import type { AccessRead, TableReader } from './table-reader.ts'
 import { TokenScan } from './token-scan.ts'
 
@@ -34,10 +35,11 @@ const MAX_COPIED_LENGTH = 12
 
 const OPERATOR = 'An index scan'
 
-export class IndexScan extends SteppedScan {
+export class IndexScan implements SlicedRead {
   readonly #read: AccessRead
   readonly #reader: TableReader
-  protected readonly steps: ScanSteps
+  readonly #stepper = new ScanStepper()
+  readonly #steps: ScanSteps
   /** With more rows than this, a table scan is faster. */
   readonly #maxRows: number
   readonly #diveEntries: number
@@ -45,7 +47,6 @@ export class IndexScan extends SteppedScan {
   #diveAfter: number
 
   constructor(read: AccessRead, reader: TableReader) {
-    super()
     const { access, tableRows, isLogged } = read
     const { index, union, rowOrder, rivals } = access
     // P17 detects that a row has left a range by its primary key, which only a fetch logs.
@@ -61,9 +62,13 @@ export class IndexScan extends SteppedScan {
       rowOrder === 'index' || isInKeyOrder(access) || (rowOrder === 'any' && this.#read.entries?.isCovering)
     const parts = (index === null ? union : [access]).map((path) => ({ path, ranges: reader.rangesOf(path) }))
     const tokens = union.length === 1 && !access.isReverse ? union[0]?.tokens : undefined
-    if (tokens !== undefined) this.steps = this.#streamTokens(tokens)
-    else if (index !== null && streams) this.steps = this.#stream(index, parts[0]?.ranges ?? [])
-    else this.steps = this.#sorted(parts)
+    if (tokens !== undefined) this.#steps = this.#streamTokens(tokens)
+    else if (index !== null && streams) this.#steps = this.#stream(index, parts[0]?.ranges ?? [])
+    else this.#steps = this.#sorted(parts)
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    return this.#stepper.step(this.#steps, slice)
   }
 
   /** F20: visits the rows that GIN indexes select, in key order. */
@@ -72,10 +77,10 @@ export class IndexScan extends SteppedScan {
     const keys: ByteString[] = []
     const scan = new TokenScan(this.#read, reader, conditions, (key) => keys.push(key))
     for (let isRead = false, found = 0; !isRead; keys.length = 0) {
-      isRead = yield* this.run(scan, () => keys.length > 0)
+      isRead = yield* this.#stepper.run(scan, () => keys.length > 0)
       found += keys.length
       if (found > this.#diveAfter && (yield* this.#dive())) return
-      yield* this.run(reader.rowsAt(keys))
+      yield* this.#stepper.run(reader.rowsAt(keys))
       if (reader.isStopped) return
       if (keys.length > 0) reader.continueAfter(keys.at(-1) as ByteString)
     }
@@ -111,8 +116,8 @@ export class IndexScan extends SteppedScan {
     if (entries !== undefined) visit.span = ({ count }) => entries.takeUnseen(count)
     const scan = reader.records(index, ranges, access.isReverse, visit)
     for (let fetched = 0; ; ) {
-      const isRead = yield* this.run(scan, () => left <= 0)
-      if (keys.length > 0) yield* this.run(reader.rowsAt(keys))
+      const isRead = yield* this.#stepper.run(scan, () => left <= 0)
+      if (keys.length > 0) yield* this.#stepper.run(reader.rowsAt(keys))
       if (isRead || reader.isStopped) return
       fetched += keys.length
       if (maySwitch) {
@@ -146,7 +151,7 @@ export class IndexScan extends SteppedScan {
     const isTooMany = (): boolean => count > this.#maxRows || bytes > maxBytes
     for (const { path, ranges } of parts) {
       const scan = this.#keys(path, ranges, add)
-      while (!(yield* this.run(scan, () => count > this.#diveAfter || isTooMany()))) {
+      while (!(yield* this.#stepper.run(scan, () => count > this.#diveAfter || isTooMany()))) {
         if (count > this.#diveAfter && (yield* this.#dive())) return
         if (!isTooMany()) continue
         keys = null
@@ -161,8 +166,8 @@ export class IndexScan extends SteppedScan {
       }
     }
     for (;;) {
-      const sorted = keys.finish(this.slice)
-      if (sorted !== null && (yield* this.run(this.#reader.rowsAt(sorted)))) return
+      const sorted = keys.finish(this.#stepper.slice)
+      if (sorted !== null && (yield* this.#stepper.run(this.#reader.rowsAt(sorted)))) return
       yield 'again'
     }
   }
@@ -175,20 +180,17 @@ export class IndexScan extends SteppedScan {
     for (const rival of access.rivals) {
       const keys: ByteString[] = []
       const scan = this.#keys(rival, reader.rangesOf(rival), (key) => keys.push(key))
-      if (!(yield* this.run(scan, () => keys.length > this.#diveEntries)) || isIncomplete(scan)) continue
+      if (!(yield* this.#stepper.run(scan, () => keys.length > this.#diveEntries)) || isIncomplete(scan))
+        continue
       onSwitch?.(rival.tokens?.[0]?.key.index ?? rival.index)
-      return yield* this.run(reader.rowsAt(keys.sort(reader.compareKeys)))
+      return yield* this.#stepper.run(reader.rowsAt(keys.sort(reader.compareKeys)))
     }
     return false
   }
 
   *#scanTable(): ScanSteps {
-    const { access, onSwitch } = this.#read
-    const byKey = access.rivals.find(({ index, tokens }) => index === null && tokens === undefined)
-    onSwitch?.(null)
-    yield* this.run(
-      this.#reader.rowsIn(byKey === undefined ? [{ from: '', to: null }] : this.#reader.rangesOf(byKey)),
-    )
+    this.#read.onSwitch?.(null)
+    yield* this.#stepper.run(this.#reader.rowsIn(this.#reader.matchingRanges()))
   }
 
   /** Passes the primary keys in the ranges to `add`, with the size of the string that each keeps in memory. */

@@ -44,7 +44,7 @@ export interface PostingSource {
 }
 
 /** The entries of one token, which are stored in key order. */
-export class TokenList implements PostingList {
+export class StoredList implements PostingList {
   readonly #source: PostingSource
   readonly #prefix: ByteString
   readonly #maxEntries: number

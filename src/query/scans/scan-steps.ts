@@ -5,17 +5,17 @@ import type { SlicedRead } from '../../storage/lsm/types.ts'
 
 export type ScanSteps<Result = void> = Generator<'again' | 'waiting' | Error, Result, void>
 
-export abstract class SteppedScan implements SlicedRead {
-  protected slice = NO_TIME
-  protected abstract readonly steps: ScanSteps
+export class ScanStepper {
+  /** That of the current step. */
+  slice = NO_TIME
 
-  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+  step(steps: ScanSteps, slice: Slice): 'again' | 'waiting' | 'done' | Error {
     this.slice = slice
-    return this.steps.next().value ?? 'done'
+    return steps.next().value ?? 'done'
   }
 
   /** Returns true when `work` is done, and false as soon as `isEnough` holds. No step follows an error. */
-  protected *run(work: SlicedRead, isEnough?: () => boolean): ScanSteps<boolean> {
+  *run(work: SlicedRead, isEnough?: () => boolean): ScanSteps<boolean> {
     const limited = isEnough && {
       shouldContinue: () => !isEnough() && this.slice.shouldContinue(),
       weigh: (bytes: number) => this.slice.weigh?.(bytes),

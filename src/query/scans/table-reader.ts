@@ -57,6 +57,14 @@ export class TableReader {
     return path === access && ranges !== undefined ? ranges : keyRanges(table, path, frame)
   }
 
+  /** Ranges of the primary key that hold all matching rows which are still to come. */
+  matchingRanges(): readonly AccessRange[] {
+    const byKey = this.#read.access.rivals.find(({ index, tokens }) => index === null && tokens === undefined)
+    return byKey === undefined
+      ? [this.#rest]
+      : this.rangesOf(byKey).flatMap((range) => overlap(range, this.#rest))
+  }
+
   /** Skips the rows up to this primary key from now on. */
   continueAfter(key: ByteString): void {
     const { from, to } = this.#rest

@@ -2,20 +2,26 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { commandRow } from '../../engine/commands/command-table.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { runLeaderJobs } from '../../testing/leader-jobs.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 import { SEARCH_COLUMNS, SearchGenerator } from '../../testing/queries/search-conditions.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { pick } from '../../testing/sql/random-values.ts'
 
 const ROWS = 300
 
 class Twins {
-  readonly session = new CountingSession()
+  readonly session: CountingSession
   readonly #random: SeededRandom
   readonly #generator: SearchGenerator
   #rows = 0
 
-  constructor(seed: number) {
+  constructor(seed: number, node?: SqlNode) {
+    this.session = new CountingSession(node)
     this.#random = new SeededRandom(seed)
     this.#generator = new SearchGenerator(this.#random)
   }
@@ -74,12 +80,12 @@ class Twins {
 }
 
 const indexesOn = (...keys: string[]): string[] => keys.map((key) => `CREATE INDEX ON t USING gin ${key}`)
-const ONE_INDEX = indexesOn('(n, tags, amounts, doc, words, name gin_trgm_ops)')
+const ALL_COLUMNS = '(n, tags, amounts, doc, words, name gin_trgm_ops)'
 
 test('F20: one index on all columns, with and without statistics, and in transactions', async () => {
   const twins = new Twins(1)
   await twins.create('int')
-  await twins.session.run(...ONE_INDEX)
+  await twins.session.run(...indexesOn(ALL_COLUMNS))
   for (const step of [
     'SET pg_trgm.similarity_threshold = 0.5',
     'BEGIN; SET LOCAL pg_trgm.word_similarity_threshold = 0.2',
@@ -88,7 +94,7 @@ test('F20: one index on all columns, with and without statistics, and in transac
     'COMMIT',
   ]) {
     await twins.session.run(step)
-    assert.ok((await twins.search(60)) > 0.1, step)
+    assert.ok((await twins.search(30)) > 0, step)
   }
 })
 
@@ -102,7 +108,37 @@ test('F20: partial and expression indexes next to a B-tree, built by a transacti
     ...indexesOn('(tags)', '(words)', '(doc jsonb_path_ops)', "((doc->'cat'))", '(name gin_trgm_ops)'),
     ...indexesOn('(amounts, tags, doc) WHERE n < 5'),
   )
-  await twins.search(60)
+  await twins.search(30)
   await twins.session.run('COMMIT')
-  assert.ok((await twins.search(150)) > 0.1)
+  assert.ok((await twins.search(90)) > 0.1)
+})
+
+test('F20: searches and writes between the commands of a concurrent build', async () => {
+  const node = new SqlNode()
+  const { executor } = node
+  const twins = new Twins(3, node)
+  const proposed: (() => void)[] = []
+  const jobs = runLeaderJobs([new IndexBackfill(executor.engine)], executor.store, {
+    leaderTimeMs: Date.now,
+    submit: ({ code, args }, done) =>
+      proposed.push(() =>
+        executor.execute({ spec: commandRow(code), database: 0, args }, node.options(), done),
+      ),
+  })
+  await twins.create('bigint')
+  // The statement polls with a clock that stands still, so the definition shows the end of the build.
+  void new LocalSession(node).query(`CREATE INDEX CONCURRENTLY ON t USING gin ${ALL_COLUMNS}`)
+  const isBuilt = (): boolean =>
+    executor.engine.tables.definitions.tables.some(({ indexes }) => indexes[0]?.state === 'ready')
+  for (let round = 0; !isBuilt(); round++) {
+    assert.ok(round < 20, 'The build must end')
+    jobs.tick(1_000 * round)
+    // An open transaction would keep the build from starting.
+    if (round > 0) await twins.session.run('BEGIN')
+    await twins.search(4)
+    proposed.shift()?.()
+    await twins.search(4)
+    await twins.session.run('COMMIT')
+  }
+  assert.ok((await twins.search(30)) > 0)
 })

@@ -1,6 +1,7 @@
 /** TokenScan (F20): finds the primary keys of the rows in a token tree, in ascending order. */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
 import { limits } from '../../protocol/limits.ts'
 import { MAX_RANGES } from '../../sql/planner/index-ranges.ts'
@@ -17,10 +18,10 @@ import {
   type PostingSource,
   SAMPLE_ENTRIES,
   SortedList,
-  TokenList,
+  StoredList,
 } from './posting-lists.ts'
 import { RangeScan } from './range-scan.ts'
-import { type ScanSteps, SteppedScan } from './scan-steps.ts'
+import { ScanStepper, type ScanSteps } from './scan-steps.ts'
 import { type AccessRead, ascending, type TableReader } from './table-reader.ts'
 
 /** The most lists in a merge. The tokens of a larger tree are sorted together. */
@@ -41,10 +42,11 @@ interface PendingList {
   bytes: number
 }
 
-export class TokenScan extends SteppedScan implements PostingSource {
+export class TokenScan implements SlicedRead, PostingSource {
   /** False if it has ended early, because no token is required or too many entries must be sorted. */
   isComplete = false
-  protected readonly steps: ScanSteps
+  readonly #stepper = new ScanStepper()
+  readonly #steps: ScanSteps
   readonly #read: AccessRead
   readonly #reader: TableReader
   readonly #pending = new Set<PendingList>()
@@ -57,10 +59,13 @@ export class TokenScan extends SteppedScan implements PostingSource {
     conditions: readonly TokenCondition[],
     add: (key: ByteString) => void,
   ) {
-    super()
     this.#read = read
     this.#reader = reader
-    this.steps = this.#scan(conditions, add)
+    this.#steps = this.#scan(conditions, add)
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    return this.#stepper.step(this.#steps, slice)
   }
 
   *read(prefix: ByteString, from: ByteString, visit: (key: ByteString) => boolean): ScanSteps {
@@ -71,14 +76,16 @@ export class TokenScan extends SteppedScan implements PostingSource {
       count++
       return visit(keyAfter(entry, prefix.length))
     }
-    yield* this.run(state.walk(range, visitEntry, ready))
+    yield* this.#stepper.run(state.walk(range, visitEntry, ready))
     this.#read.onEntries?.(count)
   }
 
   *search(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): ScanSteps {
     const entries = keys.map((key) => [prefix, key].join(''))
     this.#read.onEntries?.(keys.length)
-    yield* this.run(lookUp(this.#reader, entries, ({ key }) => found.push(key.slice(prefix.length)) > 0))
+    yield* this.#stepper.run(
+      lookUp(this.#reader, entries, ({ key }) => found.push(key.slice(prefix.length)) > 0),
+    )
   }
 
   hold(bytes: number): void {
@@ -87,31 +94,41 @@ export class TokenScan extends SteppedScan implements PostingSource {
   }
 
   mustPause(keys: number): boolean {
-    this.slice.weigh?.(KEY_WEIGHT * keys)
-    return !this.slice.shouldContinue()
+    this.#stepper.slice.weigh?.(KEY_WEIGHT * keys)
+    return !this.#stepper.slice.shouldContinue()
   }
 
   *#scan(conditions: readonly TokenCondition[], add: (key: ByteString) => void): ScanSteps {
-    const { frame } = this.#read
-    frame.context.beginRow?.()
-    const tree = treeOfConditions(conditions, frame)
-    if (tree === null) return
-    this.#maxEntries = Math.floor(WINDOW_ENTRIES.most / Math.min(MAX_LISTS, 1 + leafCount(tree)))
-    const root = this.#listOf(tree, MAX_LISTS)
-    let from = this.#read.from ?? ''
+    const root = this.#rootOf(conditions)
+    if (this.mustPause(0)) yield 'again'
+    if (root === null) return
+    const ranges = this.#reader.matchingRanges()
+    const end = ranges.at(-1)?.to ?? END_OF_KEYS
+    let from = ranges[0]?.from ?? end
     let count = Math.min(WINDOW_ENTRIES.first, Math.max(SAMPLE_ENTRIES, 2 * (this.#read.wanted ?? Infinity)))
-    for (; from !== END_OF_KEYS; count *= 8) {
+    for (; from < end; count *= 8) {
       count = Math.min(count, this.#maxEntries)
       for (const pending of this.#pending) yield* this.#collect(pending, SORTED_ENTRIES_PER_KEY * count)
-      const to = yield* root.reach(from, count)
+      const reach = yield* root.reach(from, count)
+      const to = ascending(reach, end) < 0 ? reach : end
       if (to !== from) for (const key of yield* root.keysIn(from, to)) add(key)
       else if (this.#pending.size === 0) break
       from = to
-      if (from !== END_OF_KEYS && this.mustPause(count)) yield 'again'
+      if (from < end && this.mustPause(count)) yield 'again'
     }
-    this.isComplete = from === END_OF_KEYS
+    this.isComplete = from >= end
     this.#pending.clear()
     this.hold(-this.#heldBytes)
+  }
+
+  #rootOf(conditions: readonly TokenCondition[]): PostingList | null {
+    const { frame } = this.#read
+    frame.context.beginRow?.()
+    const tree = treeOfConditions(conditions, frame)
+    frame.context.beginRow?.()
+    if (tree === null) return null
+    this.#maxEntries = Math.floor(WINDOW_ENTRIES.most / Math.min(MAX_LISTS, 1 + leafCount(tree)))
+    return this.#listOf(tree, MAX_LISTS)
   }
 
   /** The result consists of at most `maxLists` lists, and may have more rows than the tree. */
@@ -119,7 +136,7 @@ export class TokenScan extends SteppedScan implements PostingSource {
     if (!('parts' in tree))
       return tree.isPrefix
         ? this.#sortedList([tree])
-        : new TokenList(this, this.#prefixOf(tree), this.#maxEntries)
+        : new StoredList(this, this.#prefixOf(tree), this.#maxEntries)
     const { needed, parts } = tree
     if (parts.length > maxLists) return this.#sortedList(coveringLeaves(tree))
     const share = leafCount(tree) <= maxLists ? maxLists : maxLists / parts.length
@@ -162,12 +179,16 @@ export class TokenScan extends SteppedScan implements PostingSource {
   *#collect(pending: PendingList, entries: number): ScanSteps {
     const { list, scan, sort, count } = pending
     const isTooLarge = (): boolean => this.#heldBytes > limits.queryBytes / 4
-    const isRead = yield* this.run(scan, () => pending.count >= count + entries || isTooLarge())
+    const isRead = yield* this.#stepper.run(scan, () => pending.count >= count + entries || isTooLarge())
     this.#read.onEntries?.(pending.count - count)
     if (!isRead && !isTooLarge()) return
     this.#pending.delete(pending)
     if (!isRead) return this.hold(-pending.bytes)
-    for (list.keys = sort.finish(this.slice); list.keys === null; list.keys = sort.finish(this.slice))
+    for (
+      list.keys = sort.finish(this.#stepper.slice);
+      list.keys === null;
+      list.keys = sort.finish(this.#stepper.slice)
+    )
       yield 'again'
   }
 }

@@ -27,8 +27,8 @@ import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow, PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { CommonTokens } from './common-tokens.ts'
 import { type SampledValue, summarize } from './summary.ts'
-import { TokenCounts } from './token-counts.ts'
 
 const SAMPLE_ROWS = 3_000
 /** About one block for each row of the sample. */
@@ -76,7 +76,7 @@ export class TableSample {
   readonly #columns: Field[] = []
   readonly #predicates: Field[] = []
   /** By tokenStatisticsKey(). */
-  readonly #tokens = new Map<number, TokenCounts>()
+  readonly #tokens = new Map<number, CommonTokens>()
   readonly #fields: readonly Field[]
   /** The number of rows that it expects to pass. */
   #expected = 0
@@ -223,7 +223,7 @@ export class TableSample {
   /** A field that only counts the tokens of the rows that it reads. */
   #counted({ index, position, extractor, type }: GinKey, capacity: number): Field {
     const key = tokenStatisticsKey(index, position)
-    const counts = new TokenCounts(capacity)
+    const counts = new CommonTokens(capacity)
     const stored = index.keys?.[position]?.expression
     const evaluate = compile(
       stored?.expression ?? { kind: 'column', type, column: index.columns[position] as number },

@@ -185,12 +185,13 @@ class Explainer {
     const print: Print = (expression) =>
       this.#print(renumbered(expression, (id) => columnNumber(relation, id)))
     const { switchedTo, entries } = this.#counts?.get(node) ?? {}
+    const searched = entries === undefined ? '' : `, index entries: ${entries}`
     if (filter !== null) this.#line(`Filter ${print(filter)}, ${this.#rows(node, node.rows, 'rows')}`, depth)
     const { name = '' } = this.#plan.labels.get(relation) ?? {}
     const alias = name.toLowerCase() === node.table.name.toLowerCase() ? '' : name
     this.#reach(node, depth, scanText(node, print, alias))
     this.#line(
-      `${scanText(node, print, alias)}${switchText(switchedTo)}, ${this.#rows(node, access.rows, 'read')}${entries === undefined ? '' : `, index entries: ${entries}`}`,
+      `${scanText(node, print, alias)}${switchText(switchedTo)}, ${this.#rows(node, access.rows, 'read')}${searched}`,
       filter === null ? depth : depth + 1,
     )
   }

@@ -34,8 +34,10 @@ const MAX_QUERY_NODES = 2_000
 const MAX_PATTERN_LENGTH = 10_000
 /** Units of the cost meter for a token that tokensOf() does not extract. */
 const TOKEN_COST = 700
+const LEAF_BYTES = 120
 
-function leavesOf(tokens: readonly ByteString[], { key }: TokenRequest): TokenTree[] {
+function leavesOf(tokens: readonly ByteString[], { key, meter }: TokenRequest): TokenTree[] {
+  meter.hold(LEAF_BYTES * tokens.length)
   return tokens.map((token) => ({ key, token, isPrefix: false }))
 }
 
@@ -76,6 +78,7 @@ const matchesQuery: TokenOperator['treeOf'] = (value, { key, meter }) => {
   const query = value as TsQuery
   if (query.count > MAX_QUERY_NODES) return null
   meter.charge(TOKEN_COST * query.count + 10 * query.count ** 2)
+  meter.hold(LEAF_BYTES * query.count)
   const treeOf = (node: TsNode): TokenTree | null => {
     if (node.kind === 'lexeme') return { key, token: node.word.toString('latin1'), isPrefix: node.isPrefix }
     if (node.kind === 'not') return null

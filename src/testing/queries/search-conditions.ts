@@ -43,7 +43,9 @@ export class SearchGenerator {
   }
 
   #search(): string {
+    const pattern = (): string => `'${this.#pattern()}'`
     return this.#one(
+      () => `id ${this.#one('>', '<=', '=')} '${this.#random.below(300)}'`,
       () => `n ${this.#one('=', '=', '<')} ${this.#number()}`,
       () => `n ${this.#one('IN (2, 7, NULL)', "= ANY ('{3,9}')", '= 2.0', 'IS NULL')}`,
       () => `tags ${this.#one('@>', '@>', '&&', '<@', '=')} '${this.#tags(3)}'`,
@@ -59,8 +61,7 @@ export class SearchGenerator {
       () => `words @@ '${this.#query(3)}'`,
       () => `'${this.#query(2)}'::tsquery @@ words`,
       () => `name ${this.#one('LIKE', 'ILIKE')} '${this.#pattern()}'${this.#one('', '', " ESCAPE '!'")}`,
-      () =>
-        `name ${this.#one('ILIKE ANY', 'LIKE ALL', 'NOT LIKE ALL')} (ARRAY['${this.#pattern()}', '${this.#pattern()}'])`,
+      () => `name ${this.#one('ILIKE ANY', 'LIKE ALL', 'NOT LIKE ALL')} (ARRAY[${pattern()}, ${pattern()}])`,
       () => `name ${this.#one('%', '%>', '%>>', '<%', '=')} '${this.#name()}'`,
       () => `'${this.#name()}' ${this.#one('%', '<%', '<<%', '%>')} name`,
     )()

@@ -1,12 +1,13 @@
 /**
  * Benchmark of GIN indexes (`npm run bench -- --search`): inserts and selective searches on one Kvorum node and on
- * PostgreSQL with `fastupdate` off, interleaved. One client sends each statement as text. Both must return the same rows.
+ * PostgreSQL with `fastupdate` off, interleaved. Both must return the same rows.
  */
 
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../lib/random.ts'
 import { WireClient } from '../../postgres/wire-client.ts'
 import type { NodeProcess } from '../../processes/node-process.ts'
+import { SqlHttp } from '../../sql/sql-http.ts'
 import { interleave } from '../interleave.ts'
 import { type Print, printTable } from '../markdown-table.ts'
 import { HOST } from '../port-targets.ts'
@@ -74,8 +75,10 @@ async function elapsedMs(client: WireClient, texts: readonly string[]): Promise<
   return performance.now() - beganMs
 }
 
-async function flushedBytes(client: WireClient, node: NodeProcess): Promise<number> {
-  await rowsOf(client, 'CLUSTER SNAPSHOT')
+async function flushedBytes(node: NodeProcess): Promise<number> {
+  const http = new SqlHttp(node.options.httpPort)
+  const answer = await http.ask('CLUSTER SNAPSHOT', 'default').finally(() => http.close())
+  if (answer.kind === 'error') assert.fail(answer.message)
   return (await node.status()).counters.table_bytes ?? Number.NaN
 }
 
@@ -94,7 +97,7 @@ async function load(
     clients,
     `CREATE INDEX ${name}_gin ON ${name} USING gin (value ${operatorClass}) WITH (fastupdate = off)`,
   )
-  const emptyBytes = await flushedBytes(kvorum, node)
+  const emptyBytes = await flushedBytes(node)
   let [ourMs, theirMs] = [0, 0]
   for (let from = 0; from < rows; from += ROWS_PER_INSERT) {
     const values = Array.from({ length: ROWS_PER_INSERT }, (_, i) => `(${from + i}, '${document(random)}')`)
@@ -102,12 +105,12 @@ async function load(
     ourMs += await elapsedMs(kvorum, insert)
     theirMs += await elapsedMs(postgres, insert)
   }
-  const loadedBytes = await flushedBytes(kvorum, node)
+  const loadedBytes = await flushedBytes(node)
   await rowsOf(
     kvorum,
     `CREATE TABLE ${name}_copy (LIKE ${name}, PRIMARY KEY (id)); INSERT INTO ${name}_copy SELECT * FROM ${name}`,
   )
-  const rowBytes = (await flushedBytes(kvorum, node)) - loadedBytes
+  const rowBytes = (await flushedBytes(node)) - loadedBytes
   const [theirBytes] = await rowsOf(postgres, `SELECT pg_relation_size('${name}_gin')`)
   return {
     Index: `\`${operatorClass}\``,

@@ -1,4 +1,4 @@
-/** TokenCounts (F20): finds the most common tokens of one key of a GIN index among the rows of a sample. */
+/** CommonTokens (F20): finds the most common tokens of one key of a GIN index among the rows of a sample. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
@@ -7,7 +7,7 @@ import { TEXT } from '../../sql/types/sql-type.ts'
 
 const MAX_COMMON = 1_000
 
-export class TokenCounts {
+export class CommonTokens {
   readonly #counts = new Map<ByteString, number>()
   readonly #capacity: number
   #rows = 0
