@@ -115,7 +115,7 @@ SELECT * FROM xmltable('/part' PASSING '<part/>' COLUMNS id int);
 --> refused
 SELECT COLLATION FOR (label) FROM part;
 --> refused
-SELECT regconfig('simple');
+SELECT regoper('||/');
 --> refused
 SELECT 'pg_statistic'::regclass;
 --> refused

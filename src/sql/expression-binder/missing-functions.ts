@@ -50,7 +50,7 @@ const NAMES =
   anymultirange_out anynonarray_in anynonarray_out anyrange_in anyrange_out anytextcat area areajoinsel areasel
   array_agg_array_finalfn array_agg_array_transfn array_agg_finalfn array_agg_transfn array_eq array_ge array_gt
   array_in array_larger array_le array_lt array_ne array_out array_recv array_send array_smaller
-  array_subscript_handler array_to_tsvector array_typanalyze array_unnest_support arraycontained arraycontains
+  array_subscript_handler array_typanalyze array_unnest_support arraycontained arraycontains
   arraycontjoinsel arraycontsel arrayoverlap bernoulli big5_to_euc_tw big5_to_mic big5_to_utf8 bit bit_count bit_in
   bit_out bit_recv bit_send bitand bitcat bitcmp biteq bitge bitgt bitle bitlt bitne bitnot bitor bitshiftleft
   bitshiftright bittypmodin bittypmodout bitxor bool_accum bool_accum_inv bool_alltrue bool_anytrue booland_statefunc
@@ -166,22 +166,22 @@ const NAMES =
   numeric_poly_stddev_samp numeric_poly_sum numeric_poly_var_pop numeric_poly_var_samp numeric_power numeric_recv
   numeric_send numeric_serialize numeric_smaller numeric_sortsupport numeric_sqrt numeric_stddev_pop
   numeric_stddev_samp numeric_sub numeric_sum numeric_support numeric_uminus numeric_uplus numeric_var_pop
-  numeric_var_samp numerictypmodin numerictypmodout nummultirange numnode numrange numrange_subdiff oideq oidge oidgt
+  numeric_var_samp numerictypmodin numerictypmodout nummultirange numrange numrange_subdiff oideq oidge oidgt
   oidin oidlarger oidle oidlt oidne oidout oidrecv oidsend oidsmaller oidvectoreq oidvectorge oidvectorgt oidvectorin
   oidvectorle oidvectorlt oidvectorne oidvectorout oidvectorrecv oidvectorsend on_pb on_pl on_ppath
   on_ps on_sb on_sl ordered_set_transition ordered_set_transition_multi parse_ident path path_add path_add_pt
   path_contain_pt path_distance path_div_pt path_in path_inter path_length path_mul_pt path_n_eq path_n_ge path_n_gt
   path_n_le path_n_lt path_npoints path_out path_recv path_send path_sub_pt pclose percent_rank_final
   percentile_cont_float8_final percentile_cont_float8_multi_final percentile_cont_interval_final
-  percentile_cont_interval_multi_final percentile_disc_final percentile_disc_multi_final phraseto_tsquery
-  plainto_tsquery plpgsql_call_handler plpgsql_inline_handler plpgsql_validator point point_above point_add
+  percentile_cont_interval_multi_final percentile_disc_final percentile_disc_multi_final
+  plpgsql_call_handler plpgsql_inline_handler plpgsql_validator point point_above point_add
   point_below point_distance point_div point_eq point_horiz point_in point_left point_mul point_ne point_out
   point_recv point_right point_send point_sub point_vert poly_above poly_below poly_center poly_contain
   poly_contain_pt poly_contained poly_distance poly_in poly_left poly_npoints poly_out poly_overabove poly_overbelow
   poly_overlap poly_overleft poly_overright poly_recv poly_right poly_same poly_send polygon popen positionjoinsel
   positionsel postgresql_fdw_validator prefixjoinsel prefixsel prsd_end prsd_headline prsd_lextype prsd_nexttoken
   prsd_start pt_contained_circle pt_contained_poly query_to_xml query_to_xml_and_xmlschema query_to_xmlschema
-  querytree radius range_adjacent range_adjacent_multirange range_after range_after_multirange range_agg
+  radius range_adjacent range_adjacent_multirange range_after range_after_multirange range_agg
   range_agg_finalfn range_agg_transfn range_before range_before_multirange range_cmp range_contained_by
   range_contained_by_multirange range_contains range_contains_elem range_contains_multirange range_eq range_ge
   range_gist_consistent range_gist_penalty range_gist_picksplit range_gist_same range_gist_union range_gt range_in
@@ -198,8 +198,8 @@ const NAMES =
   regprocin regprocout regprocrecv regprocsend regrolein regroleout regrolerecv regrolesend regtypein regtypeout
   regtyperecv regtypesend row_security_active satisfies_hash_partition scalargejoinsel scalargesel scalargtjoinsel
   scalargtsel scalarlejoinsel scalarlesel scalarltjoinsel scalarltsel schema_to_xml schema_to_xml_and_xmlschema
-  schema_to_xmlschema setseed setweight shell_in shell_out shift_jis_2004_to_euc_jis_2004 shift_jis_2004_to_utf8
-  similar_escape sjis_to_euc_jp sjis_to_mic sjis_to_utf8 slope spghandler string_agg_finalfn string_agg_transfn strip
+  schema_to_xmlschema setseed shell_in shell_out shift_jis_2004_to_euc_jis_2004 shift_jis_2004_to_utf8
+  similar_escape sjis_to_euc_jp sjis_to_mic sjis_to_utf8 slope spghandler string_agg_finalfn string_agg_transfn
   suppress_redundant_updates_trigger system table_am_handler_in table_am_handler_out table_to_xml
   table_to_xml_and_xmlschema table_to_xmlschema text_ge text_gt text_larger text_le text_lt text_pattern_ge
   text_pattern_gt text_pattern_le text_pattern_lt text_smaller text_starts_with_support textanycat textcat texteq
@@ -224,13 +224,13 @@ const NAMES =
   timestamptztypmodout timetypmodin timetypmodout timetz timetz_cmp timetz_eq timetz_ge timetz_gt timetz_hash
   timetz_hash_extended timetz_in timetz_larger timetz_le timetz_lt timetz_mi_interval timetz_ne timetz_out
   timetz_pl_interval timetz_recv timetz_send timetz_smaller timetzdate_pl timetztypmodin timetztypmodout to_ascii
-  to_regcollation to_regoper to_regoperator to_regrole to_tsquery trigger_in
-  trigger_out ts_delete ts_filter ts_match_qv ts_match_tq ts_match_tt ts_match_vq
-  ts_rank ts_rank_cd ts_rewrite ts_stat ts_typanalyze tsm_handler_in tsm_handler_out
-  tsmatchjoinsel tsmatchsel tsmultirange tsq_mcontained tsq_mcontains tsquery_and tsquery_cmp tsquery_eq tsquery_ge
-  tsquery_gt tsquery_le tsquery_lt tsquery_ne tsquery_not tsquery_or tsquery_phrase tsqueryin tsqueryout tsqueryrecv
-  tsquerysend tsrange tsrange_subdiff tstzmultirange tstzrange tstzrange_subdiff tsvector_cmp tsvector_concat
-  tsvector_eq tsvector_ge tsvector_gt tsvector_le tsvector_lt tsvector_ne tsvector_to_array tsvector_update_trigger
+  to_regcollation to_regoper to_regoperator to_regrole trigger_in
+  trigger_out ts_match_tq ts_match_tt
+  ts_stat ts_typanalyze tsm_handler_in tsm_handler_out
+  tsmatchjoinsel tsmatchsel tsmultirange tsq_mcontained tsq_mcontains tsquery_cmp tsquery_eq tsquery_ge
+  tsquery_gt tsquery_le tsquery_lt tsquery_ne tsqueryin tsqueryout tsqueryrecv
+  tsquerysend tsrange tsrange_subdiff tstzmultirange tstzrange tstzrange_subdiff tsvector_cmp
+  tsvector_eq tsvector_ge tsvector_gt tsvector_le tsvector_lt tsvector_ne tsvector_update_trigger
   tsvector_update_trigger_column tsvectorin tsvectorout tsvectorrecv tsvectorsend uhc_to_utf8 unique_key_recheck
   unistr unknownin unknownout unknownrecv unknownsend upper_inc upper_inf utf8_to_big5 utf8_to_euc_cn
   utf8_to_euc_jis_2004 utf8_to_euc_jp utf8_to_euc_kr utf8_to_euc_tw utf8_to_gb18030 utf8_to_gbk utf8_to_iso8859
@@ -239,7 +239,7 @@ const NAMES =
   uuid_recv uuid_send uuid_sortsupport varbit varbit_in varbit_out varbit_recv varbit_send varbit_support varbitcmp
   varbiteq varbitge varbitgt varbitle varbitlt varbitne varbittypmodin varbittypmodout varchar_support varcharin
   varcharout varcharrecv varcharsend varchartypmodin varchartypmodout void_in void_out void_recv void_send
-  websearch_to_tsquery width win1250_to_latin2 win1250_to_mic win1251_to_iso win1251_to_koi8r win1251_to_mic
+  width win1250_to_latin2 win1250_to_mic win1251_to_iso win1251_to_koi8r win1251_to_mic
   win1251_to_win866 win866_to_iso win866_to_koi8r win866_to_mic win866_to_win1251 win_to_utf8
   window_dense_rank_support window_rank_support window_row_number_support xid xid8_larger xid8_smaller xid8cmp xid8eq
   xid8ge xid8gt xid8in xid8le xid8lt xid8ne xid8out xid8recv xid8send xideq xideqint4 xidin xidneq xidneqint4 xidout

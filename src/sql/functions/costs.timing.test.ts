@@ -14,7 +14,7 @@ import {
   type WorstCall,
   WorstCalls,
 } from '../../testing/sql/worst-calls.ts'
-import { CLASSIC, POSTGRES, type SqlEnvironment } from '../environment.ts'
+import { CLASSIC, POSTGRES, SEARCH_TYPES_LEVEL, type SqlEnvironment } from '../environment.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
 import type { SqlFunction } from './function.ts'
@@ -55,6 +55,7 @@ test('Q8: each value of a list is charged by what comparing it takes', () => {
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
 
+const WITH_ALL_TYPES = { ...POSTGRES, clusterVersion: SEARCH_TYPES_LEVEL }
 const LENGTH = 8_000
 /** Charges are 1 to 2 times the CPU time on the reference machine. A function that forgot one is far beyond this. */
 const TOLERANCE = 5
@@ -133,11 +134,11 @@ const callable = postgresFunctions.filter(
 
 test('Q8: nor does a function of the postgres dialect that replicas evaluate', () => {
   // All calls of a function take too long for each run. COST_CALLS says how many are measured.
-  assert.deepEqual(faultsOf(callable, POSTGRES, Number(process.env.COST_CALLS ?? 8)), [])
+  assert.deepEqual(faultsOf(callable, WITH_ALL_TYPES, Number(process.env.COST_CALLS ?? 8)), [])
 })
 
 test('Q8: nor does a call that takes or returns vectors', () => {
-  const worst = new WorstCalls(new SeededRandom(1), POSTGRES, VECTOR_TYPES)
+  const worst = new WorstCalls(new SeededRandom(1), WITH_ALL_TYPES, VECTOR_TYPES)
   const calls = callable.flatMap((callee) => [...worst.of(callee)]).filter(({ name }) => /VECTOR/.test(name))
   assert.ok(calls.length > 100)
   assert.deepEqual(
@@ -147,7 +148,7 @@ test('Q8: nor does a call that takes or returns vectors', () => {
 })
 
 test('Q8: nor does a cast or comparison of tsvector, tsquery or bit strings', () => {
-  const worst = new WorstCalls(new SeededRandom(1), POSTGRES, SEARCH_TYPES)
+  const worst = new WorstCalls(new SeededRandom(1), WITH_ALL_TYPES, SEARCH_TYPES)
   const calls = [FUNCTION.explicitCast, FUNCTION.less].flatMap((number) => [...worst.of(functionOf(number))])
   assert.ok(calls.length > 30)
   assert.deepEqual(

@@ -138,12 +138,16 @@ export function joinedParts(
   right: QueryPart,
   distance = 0,
 ): QueryPart {
+  if (kind !== 'phrase') {
+    if (left.node === null) return right.node === null && left.before > right.before ? left : right
+    return right.node === null ? left : partOf({ kind, left: left.node, right: right.node, distance })
+  }
   const gap = left.after + distance + right.before
   if (left.node === null)
     return { node: right.node, before: gap, after: right.node === null ? gap : right.after }
   if (right.node === null) return { node: left.node, before: left.before, after: gap }
-  const node = { kind, left: left.node, right: right.node, distance: kind === 'phrase' ? gap : 0 }
-  return kind === 'phrase' ? { node, before: left.before, after: right.after } : partOf(node)
+  const node = { kind, left: left.node, right: right.node, distance: gap }
+  return { node, before: left.before, after: right.after }
 }
 
 /** Returns null for a stop word. */

@@ -6,7 +6,7 @@ import { MAX_POSITION, type TsVector, WEIGHT_SHIFT } from '../../../types/text-s
 
 /** Units of the cost meter: to decode a node and look it up, and for each position that is merged or sorted. */
 export const NODE_COST = 400
-const POSITION_COST = 30
+const POSITION_COST = 50
 const SORTED_COST = 300
 const POSITION_BYTES = 12
 

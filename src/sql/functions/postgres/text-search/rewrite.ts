@@ -1,6 +1,6 @@
 /**
- * Query rewriting: ts_rewrite(). Chains of AND and OR are flattened and sorted, so that a target matches its operands in
- * any order. The result has the order of operands that PostgreSQL gives it.
+ * Query rewriting: ts_rewrite(). Chains of AND and OR are flattened and sorted, so that a target matches its operands
+ * in any order. The result has the order of operands that PostgreSQL gives it.
  */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
