@@ -42,7 +42,7 @@ SELECT jsonb_to_tsvector('{}', '["text"]');
 SELECT config, to_tsvector(config::regconfig, words) FROM (VALUES
   ('arabic', 'المكتبات والطالبات يكتبون'), ('armenian', 'գրքերը քաղաքներում'), ('basque', 'etxeetan liburuak'),
   ('catalan', 'biblioteques cantaven'), ('danish', 'og bøgerne kærligheden'), ('dutch', 'de mogelijkheden boeken'),
-  ('english', 'generously skies dying added university organization'), ('german', 'die Häuser Straßen Ärztinnen'),
+  ('english', 'generously skies dying added university organization a𐐷e'), ('german', 'die Häuser Straßen Ärztinnen'),
   ('french', 'les chevaux mangeaient maïs ambiguë égoïsme inouïes'), ('hungarian', 'az házakban könyveket'),
   ('irish', 'bhfuinneog eolaíochta'), ('italian', 'gli abbandonati città'), ('norwegian', 'og bøkene mulighetene'),
   ('portuguese', 'as informações cantávamos'), ('romanian', 'copiilor frumoasele'), ('russian', 'и зелёными книгами books'),
@@ -55,7 +55,7 @@ SELECT config, to_tsvector(config::regconfig, words) FROM (VALUES
 --> catalan | ''bibliot':1 'cant':2'
 --> danish | ''bøg':2 'kær':3'
 --> dutch | ''boek':3 'mogelijk':2'
---> english | ''ad':4 'die':3 'generous':1 'organ':6 'sky':2 'univers':5'
+--> english | ''ad':4 'a𐐷e':7 'die':3 'generous':1 'organ':6 'sky':2 'univers':5'
 --> french | ''ambigu':5 'cheval':2 'inouï':7 'le':1 'mang':3 'maï':4 'égo':6'
 --> german | ''arztinn':4 'haus':2 'strass':3'
 --> hungarian | ''ház':2 'könyv':3'
@@ -79,6 +79,10 @@ SELECT to_tsvector('finnish', 'talossa');
 SELECT 'pg_catalog.German'::regconfig, 'simple'::regconfig::oid, 3748::regconfig::text, '{simple,dutch}'::regconfig[];
 --> regconfig regconfig | oid oid | text text | regconfig regconfig[]
 --> german | 3748 | simple | {simple,dutch}
+CREATE TYPE sample AS (config regconfig);
+SELECT '(german)'::sample;
+--> sample user-defined
+--> (german)
 SELECT to_tsvector('klingon', 'a');
 --> error 42704
 SELECT to_tsvector('simple'::text, 'a');

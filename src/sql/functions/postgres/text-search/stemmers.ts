@@ -6,6 +6,9 @@ export interface Stemmer {
   stem(word: string): string
 }
 
+const FIRST_HALF = /[\ud800-\udbff]/g
+const SECOND_HALF = /[\udc00-\udfff]/g
+
 /** The endings of the second conjugation, which are not removed if their i has a diaeresis. */
 const FRENCH_ENDINGS =
   'es?|[st]|r(as?|ai(s|t|ent)?|ent|ont|i?(ez|ons))?|ss(ai(s|t|ent)|ante?s?|es?|ent|i?(ez|ons))'
@@ -28,5 +31,13 @@ export function loadStemmer(language: string): Stemmer {
   const stemmer: Stemmer =
     language === 'english' ? load('porter2') : load('snowball-stemmers').newStemmer(language)
   const correct = CORRECTIONS[language]
-  return correct === undefined ? stemmer : { stem: (word) => correct(stemmer, word) }
+  const stem = (word: string): string => (correct === undefined ? stemmer.stem(word) : correct(stemmer, word))
+  return { stem: (word) => byCharacters(stem, word) }
+}
+
+/** The libraries count code units, so they get only the second half of each surrogate pair. */
+function byCharacters(stem: Stemmer['stem'], word: string): string {
+  const firstHalves = word.match(FIRST_HALF)
+  if (firstHalves === null) return stem(word)
+  return stem(word.replace(FIRST_HALF, '')).replace(SECOND_HALF, (half) => (firstHalves.shift() ?? '') + half)
 }
