@@ -182,6 +182,9 @@ async function signaturesOf(reference: ScriptSession): Promise<CatalogSignature[
 const KNOWN: readonly RegExp[] = [
   // Case mapping follows Unicode, although the collation is C.
   /"(?:upper|lower|initcap)"\(.*ä|ä.*~~?\*|~~?\*.*ä/,
+  /^(?=.*(?:to_ts|ts_headline|@@)).*[ä😀]/su,
+  // PostgreSQL reports an internal error for this filter.
+  /_to_tsvector"\(.*\[\{/,
   // PostgreSQL computes with the integer that stands for infinity, or does not look at the other arguments.
   /"(?:age|date_trunc|timezone)"\(.*infinity/,
   // PostgreSQL fails for intermediate sums that the result does not need, or negates the least integer.
