@@ -54,10 +54,7 @@ export function replaceVariables(
     const row = table === '' || conflict !== 'column' ? null : replace({ ...node, kind: 'star' })
     return row?.kind === 'field' ? { ...node, rowParameter: row.operand } : node
   }
-  const statement = mapSyntax(
-    parsed.statement,
-    (node) => replace(node as ExpressionSyntax) ?? named(node as Partial<SelectItem>),
-  )
+  const statement = mapSyntax(parsed.statement, (node) => replace(node as ExpressionSyntax) ?? node)
   return { ...parsed, statement, parameters }
 }
 
@@ -108,10 +105,4 @@ export function asElementAssignment(parsed: ParsedStatement): ParsedStatement {
     },
   ]
   return { ...parsed, statement: { ...statement, query: { ...statement.query, body: { ...body, items } } } }
-}
-
-/** A result column keeps the name of its variable. */
-function named(node: Partial<SelectItem>): object {
-  const variable = node.alias === '' && node.expression?.kind === 'parameter' && node.expression.variable
-  return variable ? { ...node, alias: variable.name } : node
 }

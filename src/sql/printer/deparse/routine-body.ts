@@ -18,6 +18,9 @@ import { BoundText } from './bound-text.ts'
 import { render, separated } from './layout.ts'
 import { StatementPrinter, type ViewStyle } from './view-text.ts'
 
+/** Units of the cost meter for binding and printing a statement, apart from its characters. */
+const STATEMENT_COST = 200_000
+
 export interface RoutineSource {
   readonly text: string
   readonly names: StoredNames
@@ -41,6 +44,7 @@ export function printRoutineSource(
   try {
     let source: BoundText | undefined
     const statements = parseStored(text, names, definitions).map((written) => {
+      meter?.charge(STATEMENT_COST)
       const { statement, literals } = replaceVariables(written, parameterNumber, 'variable')
       source = new BoundText(source ?? text, inputsOf(literals, values, meter, environment, definitions))
       const printer = new StatementPrinter(queryOf(statement), source, definitions, routine, style)
@@ -51,7 +55,7 @@ export function printRoutineSource(
     const printed = render([{ indent: typeOid === undefined ? 1 : 0 }, separated(statements, ';\n')])
     if (printed !== null && printed.length <= limits.sqlRoutineLength) return printed
   } catch (error) {
-    if (!(error instanceof SqlFailure)) throw error
+    if (!(error instanceof SqlFailure) || error.code === 'CPU_LIMIT') throw error
   }
   const written = withCurrentSources(text, names, definitions)
   return typeOid === undefined ? ` ${written}` : written.slice('SELECT '.length)
