@@ -242,7 +242,14 @@ export class Transaction implements ReadingTransaction {
     if (batched !== null && records.some(([key]) => tableAt(key) === batched.id))
       throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits.sqlChangedRows}`])
     const writeSet = entries.reduce((set, each) => set.withEntries(each), this.#state.writeSet.with(records))
-    this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
+    try {
+      this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
+    } catch (error) {
+      // F19: the write would make the transaction large anyway. In batches, it needs far less memory.
+      const most = Math.max(limits.sqlChangedTokens, this.#state.writeSet.total('changedTokens', false))
+      if (this.#isEnded || writeSet.total('changedTokens', false) <= most) throw error
+      throw new SqlFailure('TOO_MANY_INDEX_TOKENS', [`${limits.sqlChangedTokens}`])
+    }
   }
 
   /** It keeps its version of the state in memory until it is released. */

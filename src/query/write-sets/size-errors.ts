@@ -22,7 +22,7 @@ export function isSizeError(error: StatementError): boolean {
   return SIZE_ERRORS.has(code) || (code === 'QUERY_TOO_LARGE' && values[0] === WRITE_OPERATOR)
 }
 
-/** F19: no single row causes this error, and the size of a batch does not predict it. */
+/** F19: the size of a batch does not predict this error. No single row of a private table causes it. */
 export function hasTooManyTokens(error: StatementError | undefined): boolean {
   return error?.kind === 'sql' && error.failure.code === 'TOO_MANY_INDEX_TOKENS'
 }

@@ -43,6 +43,7 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE FUNCTION fingerprint(line text) RETURNS bytea IMMUTABLE RETURN digest(line, 'sha1');
   CREATE TABLE keys (name text CHECK (similarity(name, 'root') < 1), secret bytea DEFAULT gen_random_bytes(8));
   CREATE VIEW news AS SELECT line FROM history WHERE line % 'new';
+  CREATE INDEX ON history USING gin (line gin_trgm_ops, (ARRAY[line])) WITH (fastupdate = off);
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
