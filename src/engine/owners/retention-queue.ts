@@ -21,7 +21,7 @@ const HOUR_MS = 60 * MINUTE_MS
 export const RECHECK_MS = 24 * HOUR_MS
 /** The most changes that one command processes. The rest stays due. */
 export const CHANGES_MAX = 1_000
-/** A command also stops at this cost, about 100 ms: removing a row from many indexes costs much more than one change. */
+/** A command also stops at this cost, about 100 ms: removing a row from many indexes costs more than one change. */
 const BATCH_COST = 100_000_000
 const LIST = `${bigEndian32(0)}\x08`
 const TABLE_AT = LIST.length + 4

@@ -21,7 +21,7 @@ import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import type { SnapshotCheck, WriteContext } from './write-context.ts'
-import type { TokenCounts, WriteSet, WrittenEntries, WrittenRecord, WrittenRecords } from './write-set.ts'
+import type { ChangedTokens, WriteSet, WrittenEntries, WrittenRecord, WrittenRecords } from './write-set.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
@@ -81,7 +81,7 @@ export class PrivateContext implements WriteContext {
   readonly #hasChangedSchema: boolean
   readonly #isOuterTarget: PrivateState['isOuterTarget']
   readonly #engineLevel: number
-  #tokens: Map<ByteString, TokenCounts> | null = null
+  #tokens: Map<ByteString, ChangedTokens> | null = null
 
   constructor(
     base: CommandContext,

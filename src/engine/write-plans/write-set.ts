@@ -14,11 +14,11 @@ export interface WrittenRecord {
   /** The `_seq` of the committed row that it replaces; 0 if there is none, and for index entries. */
   readonly replacedSeq: number
   /** F19: set for a row whose GIN entries have changed. */
-  readonly tokens?: TokenCounts
+  readonly tokens?: ChangedTokens
 }
 
 /** The tokens of the committed row, and of the row that replaces it. */
-export interface TokenCounts {
+export interface ChangedTokens {
   readonly removed: number
   readonly added: number
 }

@@ -99,6 +99,11 @@ const LARGE_WRITES = {
   'a delete': [load(1, 40), INDEX, 'DELETE FROM t WHERE id > 20'],
   'a build on uncommitted rows': [load(1, 10), 'BEGIN', load(11, 20), INDEX, 'COMMIT'],
   'writes after such a build': ['BEGIN', load(1, 7), INDEX, load(8, 14), 'COMMIT', load(15, 20)],
+  'the second part of a rewritten batch': [
+    load(1, 20),
+    INDEX,
+    'ALTER TABLE t ADD c text GENERATED ALWAYS AS (repeat(normalize(id::text), 3000000 * (id = 1)::int)) STORED',
+  ],
   'a rewrite': [load(1, 20), INDEX, 'ALTER TABLE t ALTER a TYPE numeric[]'],
 }
 

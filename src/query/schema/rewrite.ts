@@ -30,7 +30,14 @@ import { blamingRows } from '../write-sets/existing-rows.ts'
 import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
 import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
 import { TableWalk } from '../write-sets/table-walk.ts'
-import { currentTable, inSequence, locally, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
+import {
+  currentTable,
+  inFittingParts,
+  inSequence,
+  locally,
+  type TransactionWork,
+  type WorkStep,
+} from '../write-sets/work.ts'
 import { proposalShape, rowTuple } from '../writes/row-completer.ts'
 import { withCompleter } from './row-validation.ts'
 
@@ -127,11 +134,13 @@ export function rewriteRows(
       rows.change(changes)
     })
   }
-  const store = completing(run, { after, planned, effects }, makeRow, insert)
+  const store = completing(run, { after, planned, effects }, makeRow, (batch, make) =>
+    inFittingParts(batch, (part) => insert(part, make), makeRoom(run)),
+  )
   const prepareIds: WorkStep = (done) =>
     reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
   const batches = new TableWalk(run, table).eachBatchOf(context, convert, sizeOf, (batch) =>
-    inSequence([store(batch), makeRoom(run), prepareIds]),
+    inSequence([store(batch), prepareIds]),
   )
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
@@ -170,7 +179,7 @@ function completing(
         }
       }),
       (done) => insert(rows, (_shape, values) => rowTuple(values))(done),
-      (done) => (proposed.length === 0 ? done(null) : inSequence([makeRoom(run), complete(proposed)])(done)),
+      (done) => (proposed.length === 0 ? done(null) : complete(proposed)(done)),
     ])
   }
   return (batch) => {

@@ -36,7 +36,14 @@ import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { stageIfDue } from './staging.ts'
 import { rowRangeOf, TableWalk, type WalkedRow } from './table-walk.ts'
-import { currentTable, inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
+import {
+  currentTable,
+  inFittingParts,
+  inSequence,
+  locally,
+  type TransactionWork,
+  type WorkStep,
+} from './work.ts'
 
 /** Reports violations as those of an existing row, and reveals nothing about the rows of other owners (Q12). */
 export function blamingRows(table: TableDefinition, step: WorkStep, index = ''): WorkStep {
@@ -68,7 +75,7 @@ export function buildIndex(run: TransactionWork, table: TableDefinition, index: 
   const { writeSet } = run.call.transaction.state
   if (writeSet.isPrivate(table.id))
     return new TableWalk(run, table).eachBatch((rows) =>
-      inSequence([indexRows(run, table, index, rows), stageIfDue(run)]),
+      inFittingParts(rows, (part) => indexRows(run, table, index, part), stageIfDue(run)),
     )
   const { from, to } = rowRangeOf(table)
   const written = [...writeSet.range(from, to)].flatMap(({ key: storageKey, value: { bytes } }) =>

@@ -35,8 +35,8 @@ import { keyValidation } from './existing-rows.ts'
 import { hasTooManyTokens } from './size-errors.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 import { waitForTable } from './table-wait.ts'
-import { TableWalk } from './table-walk.ts'
-import { inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
+import { TableWalk, type WalkedRow } from './table-walk.ts'
+import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
 
 /** A holder with fewer free locks than this makes its tables private, while it can still lock them. */
 const SPARE_LOCKS = 256
@@ -207,8 +207,8 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
   const writes = { ...NO_WRITES, hasReplaced: writeSet.writesOf(table.id).hasReplaced, stagings: 0 }
   transaction.update({ draft: next, writeSet: writeSet.withWrites(table.id, null).withWrites(id, writes) })
   const copy = must(transaction.schema.newest.tableById(id), 'copy of a table')
-  return walk.eachBatch((batch) => {
-    const insert = locally(run, (context) => {
+  const insert = (batch: readonly WalkedRow[]): WorkStep =>
+    locally(run, (context) => {
       const changes = batch.map(({ storageKey, bytes }) => {
         snapshot?.checkUnchanged(bytes)
         return { before: null, after: new StoredRow(context.meter).set(table, storageKey, bytes) }
@@ -217,8 +217,7 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
         changes,
       )
     })
-    return inSequence([insert, stageIfDue(run)])
-  })
+  return walk.eachBatch((batch) => inFittingParts(batch, insert, stageIfDue(run)))
 }
 
 /**

@@ -23,8 +23,7 @@ import { metered } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { withWriteSet } from '../transactions/merged-state.ts'
-import { hasTooManyTokens } from './size-errors.ts'
-import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
+import type { TransactionWork, WorkStep } from './work.ts'
 
 export interface WalkedRow {
   readonly storageKey: ByteString
@@ -93,14 +92,6 @@ export class TableWalk {
     const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
     const most = Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting)
     const mostBytes = indexes.some(isGinIndex) ? GIN_BATCH_BYTES : BATCH_BYTES
-    const inParts =
-      (items: readonly Item[]): WorkStep =>
-      (done) =>
-        stepFor(items)((failure) => {
-          const half = items.length >> 1
-          if (half === 0 || !hasTooManyTokens(failure?.error)) return done(failure)
-          inSequence([inParts(items.slice(0, half)), inParts(items.slice(half))])(done)
-        })
     const next: WorkStep = (done) => {
       const items: Item[] = []
       let size = 0
@@ -113,7 +104,7 @@ export class TableWalk {
         return !isFull()
       })((failure) => {
         if (failure !== null || items.length === 0) return done(failure)
-        inParts(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
+        stepFor(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
       })
     }
     return next

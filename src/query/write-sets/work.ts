@@ -7,6 +7,7 @@ import type { TransactionCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type LocalWork, runLocally } from './local-run.ts'
+import { hasTooManyTokens } from './size-errors.ts'
 
 /** A step reports null on success. */
 export type WorkStep = (done: (failure: FailedOutcome | null) => void) => void
@@ -33,6 +34,26 @@ export function inSequence(steps: readonly WorkStep[]): WorkStep {
         ? done(null)
         : steps[at]?.((failure) => (failure ? done(failure) : from(at + 1)(done)))
   return from(0)
+}
+
+/**
+ * F19: runs `write` and then `after`, but on each half of the rows if they have too many GIN tokens for one local run.
+ * `write` must have no effect if it fails for that reason.
+ */
+export function inFittingParts<Row>(
+  rows: readonly Row[],
+  write: (part: readonly Row[]) => WorkStep,
+  after: WorkStep,
+): WorkStep {
+  return (done) =>
+    write(rows)((failure) => {
+      const half = rows.length >> 1
+      if (failure === null) return after(done)
+      if (half === 0 || !hasTooManyTokens(failure.error)) return done(failure)
+      inSequence([rows.slice(0, half), rows.slice(half)].map((part) => inFittingParts(part, write, after)))(
+        done,
+      )
+    })
 }
 
 export function locally({ call }: TransactionWork, work: LocalWork<void>, isFresh = true): WorkStep {

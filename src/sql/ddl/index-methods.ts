@@ -167,5 +167,6 @@ export function withStorageParameters(
 export function substitutionNotice(index: IndexDefinition): string | null {
   const { declaredMethod = 'gin', name } = index
   if (declaredMethod === 'gin') return null
-  return `access method "${declaredMethod}" is not implemented: index "${name}" is built as ${isGinIndex(index) ? 'a GIN index' : 'a B-tree'}`
+  const built = isGinIndex(index) ? 'a GIN index' : 'a B-tree'
+  return `access method "${declaredMethod}" is not implemented: index "${name}" is built as ${built}`
 }
