@@ -35,7 +35,7 @@ INSERT INTO notes (id) VALUES (4);
 --> INSERT 0 1
 SELECT q, array_agg(id ORDER BY id) FILTER (WHERE words @@ q) AS ids
 FROM notes, unnest('{"",fig:A,!fig:A,pea,pea:*C,fig<->pear,fig<3>pea:*,!fig<->pear,!fig<->!pear,!(fig<->pear),
-  fig<->(lime|pear<->plum)<->peach,(pear&pea:*)<->plum,fig<->(!pear|plum),fig<0>fig:A}'::tsquery[]) q GROUP BY q::text, q;
+  fig<->(lime|pear<->plum)<->peach,(pear&pea:*)<->plum,fig<->(!pear|plum),fig<0>fig:A}'::tsquery[]) q GROUP BY q::text, q ORDER BY q::text;
 --> q tsquery | ids integer[]
 --> '' | NULL
 --> !'fig' <-> !'pear' | {1,3,4}
