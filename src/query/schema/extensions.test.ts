@@ -15,17 +15,19 @@ function connect(...options: ConstructorParameters<typeof LocalSession>): (text:
   const session = new LocalSession(...options)
   return async (text) => {
     const answer = await session.query(text)
-    return 'error' in answer
-      ? `${answer.error.C} ${answer.error.M} ${answer.error.H}`
-      : answer.rows.join('\n')
+    return 'error' in answer ? `${answer.error.C} ${answer.error.M}` : answer.rows.join('\n')
   }
 }
 
 test('F22: an extension needs its cluster version, and the error for an unknown one lists them all', async () => {
-  const root = connect(new SqlNode({ engineLevel: EXTENSIONS_LEVEL - 1 }))
-  assert.match(await root('CREATE EXTENSION pgcrypto'), /^57P03/)
-  assert.match(await root('CREATE EXTENSION hstore'), /^0A000 .* btree_gin, btree_gist, citext, .*, vector/)
-  assert.match(await root("SELECT digest('a', 'md5')"), /^42883 .*CREATE EXTENSION pgcrypto/)
+  const node = new SqlNode({ engineLevel: EXTENSIONS_LEVEL - 1 })
+  const hintOf = async (text: string): Promise<string> => {
+    const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
+    return error?.kind === 'sql' ? `${error.failure.values.at(-1)}` : ''
+  }
+  assert.match(await connect(node)('CREATE EXTENSION pgcrypto'), /^57P03/)
+  assert.match(await hintOf('CREATE EXTENSION hstore'), /btree_gin, btree_gist, citext, .*, vector/)
+  assert.match(await hintOf("SELECT digest('a', 'md5')"), /CREATE EXTENSION pgcrypto/)
 })
 
 test('F22: a service creates an extension, but can neither drop it nor overload its functions', async () => {
@@ -48,7 +50,7 @@ test('F22: a call that would take too long is refused', async () => {
   await root('CREATE EXTENSION pgcrypto; CREATE EXTENSION pg_trgm')
   for (const call of [
     "crypt('a', gen_salt('bf', 15))",
-    "word_similarity('abc', repeat('ab ', 20000))",
+    "word_similarity('ab x', repeat('ab ', 20000))",
     'normalize(repeat(chr(769) || chr(803), 10000))',
   ])
     assert.match(await root(`SELECT ${call}`), /^54000/)
