@@ -14,7 +14,7 @@ export const END_OF_KEYS = '\u0100'
 /** Lists are compared by how far this many entries reach. */
 export const SAMPLE_ENTRIES = 16
 /** Searching for one key takes as long as reading this many entries. */
-const SEARCH_ENTRIES = 8
+const SEARCH_ENTRIES = 16
 /** A read of longer keys gets fewer of them. */
 const USUAL_KEY_BYTES = 64
 
@@ -78,7 +78,7 @@ export class StoredList implements PostingList {
     let at = this.#match(keys, 0, found)
     for (let count = 4 * SEARCH_ENTRIES; keys.length - at > SEARCH_ENTRIES; count *= 8) {
       const before = at
-      yield* this.#load(keys[at] as ByteString, Math.min(count, this.#maxEntries, 4 * (keys.length - at)))
+      yield* this.#load(keys[at] as ByteString, Math.min(count, this.#maxEntries, 8 * (keys.length - at)))
       at = this.#match(keys, at, found)
       if (SEARCH_ENTRIES * (at - before) < this.#keys.length) break
     }

@@ -25,6 +25,8 @@ type Clients = readonly [kvorum: WireClient, postgres: WireClient]
 
 const ROWS_PER_INSERT = 100
 const QUERIES = 200
+/** V8 optimizes a path only after thousands of statements. */
+const WARM_UP_MS = 1_000
 const EXPLAINED_QUERIES = 20
 
 export function searchBench({ rounds, rows, folder }: SearchBenchOptions, print: Print): Promise<object[]> {
@@ -138,6 +140,7 @@ async function search(
     const plan = await rowsOf(clients[0], `EXPLAIN ANALYZE ${query}`)
     entries += Number(/index entries: (\d+)/.exec(plan.join())?.[1]) / EXPLAINED_QUERIES
   }
+  for (const client of clients) for (let ms = 0; ms < WARM_UP_MS; ) ms += await elapsedMs(client, queries)
   const times = await interleave(rounds, clients, async (client) => ({
     ms: await elapsedMs(client, queries),
   }))
