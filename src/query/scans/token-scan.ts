@@ -4,9 +4,14 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
 import { limits } from '../../protocol/limits.ts'
-import { MAX_RANGES } from '../../sql/planner/index-ranges.ts'
 import { type TokenCondition, treeOfConditions } from '../../sql/planner/token-matching.ts'
-import { coveringLeaves, leafCount, type TokenLeaf, type TokenTree } from '../../sql/planner/token-tree.ts'
+import {
+  coveringLeaves,
+  leafCount,
+  MAX_SEARCHED_TOKENS,
+  type TokenLeaf,
+  type TokenTree,
+} from '../../sql/planner/token-tree.ts'
 import { encodeToken, encodeTokenPrefix, primaryKeyOfEntry } from '../../sql/rows/gin-tokens.ts'
 import { endOfPrefix } from '../../sql/rows/storage-keys.ts'
 import type { BorrowedRow, ScanRange, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
@@ -156,7 +161,7 @@ export class TokenScan implements SlicedRead, PostingSource {
 
   #sortedList(leaves: readonly TokenLeaf[]): SortedList {
     const list = new SortedList(this)
-    if (leaves.length > MAX_RANGES) return list
+    if (leaves.length > MAX_SEARCHED_TOKENS) return list
     const { state, ready } = this.#reader
     const prefixes = [...new Set(leaves.map((leaf) => this.#prefixOf(leaf)))].sort()
     this.hold(prefixes.reduce((sum, { length }) => sum + 2 * (KEY_BYTES + length), 0))

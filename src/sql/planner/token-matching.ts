@@ -21,9 +21,8 @@ import type { Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
 import { isExact } from './constraints.ts'
 import { isStored, type ValueTest } from './index-matching.ts'
-import { MAX_RANGES } from './index-ranges.ts'
 import { COMMUTATORS, TOKEN_EQUALITY, TOKEN_OPERATORS, type TokenOperator } from './token-operators.ts'
-import { allOf, anyOf, type GinKey, NO_ROWS, type TokenTree } from './token-tree.ts'
+import { allOf, anyOf, type GinKey, MAX_SEARCHED_TOKENS, NO_ROWS, type TokenTree } from './token-tree.ts'
 
 /** A condition, read as an operator between a part of the row and values that are the same for all rows. */
 interface SearchForm {
@@ -120,7 +119,7 @@ function formOf(call: CallExpression, holds: ValueTest): SearchForm | null {
       quantifier: isAny ? 'any' : 'all',
     }
   }
-  if (call.args.length > MAX_RANGES) return null
+  if (call.args.length > MAX_SEARCHED_TOKENS) return null
   const operands = call.args.slice(1)
   if (call.function === FUNCTION.in) return { name: '=', subject, operands, quantifier: 'list' }
   const { name } = functionOf(call.function)
@@ -177,7 +176,7 @@ export function treeOfValues(
   if (quantifier === 'list') return anyOf(values.map(treeOf))
   if (quantifier === 'one' || first === null) return treeOf(first)
   const items = first as readonly Value[]
-  return items.length > MAX_RANGES ? null : (quantifier === 'any' ? anyOf : allOf)(items.map(treeOf))
+  return items.length > MAX_SEARCHED_TOKENS ? null : (quantifier === 'any' ? anyOf : allOf)(items.map(treeOf))
 }
 
 /** The tokens that the conditions require in one execution. */

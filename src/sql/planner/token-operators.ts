@@ -10,9 +10,16 @@ import { existenceToken, tokensOf, trigramToken } from '../rows/gin-tokens.ts'
 import type { TokenExtractor } from '../schema/definition-parts.ts'
 import type { TsNode, TsQuery } from '../types/text-search/tsquery.ts'
 import type { Value } from '../types/value.ts'
-import { MAX_RANGES } from './index-ranges.ts'
 import { jsonPathTree } from './json-path-tokens.ts'
-import { allOf, anyOf, atLeast, type GinKey, NO_ROWS, type TokenTree } from './token-tree.ts'
+import {
+  allOf,
+  anyOf,
+  atLeast,
+  type GinKey,
+  MAX_SEARCHED_TOKENS,
+  NO_ROWS,
+  type TokenTree,
+} from './token-tree.ts'
 
 export interface TokenRequest {
   readonly key: GinKey
@@ -47,7 +54,7 @@ function extracted(
   extractor = request.key.extractor,
 ): TokenTree[] | null {
   const tokens = tokensOf(extractor, value, request.key.type, request.meter)
-  return tokens.length > MAX_RANGES ? null : leavesOf(tokens, request)
+  return tokens.length > MAX_SEARCHED_TOKENS ? null : leavesOf(tokens, request)
 }
 
 const hasAllTokens: TokenOperator['treeOf'] = (value, request) => allOf(extracted(value, request) ?? [])
@@ -58,7 +65,7 @@ const containsJson: TokenOperator['treeOf'] = (value, request) =>
 function hasNames(combine: typeof allOf): TokenOperator {
   const treeOf: TokenOperator['treeOf'] = (value, request) => {
     const names = [value as string | (string | null)[]].flat().filter((name) => name !== null)
-    if (names.length > MAX_RANGES) return null
+    if (names.length > MAX_SEARCHED_TOKENS) return null
     request.meter.charge(TOKEN_COST * names.length)
     return combine(leavesOf(names.map(existenceToken), request))
   }

@@ -33,6 +33,9 @@ export type TokenTree = TokenLeaf | TokenGroup
 
 export const NO_ROWS: TokenTree = { needed: 1, parts: [] }
 
+/** An operand with more tokens or items does not use the index. */
+export const MAX_SEARCHED_TOKENS = 10_000
+
 /** More required parts would hardly discard another row. */
 const MAX_REQUIRED_PARTS = 32
 
