@@ -114,7 +114,7 @@ function* converted(
   const values: Value[] = []
   for (const row of rows) {
     const given = form === 'row' ? row : (row[0] as Value)
-    const value = conversions.convert(given, from, resultType)
+    const value = yield* conversions.finish(() => conversions.convert(given, from, resultType))
     if (value !== given) run.memory.take(contentBytesOf(value), MEMORY_OWNER)
     values.push(value)
     if (run.isDue()) yield* evaluator.pause()

@@ -5,6 +5,7 @@ import { compile } from '../../../sql/expression/compile.ts'
 import { type Evaluate, type Expression, nodesOf } from '../../../sql/expression/expression.ts'
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
+import { domainRoutines } from '../../../sql/expression-binder/domain-check.ts'
 import { isVolatile } from '../../../sql/expression-binder/hoist.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
@@ -79,7 +80,11 @@ export function compileExpression(
     if (routines !== undefined && inputs.bound.calls > CALLER_NODES_MAX) return null
     // The binder may relabel a column, so only `variables` have the declared types.
     const mayUpdate = variables.some(
-      (one) => one.kind === 'column' && one.column === target && isUpdatable(one.type),
+      (one) =>
+        one.kind === 'column' &&
+        one.column === target &&
+        isUpdatable(one.type) &&
+        domainRoutines(one.type, definitions).length === 0,
     )
     const cheap = nodesOf(expression) <= CHEAP_NODES_MAX ? compileIntegerArithmetic(expression) : null
     return {

@@ -5,8 +5,10 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { compile } from '../../../sql/expression/compile.ts'
 import type { Evaluate, Expression } from '../../../sql/expression/expression.ts'
 import { RECORD_TEXT } from '../../../sql/expression/routine-access.ts'
+import { type Pauses, RowCalls, Suspension } from '../../../sql/expression/suspension.ts'
 import { callOf } from '../../../sql/expression-binder/call.ts'
 import { coerce, withObjectNames } from '../../../sql/expression-binder/coerce.ts'
+import { domainRoutines } from '../../../sql/expression-binder/domain-check.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { withSessionTimes } from '../../../sql/expression-binder/json-operands.ts'
 import { QueryMeter } from '../../../sql/expression-binder/query-meter.ts'
@@ -23,12 +25,49 @@ import { hasDomain, RECORD_JSON, type RowType, type SqlType, UNKNOWN } from '../
 import { lengthOf, type Value } from '../../../sql/types/value.ts'
 import type { Bindings, Surroundings } from './bindings.ts'
 
-/** Every method throws SqlFailure. */
+/** Thrown before the check of a domain calls a routine, which can pause. Other conversions thus need no generator. */
+const MUST_WAIT = Symbol('must wait')
+
+/** Every method throws SqlFailure. A conversion to a domain needs finish() or suspensionOf() around it. */
 export class Conversions {
   readonly #around: Surroundings
+  #calls: RowCalls | undefined
 
   constructor(around: Surroundings) {
     this.#around = around
+  }
+
+  /** F4: runs a step with conversions to its end. Repeating the part before a conversion must be harmless. */
+  *finish<Result>(step: () => Result): Pauses<Result> {
+    try {
+      return step()
+    } catch (thrown) {
+      if (thrown !== MUST_WAIT) throw thrown
+      return yield* this.#withCalls(step)
+    }
+  }
+
+  *#withCalls<Result>(step: () => Result): Pauses<Result> {
+    const { run, context } = this.#around
+    const frame = { values: [], context }
+    this.#calls = new RowCalls({ frame, slice: run.slice, ready: run.ready, batchMemory: run.memory })
+    try {
+      return yield* this.#calls.finish(step)
+    } finally {
+      this.#calls = undefined
+      this.#around.forget()
+    }
+  }
+
+  /** For a caller that cannot pause: returns a Suspension that finishes `step`, unless that has thrown an error. */
+  suspensionOf(thrown: unknown, step: () => void): unknown {
+    return thrown === MUST_WAIT ? new Suspension(this.#withCalls(step)) : thrown
+  }
+
+  #callsFor(type: SqlType): RowCalls | undefined {
+    if (this.#calls !== undefined || !hasDomain(type)) return this.#calls
+    if (domainRoutines(type, this.#around.bindings.definitions).length > 0) throw MUST_WAIT
+    return undefined
   }
 
   /** As in PostgreSQL, a value goes through its text form where there is no assignment cast. */
@@ -43,13 +82,15 @@ export class Conversions {
       return text
     }
     const cast = this.#castOf(from, to)
-    return cast === null ? this.convert(this.print(value, from), UNKNOWN, to) : this.#apply(cast, value)
+    return cast === null
+      ? this.convert(this.print(value, from), UNKNOWN, to)
+      : this.#apply(cast, value, this.#callsFor(to))
   }
 
   checkDomains(value: Value, type: SqlType): Value {
     const { context } = this.#around
     context.beginRow()
-    checkDomains(value, type, context)
+    checkDomains(value, type, context, this.#callsFor(type))
     return value
   }
 
@@ -91,10 +132,10 @@ export class Conversions {
     return cast
   }
 
-  #apply(cast: Evaluate, value: Value): Value {
+  #apply(cast: Evaluate, value: Value, calls?: RowCalls): Value {
     const { context } = this.#around
     context.beginRow()
-    return cast({ at: () => value }, { values: [], context })
+    return cast({ at: () => value, calls }, { values: [], context })
   }
 }
 

@@ -6,6 +6,7 @@
 import { roleOf } from '../../../api/actor.ts'
 import { type AccountRole, isAtLeast } from '../../../engine/accounts/account.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { Suspension } from '../../../sql/expression/suspension.ts'
 import { isCaught, STACKED_ITEMS } from '../../../sql/plpgsql/conditions.ts'
 import type { PlAction, PlFor, PlLabel, PlStatement, PlTry, PlType } from '../../../sql/plpgsql/syntax.ts'
 import { type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
@@ -58,7 +59,8 @@ class OpenList {
   repeats(): boolean {
     const { label, iterations } = this
     if (label?.isLoop !== true || (iterations !== null && this.iteration >= iterations.count)) return false
-    iterations?.assign(this.iteration++)
+    iterations?.assign(this.iteration)
+    this.iteration++
     this.next = 0
     return true
   }
@@ -109,7 +111,7 @@ export class Interpreter implements RunningCall {
       if (run.isDue()) yield* evaluator.pause()
       this.#position =
         this.#returned === undefined ? '' : "while casting return value to function's return type"
-      return this.#result.end(this.#returned)
+      return yield* evaluator.conversions.finish(() => this.#result.end(this.#returned))
     } catch (thrown) {
       throw this.#errorOf(thrown)
     } finally {
@@ -123,11 +125,16 @@ export class Interpreter implements RunningCall {
     this.#open(body)
     try {
       while (this.#list !== base) {
-        const statement = this.#runUntilWait(base)
-        if (statement === null) {
-          if (this.#list !== base) yield* evaluator.pause()
-        } else if (statement.operand === null) yield* this.#performWaiting(statement.action)
-        else this.#perform(statement, yield* evaluator.value(statement.operand))
+        try {
+          const statement = this.#runUntilWait(base)
+          if (statement === null) {
+            if (this.#list !== base) yield* evaluator.pause()
+          } else if (statement.operand === null) yield* this.#performWaiting(statement.action)
+          else this.#perform(statement, yield* evaluator.value(statement.operand))
+        } catch (thrown) {
+          if (!(thrown instanceof Suspension)) throw thrown
+          yield* thrown.rest
+        }
       }
     } catch (thrown) {
       while (this.#list !== base) this.#drop()
@@ -157,7 +164,11 @@ export class Interpreter implements RunningCall {
     const { body } = list
     if (list.next >= body.length) {
       this.#position = list.position
-      if (!list.repeats()) return void this.#close()
+      try {
+        if (!list.repeats()) return void this.#close()
+      } catch (thrown) {
+        throw this.#evaluator.conversions.suspensionOf(thrown, list.repeats.bind(list))
+      }
     }
     const statement = body[list.next++]
     if (statement !== undefined) this.#position = statement.position
@@ -166,10 +177,14 @@ export class Interpreter implements RunningCall {
 
   /** Returns false if the statement may have to wait. `value` is that of its operand. */
   #perform(statement: PlStatement, value: Value): boolean {
-    if (statement.kind !== 'assign') return this.#performOther(statement, value)
-    const { variables, type } = this.#evaluator
-    variables.set((statement.action as ActionOf<'assign'>).target, type, value)
-    return true
+    try {
+      if (statement.kind !== 'assign') return this.#performOther(statement, value)
+      const { variables, type } = this.#evaluator
+      variables.set((statement.action as ActionOf<'assign'>).target, type, value)
+      return true
+    } catch (thrown) {
+      throw this.#evaluator.conversions.suspensionOf(thrown, this.#perform.bind(this, statement, value))
+    }
   }
 
   /** It is separate so that assignments, the most frequent statements, can be inlined. */

@@ -72,6 +72,6 @@ function* overRows(evaluator: Evaluator, { query, targets }: LoopOf<'for rows'>)
   const { rows, bytes } = result
   const type = rowTypeOf(result, 'FOR')
   const assign = (index: number): void => evaluator.variables.setRow(targets, type, rows[index])
-  if (rows.length === 0) assign(0)
+  if (rows.length === 0) yield* evaluator.conversions.finish(() => assign(0))
   return { count: rows.length, bytes, assign }
 }

@@ -60,7 +60,9 @@ export class RoutineResult {
     try {
       for (const given of result.rows) {
         if (run.isDue()) yield* evaluator.pause()
-        const row = conversions.convert(given, from, to) as readonly Value[]
+        const row = (yield* conversions.finish(() =>
+          conversions.convert(given, from, to),
+        )) as readonly Value[]
         const bytes = Math.min(waiting, VALUE_BYTES + contentBytesOf(given))
         run.memory.take(-bytes, OWNER)
         waiting -= bytes

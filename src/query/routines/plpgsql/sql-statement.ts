@@ -11,10 +11,13 @@ import { callTargets } from './call-targets.ts'
 import { type Evaluator, type PlResult, rowTypeOf } from './evaluator.ts'
 
 export function* runSql(evaluator: Evaluator, { kind, query, targets, isStrict }: PlSql): Routine {
+  const { conversions, variables } = evaluator
   const outputs = query.kind === 'static' ? callTargets(evaluator, query.sql) : []
   const result = yield* evaluator.query(query, targets.length + outputs.length > 0 ? 1 : 0)
   if (outputs.length > 0)
-    return evaluator.variables.setEach(outputs, rowTypeOf(result, 'CALL'), result.rows[0])
+    return yield* conversions.finish(() =>
+      variables.setEach(outputs, rowTypeOf(result, 'CALL'), result.rows[0]),
+    )
   const { columns, rows, count } = result
   const command = query.kind === 'static' ? (query.sql.parsed as ParsedStatement).statement.kind : null
   evaluator.rowCount = command === 'select' && targets.length > 0 ? Math.min(count, 1) : count
@@ -29,7 +32,7 @@ export function* runSql(evaluator: Evaluator, { kind, query, targets, isStrict }
     throw new SqlFailure(count === 0 ? 'NO_DATA_FOUND' : 'SEVERAL_ROWS_FOUND', [
       parameterDetail(evaluator, query, result),
     ])
-  evaluator.variables.setRow(targets, type, rows[0])
+  yield* conversions.finish(() => variables.setRow(targets, type, rows[0]))
 }
 
 function parameterDetail(
