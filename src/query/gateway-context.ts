@@ -1,5 +1,6 @@
 /** GatewayContext (Q7): the StatementContext, with time and ids, of expressions that the gateway evaluates. */
 
+import { roleOf } from '../api/actor.ts'
 import { must } from '../lib/assert.ts'
 import type { Slice } from '../lib/slice.ts'
 import { bindStored } from '../sql/binder/gateway-expression.ts'
@@ -10,8 +11,10 @@ import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
 import type { StoredExpression } from '../sql/schema/definition-parts.ts'
+import { ROOT_AUTHOR } from '../sql/schema/objects.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
 import type { Integer } from '../sql/types/value.ts'
+import { limitedByAuthor } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
 import { CatalogObjects } from './catalogs/objects.ts'
@@ -23,7 +26,7 @@ export class GatewayContext implements StatementContext {
   nowMs: number
   readonly user: string
   readonly gateway: StatementCall | undefined
-  readonly meter = new QueryMeter()
+  readonly meter: QueryMeter
 
   #host: QueryHost
   #ids: NodeIds | null
@@ -34,7 +37,13 @@ export class GatewayContext implements StatementContext {
   hasShownTime = false
 
   /** `caller` is a statement, or only a user's name. `ids` must have been prepared; null forbids generating ids. */
-  constructor(host: QueryHost, caller: StatementCall | string, ids: NodeIds | null = null) {
+  constructor(
+    host: QueryHost,
+    caller: StatementCall | string,
+    ids: NodeIds | null = null,
+    meter = new QueryMeter(),
+  ) {
+    this.meter = meter
     this.#host = host
     this.#ids = ids
     this.gateway = typeof caller === 'string' ? undefined : caller
@@ -112,9 +121,20 @@ export class GatewayContext implements StatementContext {
     const known = this.#compiled.get(stored)
     if (known !== undefined) return known
     const { evaluate, values } = bindStored(stored, must(this.gateway, 'statement of an expression'))
-    const compiled: Evaluate = (row, { context }) => evaluate(row, { values, context })
+    const frame = { values, context: this.#ofAuthor(stored.gateway?.author ?? ROOT_AUTHOR) }
+    const compiled: Evaluate = (row) => evaluate(row, frame)
     this.#compiled.set(stored, compiled)
     return compiled
+  }
+
+  /** F26: the built-in functions in a domain's check have no privileges that its author lacks. */
+  #ofAuthor(author: number): GatewayContext {
+    if (author === ROOT_AUTHOR) return this
+    const call = must(this.gateway, 'statement of an expression')
+    const actor = limitedByAuthor(author, call.actor, roleOf(call.session.principal))
+    const context = new GatewayContext(this.#host, { ...call, actor }, this.#ids, this.meter)
+    context.nowMs = this.nowMs
+    return context
   }
 
   snowflakeId(): Integer {

@@ -3,6 +3,7 @@
 import type { CallExpression } from '../expression/expression.ts'
 import type { ColumnDefinition, Definitions, IndexDefinition, TableDefinition } from './definition.ts'
 import type { StoredExpression } from './definition-parts.ts'
+import { dependenciesOf } from './object-kinds.ts'
 import type { RoutineDefinition } from './objects.ts'
 
 export type StoredGatewayExpression = Required<StoredExpression> & { readonly expression: CallExpression }
@@ -25,11 +26,17 @@ export function gatewayExpressionsOf(table: TableDefinition): readonly StoredGat
   return found
 }
 
+/** Includes those of the domains that it uses, whose checks a cast runs. */
 export function routinesUsedBy(
   { dependsOn = [] }: StoredExpression,
   definitions: Definitions,
 ): RoutineDefinition[] {
-  return dependsOn.map(({ oid }) => definitions.objectByOid(oid)).filter((each) => each?.kind === 'routine')
+  const reached = new Set(dependsOn.map(({ oid }) => definitions.objectByOid(oid)))
+  // The loop also visits the objects that it adds.
+  for (const object of reached)
+    if (object?.kind === 'domain')
+      for (const { oid } of dependenciesOf(object)) reached.add(definitions.objectByOid(oid))
+  return [...reached].filter((each) => each?.kind === 'routine')
 }
 
 /** That of the predicate comes first. */
