@@ -9,6 +9,7 @@ import { resultCommand } from '../../engine/shards/task-results.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { must } from '../../lib/assert.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { indexAt, type StorageKeyRange, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { optionsOf } from '../../testing/node-sim/small-cluster.ts'
@@ -84,6 +85,20 @@ test('M9: a revoked client is closed after the answers to all its waits, and can
     afterCatalogWait(options.session, () => done(count))
   })
   assert.deepEqual([answers, Math.round((nodes.world.nowMs - sinceMs) / 1_000)], [2, 1])
+})
+
+test('M11, F16: the export of a table with gateway expressions loads into shards', () => {
+  const cluster = new TaskCluster(ONE_NODE)
+  cluster.dialect = 'postgres'
+  cluster.rows(`BEGIN; DROP TABLE notes;
+    CREATE TABLE notes (id int PRIMARY KEY, text text, day date CHECK (day < CURRENT_DATE)) WITH (TYPE = 'USER');
+    CREATE UNIQUE INDEX ON notes ((text ~ 'a')); COMMIT`)
+  const ddl = new SchemaDdl(must(cluster.gateway.node, 'node').engine.tables.definitions)
+  const objects = [ddl.table(notesOf(cluster)), ...ddl.lateChecks(notesOf(cluster))]
+  for (const text of ['DROP TABLE notes', ...objects.flatMap(({ statements }) => statements)])
+    assert.equal(cluster.send(text), 'ok', text)
+  assert.match(cluster.message("INSERT INTO notes VALUES (1, 'a'), (2, 'aa')"), /duplicate key/)
+  assert.match(cluster.message("INSERT INTO notes VALUES (1, 'a', '9000-01-01')"), /notes_day_check/)
 })
 
 test('M11: a sharded table counts as nonempty, unless the transaction has created or truncated it', () => {

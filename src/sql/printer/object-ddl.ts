@@ -14,6 +14,7 @@ import {
   type Definitions,
   type ForeignKeyDefinition,
   foreignKeysOf,
+  isOwned,
   liveColumns,
   type NamespaceDefinition,
   type TableDefinition,
@@ -72,6 +73,12 @@ export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
 /** Whether it is a constraint or trigger. It is added after the rows of its table, its first dependency. */
 export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
   return kind === 'foreign key' || kind === 'check' || kind === 'trigger'
+}
+
+/** M11: shards cannot validate a gateway check. It then stays NOT VALID, and holds for later writes. */
+function validation(table: TableDefinition, statement: string): string {
+  if (!isOwned(table)) return statement
+  return `DO ${printText(`BEGIN ${statement}; EXCEPTION WHEN feature_not_supported THEN NULL; END`)}`
 }
 
 /** A NOT VALID check can reject existing rows, and so can one that depends on the time or on other rows. */
@@ -223,9 +230,12 @@ export class SchemaDdl {
         ({ keys, predicate, included, isHash, declaredMethod }) =>
           (keys ?? predicate ?? included ?? isHash ?? declaredMethod) !== undefined,
       )
+    // M11: a sharded table can get hidden columns only in the transaction that creates it.
+    const isAtomic = isOwned(table) && table.columns.some(({ isHidden, generated }) => isHidden && generated)
+    const statements = isAtomic ? [['BEGIN', ...ddl.statements(), 'COMMIT'].join(';\n')] : ddl.statements()
     const isMixed = isPostgres && columns.some((column) => column.dialect !== 'postgres')
     return {
-      ...this.#member({ ...table, kind: 'table' }, ddl.statements(), dependsOn),
+      ...this.#member({ ...table, kind: 'table' }, statements, dependsOn),
       dialect,
       isClassic: !isPostgres && !isExtended,
       warning: isMixed ? 'its columns from the classic dialect get the types and rules of postgres' : '',
@@ -264,7 +274,7 @@ export class SchemaDdl {
       const [target, constraint] = [printer.qualified(table), `CONSTRAINT ${printName(name)}`]
       const statements = [
         `ALTER TABLE ${target} ADD ${constraint} CHECK (${printer.expression(condition, table)}) NOT VALID`,
-        ...(state === 'ready' ? [`ALTER TABLE ${target} VALIDATE ${constraint}`] : []),
+        ...(state === 'ready' ? [validation(table, `ALTER TABLE ${target} VALIDATE ${constraint}`)] : []),
         ...commentOn(`${constraint} ON ${target}`, comment),
       ]
       return {
