@@ -98,6 +98,7 @@ export class PlanCache<Plan> {
     const bound = this.#find(call, meter)
     const uses = this.#usesOf(bound.plan)
     if (uses !== null) authorizeUses(actor, uses, definitions, parsed.statement.at)
+    if (uses !== null) call.transaction?.checkNotRewritten(uses.relations)
     return bound
   }
 

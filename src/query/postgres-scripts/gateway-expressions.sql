@@ -220,3 +220,38 @@ UPDATE fans SET name = 'max';
 DROP FUNCTION is_team CASCADE;
 UPDATE fans SET team = 'none';
 --> UPDATE 1
+
+-- Each conversion in a routine runs the function of a domain's check once, even if that has to wait.
+CREATE TABLE tested (id serial PRIMARY KEY, n int);
+CREATE FUNCTION is_small(v int) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN IF v > 0 THEN INSERT INTO tested (n) VALUES (v); END IF; RETURN v < 50; END $$;
+CREATE DOMAIN small AS int CHECK (is_small(VALUE));
+CREATE FUNCTION smalls() RETURNS SETOF small LANGUAGE plpgsql AS $$ DECLARE a small := 1; b small; BEGIN a := a + 1; SELECT 3, 4 INTO a, b; FOR a, b IN VALUES (5, 6), (7, 8) LOOP RETURN NEXT a + b; END LOOP; FOR b IN SELECT 1 WHERE false LOOP END LOOP; FOREACH a IN ARRAY ARRAY[9, 10] LOOP END LOOP; BEGIN a := 50; EXCEPTION WHEN check_violation THEN RETURN NEXT a; END; END $$;
+SELECT string_agg(n::text, ' ') FROM smalls() n;
+--> string_agg text
+--> 11 15 10
+SELECT string_agg(n::text, ' ' ORDER BY id) FROM tested;
+--> string_agg text
+--> 1 2 3 4 5 6 11 7 8 15 9 10
+CREATE FUNCTION by_return(n int) RETURNS small LANGUAGE plpgsql AS $$ DECLARE list small[]; BEGIN list[1] := 1; RETURN n + list[1]; END $$;
+CREATE FUNCTION by_select(n int) RETURNS small LANGUAGE sql AS 'SELECT n';
+SELECT by_return(1), by_select(1);
+--> by_return integer | by_select integer
+--> 2 | 1
+SELECT by_return(49);
+--> error 23514
+SELECT by_select(50);
+--> error 23514
+CREATE TABLE sizes (n small, label text);
+CREATE FUNCTION grow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.n := NEW.n * 2; RETURN NEW; END $$;
+CREATE TRIGGER grow BEFORE INSERT ON sizes FOR EACH ROW EXECUTE FUNCTION grow();
+INSERT INTO sizes VALUES (2, '7'), (3, '60');
+--> INSERT 0 2
+INSERT INTO sizes VALUES (30);
+--> error 23514
+ALTER TABLE sizes ALTER label TYPE int USING label::small;
+--> error 23514
+ALTER TABLE sizes ALTER label TYPE boolean USING is_small(label::int), ADD extra int DEFAULT by_select(5);
+SELECT * FROM sizes ORDER BY n;
+--> n integer | label boolean | extra integer
+--> 4 | t | 5
+--> 6 | f | 5

@@ -14,10 +14,12 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { compileOutput } from '../../sql/expression/compile.ts'
 import { columnsOf, type Evaluate } from '../../sql/expression/expression.ts'
+import { type Pauses, RowCalls, type Waiter } from '../../sql/expression/suspension.ts'
+import { maySuspend } from '../../sql/expression-binder/hoist.ts'
 import { inSessionZone } from '../../sql/expression-binder/session-zone.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
@@ -25,11 +27,12 @@ import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
+import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { blamingRows } from '../write-sets/existing-rows.ts'
 import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
 import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
-import { TableWalk } from '../write-sets/table-walk.ts'
+import { TableWalk, type WalkedRow, walkedRow } from '../write-sets/table-walk.ts'
 import {
   currentTable,
   inFittingParts,
@@ -38,8 +41,8 @@ import {
   type TransactionWork,
   type WorkStep,
 } from '../write-sets/work.ts'
-import { proposalShape, rowTuple } from '../writes/row-completer.ts'
-import { withCompleter } from './row-validation.ts'
+import { proposalShape, RowCompleter, rowTuple } from '../writes/row-completer.ts'
+import { onExistingRows } from './row-validation.ts'
 
 export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'> {
   /** The definition before the change. */
@@ -85,36 +88,16 @@ export function checkNarrowings(run: TransactionWork, { table, effects, inputs }
  */
 export function rewriteRows(
   run: TransactionWork,
-  { table, effects, inputs }: TableRewrite,
+  rewrite: TableRewrite,
   after: TableDefinition,
   planned: TableDefinition,
 ): WorkStep {
-  const { host, reads, call } = run
-  const context = new GatewayContext(host, call, reads.ids)
-  const frame = { values: inputs.values, context }
-  const view = pendingView(after)
-  const carried = liveColumns(after).filter(({ id }) => effects.newValues.get(id) !== null)
-  const converters = carried.map(({ id }): Evaluate => {
-    const expression = effects.newValues.get(id)
-    return expression
-      ? compileOutput(inSessionZone(expression, call.environment.timeZone))
-      : (row) => view(row).at(id)
-  })
-  const stored = new StoredRow(context.meter)
-  let bytes = 0
-  const convert = (record: BorrowedRow): readonly Value[] => {
-    // Some values are views of the row's bytes.
-    const row = stored.read(table, record).copy()
-    return converters.map((converter) => converter(row, frame))
-  }
-  const sizeOf = (values: readonly Value[]): number => {
-    const size = values.reduce<number>((sum, value) => sum + sizeOfValue(value), 0)
-    bytes += size
-    if (bytes <= limits.sqlChangedBytes || mayBeLarge(call)) return size
-    const most = `${limits.sqlChangedBytes} bytes`
-    throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedBytes'])
-  }
-  const assignments = carried.map(({ id }, at) => ({ column: id, value: (source: Tuple) => source.at(at) }))
+  const { reads, call } = run
+  const { table, effects } = rewrite
+  const assignments = carriedColumns(after, effects).map(({ id }, at) => ({
+    column: id,
+    value: (source: Tuple) => source.at(at),
+  }))
   const makeRow: MakeRow<readonly Value[]> = (shape, values, statement) => {
     const source = { at: (column: number) => values[column] as Value }
     return NewRow.inserted(shape, assignments, source, { values: [], context: statement })
@@ -139,14 +122,107 @@ export function rewriteRows(
   )
   const prepareIds: WorkStep = (done) =>
     reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
-  const batches = new TableWalk(run, table).eachBatchOf(context, convert, sizeOf, (batch) =>
-    inSequence([store(batch), prepareIds]),
-  )
+  const batches = convertRows(run, rewrite, after, (batch) => inSequence([store(batch), prepareIds]))
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
   const begin =
     isLarge && mayBePrivate(run, after) ? [makePrivate(run, must(after.oid, 'OID of a table'))] : []
   return blamingRows(after, inSequence([...begin, prepareIds, batches]))
+}
+
+/** The columns whose values come from the old row. */
+function carriedColumns(after: TableDefinition, { newValues }: DdlSideEffects): ColumnDefinition[] {
+  return liveColumns(after).filter(({ id }) => newValues.get(id) !== null)
+}
+
+/** Computes the carried columns of each old row. Unless USING can pause, that happens during the scan. */
+function convertRows(
+  run: TransactionWork,
+  { table, effects, inputs }: TableRewrite,
+  after: TableDefinition,
+  storeBatch: (batch: Batch) => WorkStep,
+): WorkStep {
+  const { host, reads, call } = run
+  const context = new GatewayContext(host, call, reads.ids)
+  const frame = { values: inputs.values, context }
+  const view = pendingView(after)
+  const converters = carriedColumns(after, effects).map(({ id }): Evaluate => {
+    const expression = effects.newValues.get(id)
+    return expression
+      ? compileOutput(inSessionZone(expression, call.environment.timeZone))
+      : (row) => view(row).at(id)
+  })
+  const stored = new StoredRow(context.meter)
+  let bytes = 0
+  const convert = (record: BorrowedRow): readonly Value[] => {
+    // Some values are views of the row's bytes.
+    const row = stored.read(table, record).copy()
+    return converters.map((converter) => converter(row, frame))
+  }
+  const sizeOf = (values: readonly Value[]): number => {
+    const size = values.reduce<number>((sum, value) => sum + sizeOfValue(value), 0)
+    bytes += size
+    if (bytes <= limits.sqlChangedBytes || mayBeLarge(call)) return size
+    const most = `${limits.sqlChangedBytes} bytes`
+    throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedBytes'])
+  }
+  const waitingConverter: RowMaker<WalkedRow> = (_call, waiter) =>
+    function* ({ storageKey, bytes }) {
+      const row = new StoredRow().set(table, storageKey, bytes)
+      const calls = new RowCalls(waiter)
+      const source = { at: (column: number) => row.at(column), calls }
+      const own = { ...waiter.frame, values: inputs.values }
+      const values = yield* calls.finish(() => {
+        own.context.beginSlice?.(waiter.slice)
+        return converters.map((converter) => converter(source, own))
+      })
+      sizeOf(values)
+      return values
+    }
+  const walk = new TableWalk(run, table)
+  return [...effects.newValues.values()].some((value) => value !== null && maySuspend(value))
+    ? walk.eachBatchOf(
+        null,
+        walkedRow,
+        (row) => row.bytes.length,
+        (rows) => inChunks(run, after, [...rows], waitingConverter, storeBatch),
+      )
+    : walk.eachBatchOf(context, convert, sizeOf, storeBatch)
+}
+
+type RowMaker<Item> = (call: TransactionCall, waiter: Waiter) => (item: Item) => Pauses<Value[]>
+
+/** Empties `items`, makes a row of each with expressions that can pause, and stores the rows in bounded chunks. */
+function inChunks<Item>(
+  run: TransactionWork,
+  table: TableDefinition,
+  items: Item[],
+  makerOf: RowMaker<Item>,
+  store: (rows: Batch) => WorkStep,
+): WorkStep {
+  const { control, transaction } = run.call
+  const rows: Value[][] = []
+  const makeRows = onExistingRows(run, table, function* (call, waiter) {
+    const make = makerOf(call, waiter)
+    for (let size = 0; items.length > 0 && size < COMPLETED_BYTES; ) {
+      if (!waiter.slice.shouldContinue()) yield 'again'
+      if (control.failure !== null) throw control.failure
+      const values = yield* make(items.shift() as Item)
+      size += sizeOfValues(values)
+      rows.push(values)
+    }
+  })
+  return inSequence([
+    (done) => {
+      transaction.rewrittenTables.push(table)
+      makeRows((failure) => {
+        transaction.rewrittenTables.pop()
+        done(failure)
+      })
+    },
+    (done) => store(rows.splice(0))(done),
+    (done) => (items.length === 0 ? done(null) : inChunks(run, table, items, makerOf, store)(done)),
+  ])
 }
 
 interface RewrittenTable extends Pick<TableRewrite, 'effects'> {
@@ -164,31 +240,22 @@ function completing(
   const due = dueInRewrite(after, planned, effects)
   if (due.length === 0) return (batch) => insert(batch, makeRow)
   const validated = { ...after, checks: after.checks.filter(({ state }) => state !== 'not valid') }
-  const complete = (proposed: Tuple[]): WorkStep => {
-    const rows: Value[][] = []
-    return inSequence([
-      withCompleter(run, validated, due, function* (completer) {
-        for (let size = 0; proposed.length > 0 && size < COMPLETED_BYTES; ) {
-          const values = yield* completer.withDefaults(
-            proposed.shift() as Tuple,
-            (id) => effects.newValues.get(id) === null,
-          )
-          yield* completer.complete(values)
-          size += sizeOfValues(values)
-          rows.push(values)
-        }
-      }),
-      (done) => insert(rows, (_shape, values) => rowTuple(values))(done),
-      (done) => (proposed.length === 0 ? done(null) : complete(proposed)(done)),
-    ])
+  const complete: RowMaker<Tuple> = (call, waiter) => {
+    const completer = new RowCompleter(call, waiter, validated, new Set(due))
+    return function* (proposed) {
+      const values = yield* completer.withDefaults(proposed, (id) => effects.newValues.get(id) === null)
+      yield* completer.complete(values)
+      return values
+    }
   }
+  const store = (rows: Batch): WorkStep => insert(rows, (_shape, values) => rowTuple(values))
   return (batch) => {
     let proposed: Tuple[] = []
     const shape = proposalShape(shapeOf(after))
     const propose = locally(run, (_local, statement) => {
       proposed = batch.map((values) => makeRow(shape, values, statement))
     })
-    return inSequence([propose, (done) => complete(proposed)(done)])
+    return inSequence([propose, (done) => inChunks(run, after, proposed, complete, store)(done)])
   }
 }
 

@@ -5,13 +5,13 @@ import { type CheckShape, shapeOf } from '../../engine/write-plans/table-shape.t
 import { schemaOf } from '../../engine/write-plans/violations.ts'
 import { domainViolation } from '../../sql/ddl/domain-columns.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Waiter } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
-import { withNewestSchema } from '../call.ts'
+import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { failed } from '../runtime/outcome.ts'
 import { blamingRows, buildIndex } from '../write-sets/existing-rows.ts'
@@ -38,7 +38,8 @@ function checkRows(run: TransactionWork, planned: TableDefinition): WorkStep {
   const due = table.checks.map(({ condition }) => condition).filter(isGateway)
   if (due.length > 0)
     return new TableWalk(run, table).eachBatch((rows) =>
-      withCompleter(run, table, due, function* (completer) {
+      onExistingRows(run, table, function* (call, waiter) {
+        const completer = new RowCompleter(call, waiter, table, new Set(due))
         for (const { storageKey, bytes } of rows) {
           const broken = yield* completer.brokenCheck(new StoredRow().set(table, storageKey, bytes))
           if (broken !== null) throw oldRowViolation(table, broken)
@@ -62,17 +63,16 @@ function oldRowViolation(table: TableDefinition, broken: CheckShape): SqlFailure
     : new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name])
 }
 
-/** F16: evaluates gateway expressions on existing rows. Their routines can neither alter nor write the table. */
-export function withCompleter(
+/** F16: a task for expressions that can pause. Their routines can neither alter nor write the table. */
+export function onExistingRows(
   run: TransactionWork,
   table: TableDefinition,
-  due: readonly StoredExpression[],
-  use: (completer: RowCompleter) => Pauses,
+  use: (call: TransactionCall, waiter: Waiter) => Pauses,
 ): WorkStep {
   const { control, transaction } = run.call
   function* evaluate(ready: () => void): Pauses {
     const call = withNewestSchema(run.call)
-    yield* use(new RowCompleter(call, yield* triggerWaiter(call, ready), table, new Set(due)))
+    yield* use(call, yield* triggerWaiter(call, ready))
   }
   return (done) => {
     const [{ relations }, { batchedTable }] = [control, transaction]

@@ -9,6 +9,7 @@ import { clusterError, type StatementError } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/private-context.ts'
 import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { RelationUse } from '../../sql/binder/uses.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
@@ -86,6 +87,8 @@ export class Transaction implements ReadingTransaction {
   isExactCopy = false
   /** F7: a large statement is writing this table, and could not tell the rows of a nested write from its own. */
   batchedTable: TableDefinition | null = null
+  /** F16: the tables whose rewrites are calling a routine. They have only some of their rows. */
+  readonly rewrittenTables: TableDefinition[] = []
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []
@@ -234,6 +237,16 @@ export class Transaction implements ReadingTransaction {
       isOuterTarget,
       takeNumber: () => ++this.#lastNumber,
     }
+  }
+
+  /** Throws SqlFailure. */
+  checkNotRewritten(uses: readonly RelationUse[]): void {
+    for (const { oid, name } of this.rewrittenTables)
+      if (uses.some(({ relation }) => relation.oid === oid))
+        throw new SqlFailure('NOT_SUPPORTED', [
+          `a function that uses table "${name}" while that is rewritten`,
+          'compute the values with UPDATE instead',
+        ])
   }
 
   /** Adds changes, which were made with `definitions`, to the write set. Throws SqlFailure. */

@@ -30,6 +30,10 @@ export interface WalkedRow {
   readonly bytes: Buffer
 }
 
+export function walkedRow({ key, bytes, start, end }: BorrowedRow): WalkedRow {
+  return { storageKey: key, bytes: copyToKeep(bytes, start, end) }
+}
+
 /** A batch is the work of one local run, which cannot pause. An index entry counts as ten values. */
 const BATCH_ROWS = 1_000
 const BATCH_VALUES = 40_000
@@ -74,11 +78,7 @@ export class TableWalk {
 
   /** Runs a step for each batch of rows, up to the first failure. */
   eachBatch(stepFor: (rows: readonly WalkedRow[]) => WorkStep): WorkStep {
-    const keep = ({ key, bytes, start, end }: BorrowedRow): WalkedRow => ({
-      storageKey: key,
-      bytes: copyToKeep(bytes, start, end),
-    })
-    return this.eachBatchOf(null, keep, ({ bytes }) => bytes.length, stepFor)
+    return this.eachBatchOf(null, walkedRow, ({ bytes }) => bytes.length, stepFor)
   }
 
   /** The same for what `convert` makes of each row, in time slices. It may throw SqlFailure. */

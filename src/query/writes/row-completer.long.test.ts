@@ -1,4 +1,5 @@
 /** Gateway expressions on the routes and with the roles that PostgreSQL lacks. gateway-expressions.sql has the rest. */
+
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
@@ -94,6 +95,38 @@ test('F16: a routine cannot change the table whose rows it validates', async () 
     const create = `CREATE OR REPLACE FUNCTION f() RETURNS bool LANGUAGE plpgsql AS 'BEGIN ${body}; RETURN true; END'`
     assert.equal(await run(session, create, 'ALTER TABLE t ADD CHECK (f())'), state)
   }
+})
+
+test('F16: a routine cannot read a table that has only some of its rewritten rows', async () => {
+  const session = await sessionWith('INSERT INTO t VALUES (1)', 'CREATE VIEW v AS SELECT id FROM t')
+  for (const body of ['max(id) FROM t', 'id FROM t WHERE id = 1', 'id FROM v']) {
+    const create = `CREATE OR REPLACE FUNCTION f() RETURNS int STABLE LANGUAGE sql AS 'SELECT ${body}'`
+    assert.equal(await run(session, create, 'ALTER TABLE t ADD m int DEFAULT f()'), '0A000', body)
+  }
+})
+
+test('F16: USING calls a routine for each row of a large table', async () => {
+  const session = await sessionWith(INDEX, `INSERT INTO t SELECT generate_series(1, ${MANY})`)
+  const alter = 'ALTER TABLE t ALTER n TYPE int USING twice(id)'
+  assert.equal(await run(session, alter, `${COUNT} AND n = 2 * id`), `${MANY}`)
+})
+
+test("F26: a cast gives the check of a service's domain neither USER rows nor privileges", async () => {
+  const root = await sessionWith(
+    "CREATE TABLE u (id int PRIMARY KEY) WITH (TYPE = 'USER')",
+    "CREATE TABLE secret (n int) WITH (ACCESS_LEVEL = 'dba')",
+  )
+  const service = sessionOf(root, 'service')
+  const domains = `CREATE DOMAIN calls AS int CHECK (twice(VALUE) > 0); CREATE DOMAIN derived AS calls;
+    CREATE DOMAIN peeks AS text CHECK (to_regclass(VALUE) IS NULL)`
+  assert.equal(await run(service, domains), '')
+  assert.deepEqual(
+    [
+      await run(service, 'ALTER TABLE u ADD CHECK (id::derived > 0)'),
+      await run(root, "SELECT 'secret'::peeks"),
+    ],
+    ['42501', 'secret'],
+  )
 })
 
 test('F2: a gateway expression that a cascade can reach outdates write plans, even without routines', async () => {

@@ -34,13 +34,7 @@ import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
 import { withOperatorClasses } from './index-methods.ts'
-import {
-  rowScope,
-  storedCheck,
-  storedComputation,
-  storedDefault,
-  withoutRoutines,
-} from './stored-expression.ts'
+import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
@@ -183,7 +177,7 @@ function newValue(
   const value: Expression =
     using === undefined
       ? { kind: 'column', type: from, column: id }
-      : bind(using, rowScope(original, withoutRoutines(inputs, 'USING'), 'USING'))
+      : bind(using, rowScope(original, inputs, 'USING'))
   if (canCast(value.type, type, 'assignment')) return value
   throw new SqlFailure('NO_AUTOMATIC_CAST', [`column "${name}"`, postgresTypeText(type)], at)
 }

@@ -247,20 +247,6 @@ export function rowScope(table: TableDefinition, inputs: StatementInputs, clause
   }
 }
 
-/** For an expression whose evaluation cannot wait. */
-export function withoutRoutines(inputs: StatementInputs, clause: string): StatementInputs {
-  return {
-    ...inputs,
-    onRoutine: ({ at }) => {
-      throw new SqlFailure(
-        'NOT_SUPPORTED',
-        [`a stored function in ${clause}`, 'call it in a trigger instead'],
-        at,
-      )
-    },
-  }
-}
-
 function refuseSubquery(clause: string): (binder: Binder, syntax: SubquerySyntax) => never {
   return (_binder, { at }) => {
     throw new SqlFailure('NOT_SUPPORTED', [`a subquery in ${clause}`, `${clause} cannot read other rows`], at)
