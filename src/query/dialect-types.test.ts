@@ -84,3 +84,12 @@ test('F17: classic stores a change of case in a citext, and a deleted row has it
   assert.equal(await classic('SELECT id, name, tags FROM t'), 'Ärø|Ann|{A}')
   assert.equal(await classic('DELETE FROM t; SELECT id FROM t WHERE _deleted = true'), 'ärø')
 })
+
+test('F17: classic stores a tsquery that differs only in its weights or prefix marks', async () => {
+  const { postgres, classic } = dialects()
+  await postgres(
+    "CREATE TABLE t (id int PRIMARY KEY, q tsquery, list tsquery[]); INSERT INTO t VALUES (1, 'a', '{a}')",
+  )
+  await classic("UPDATE t SET q = 'a:*'; UPDATE t SET list = '{a:B}'")
+  assert.equal(await postgres('SELECT q, list FROM t'), "'a':*|{'a':B}")
+})

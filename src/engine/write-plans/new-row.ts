@@ -4,8 +4,9 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
 import { compareValues } from '../../sql/types/compare.ts'
-import { differsInCase } from '../../sql/types/kinds/citext.ts'
-import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
+import { Jsonb } from '../../sql/types/jsonb.ts'
+import { isObjectValue, type ObjectValue } from '../../sql/types/object-value.ts'
+import { extentOf, isList, type Tuple, type Value } from '../../sql/types/value.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledAssignment } from './compiled.ts'
 import type { BoundExpression, TableShape } from './table-shape.ts'
@@ -114,7 +115,16 @@ export function isSame(
 
 function isEqual(a: Value, b: Value): boolean {
   if (a === b) return true
-  return a !== null && b !== null && compareValues(a, b) === 0 && !differsInCase(a, b)
+  return a !== null && b !== null && compareValues(a, b) === 0 && !differsInForm(a, b)
+}
+
+/**
+ * Whether two equal values differ at any depth, such as in the case of a citext or the weights of a tsquery. Released
+ * log entries depend on ignoring the scale of numbers, also in jsonb.
+ */
+function differsInForm(a: Value, b: Value): boolean {
+  if (isObjectValue(a)) return !(a instanceof Jsonb || a.isIdentical(b as ObjectValue))
+  return isList(a) && isList(b) && a.some((item, at) => differsInForm(item, b[at] as Value))
 }
 
 /** The columns of `row` for encodeRow(). Each is charged first, and a row that is too large is refused unfinished. */

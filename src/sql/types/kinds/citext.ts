@@ -8,7 +8,6 @@ import type { TypeDescriptor } from '../descriptor.ts'
 import { utf8Of } from '../json-tree.ts'
 import type { ObjectValue } from '../object-value.ts'
 import { checkNoNul } from '../postgres/bytes-input.ts'
-import { isList, type Value } from '../value.ts'
 
 const TAG = 14
 
@@ -54,12 +53,6 @@ export class Citext implements ObjectValue {
   toString(): string {
     return this.text
   }
-}
-
-/** Whether two equal values differ in the case of a citext, at any depth. */
-export function differsInCase(a: Value, b: Value): boolean {
-  if (a instanceof Citext) return !a.isIdentical(b as Citext)
-  return isList(a) && isList(b) && a.some((item, at) => differsInCase(item, b[at] as Value))
 }
 
 export const citext: TypeDescriptor<Citext> = {
