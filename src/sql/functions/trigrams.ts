@@ -3,6 +3,7 @@
  * Similarities count colliding trigrams as equal, so an index must too. Index entries make this file frozen (F19).
  */
 
+import { legacyCrcStep } from '../../lib/legacy-crc32.ts'
 import { lowerCase } from './case-mapping.ts'
 import { isLetterOrDigit } from './letters.ts'
 
@@ -10,23 +11,12 @@ const SPACE = 0x20
 /** It stands for characters that a pattern leaves open. */
 const WILDCARD = -1
 
-const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb8_8320 : 0)
-  return crc
-})
-
-/** PostgreSQL's legacy CRC-32 shifts left, although its table is that of the reflected algorithm. */
-function withByte(crc: number, byte: number): number {
-  return (CRC_TABLE[((crc >>> 24) ^ byte) & 0xff] as number) ^ (crc << 8)
-}
-
 /** Adds the UTF-8 bytes of a code point. */
 function withPoint(before: number, point: number): number {
-  if (point < 0x80) return withByte(before, point)
+  if (point < 0x80) return legacyCrcStep(before, point)
   let following = point < 0x800 ? 1 : point < 0x1_0000 ? 2 : 3
-  let crc = withByte(before, (0xff80 >> following) | (point >> (6 * following)))
-  while (following-- > 0) crc = withByte(crc, 0x80 | ((point >> (6 * following)) & 0x3f))
+  let crc = legacyCrcStep(before, (0xff80 >> following) | (point >> (6 * following)))
+  while (following-- > 0) crc = legacyCrcStep(crc, 0x80 | ((point >> (6 * following)) & 0x3f))
   return crc
 }
 

@@ -9,6 +9,7 @@
  */
 
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
+import { legacyCrcStep } from '../../../lib/legacy-crc32.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { ObjectValue } from '../object-value.ts'
@@ -147,14 +148,9 @@ export function compareTerms(a: TsTerm, b: TsTerm): number {
   return (b.node as TsBinary).distance - a.node.distance
 }
 
-/** PostgreSQL's legacy CRC-32, which has the reflected polynomial but shifts to the left. */
 function checksumOf(word: Buffer): number {
   let sum = -1
-  for (let at = 0; at < word.length; at++) {
-    let remainder = (sum >>> 24) ^ (word[at] as number)
-    for (let bit = 0; bit < 8; bit++) remainder = (remainder >>> 1) ^ (-(remainder & 1) & 0xedb88320)
-    sum = remainder ^ (sum << 8)
-  }
+  for (let at = 0; at < word.length; at++) sum = legacyCrcStep(sum, word[at] as number)
   return ~sum
 }
 
