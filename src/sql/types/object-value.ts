@@ -15,7 +15,10 @@ export interface ObjectValue {
    * as the values do.
    */
   readonly key: string
-  /** Negative if it sorts before `other`, which has the same class. */
+  /**
+   * Negative if it sorts before `other`, which has the same class. Callers are charged once for each value, so any work
+   * beyond the extent of the shorter one must be cached.
+   */
   compare(other: this): number
   /** Whether nothing tells the values apart. Equal values may still print differently. */
   isIdentical(other: this): boolean

@@ -47,6 +47,7 @@ export class TsVector implements ObjectValue {
   readonly bytes: Buffer
   /** The number of lexemes. Methods take the index of one as `at`. */
   readonly count: number
+  #size = -1
 
   /** `bytes` must be in the stored format. Use tsVectorOf() to build a value. */
   constructor(bytes: Buffer) {
@@ -146,11 +147,14 @@ export class TsVector implements ObjectValue {
     return order
   }
 
+  /** It is computed once, because one long vector may be compared with many short ones. */
   #postgresSize(): number {
+    if (this.#size >= 0) return this.#size
     let content = 0
     for (let at = 0; at < this.count; at++)
       content = contentAfter(content, this.end(at) - this.start(at), this.positionCount(at))
-    return 4 * this.count + content
+    this.#size = 4 * this.count + content
+    return this.#size
   }
 
   isIdentical(other: TsVector): boolean {

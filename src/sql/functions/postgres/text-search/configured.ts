@@ -14,7 +14,7 @@ export function defaultConfig({ gateway }: StatementContext): TextSearchConfig {
 }
 
 /** A call cannot pause. The steps for each character limit its text to 4 Mi characters (checkArgumentLength). */
-const TRAITS = { isFrozen: false, steps: { call: 2000, character: 16 } } as const
+export const PARSING = { isFrozen: false, steps: { call: 2000, character: 16 } } as const
 
 /**
  * Defines two strict functions. `number` takes a regconfig before the parameters of `signatures`, and is immutable. The
@@ -37,7 +37,7 @@ export function defineConfigured<Args extends readonly (Value | undefined)[]>(
     return evaluate(config, values as readonly Value[] as Args, context, call)
   }
   return [
-    define(number, name, signatures.replace(/^|,/g, '$&regconfig '), compile, TRAITS),
-    define(number + 1, name, signatures, compile, { ...TRAITS, stability: 'statement' }),
+    define(number, name, signatures.replace(/^|,/g, '$&regconfig '), compile, PARSING),
+    define(number + 1, name, signatures, compile, { ...PARSING, stability: 'statement' }),
   ]
 }

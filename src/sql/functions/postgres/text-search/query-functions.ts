@@ -15,7 +15,7 @@ import { checkTreeSize, type TsNode, type TsQuery, tsQueryOf } from '../../../ty
 import { define, type SqlFunction, strictInContext } from '../../function.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { TextSearchConfig } from './configurations.ts'
-import { defaultConfig, defineConfigured } from './configured.ts'
+import { defaultConfig, defineConfigured, PARSING } from './configured.ts'
 import { vectorOf } from './documents.ts'
 import { visitLexemes } from './lexemes.ts'
 import { vectorMatches } from './match.ts'
@@ -115,9 +115,8 @@ export const searchQuerySet: FunctionSet = {
     ...defineParser(4144, 'phraseto_tsquery', phraseQuery),
     ...defineParser(4146, 'websearch_to_tsquery', webQuery),
     define(4148, '@@', 'text text -> boolean, text tsquery -> boolean', textMatches, {
-      isFrozen: false,
+      ...PARSING,
       stability: 'statement',
-      steps: { call: 4_000 },
     }),
   ],
 }

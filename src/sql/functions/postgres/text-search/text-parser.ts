@@ -55,6 +55,10 @@ export class TextParser {
   #labelsEnd = 0
   /** No host name or email address starts before this position. */
   #noHostBefore = 0
+  /** No path follows a slash before this position. */
+  #noPathBefore = 0
+  /** Once a comment has no end, neither has any later one. */
+  #hasOpenComment = false
 
   constructor(text: string, meter: Meter | undefined) {
     this.#text = text
@@ -249,6 +253,7 @@ export class TextParser {
   /** A path ends with a name or with `..`. The segments `.` and `~` can only precede others. */
   #pathEnd(from: number): number {
     const text = this.#text
+    if (from < this.#noPathBefore && text[from - 1] === '/') return NONE
     let end = NONE
     for (let at = from; ; at++) {
       const segment = at
@@ -261,7 +266,9 @@ export class TextParser {
         at++
         if (at === text.length || text[at] === '/' || this.#is(at, SPACE)) end = at
       }
-      if (at === segment || text[at] !== '/') return end
+      if (at > segment && text[at] === '/') continue
+      if (end === NONE) this.#noPathBefore = at
+      return end
     }
   }
 
@@ -278,8 +285,9 @@ export class TextParser {
   #tagEnd(from: number): number {
     const text = this.#text
     if (text.startsWith('!--', from)) {
-      const close = this.#find('-->', from + 3)
-      return close < text.length ? close + 3 : NONE
+      const close = this.#hasOpenComment ? text.length : this.#find('-->', from + 3)
+      this.#hasOpenComment = close === text.length
+      return this.#hasOpenComment ? NONE : close + 3
     }
     if (['!D', '!d', '?x'].includes(text.slice(from, from + 2))) return this.#attributesEnd(from + 2)
     const isClosing = text[from] === '/'
