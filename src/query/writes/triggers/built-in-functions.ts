@@ -11,10 +11,8 @@ import { searchObject } from '../../../sql/functions/postgres/text-search/search
 import { parseObjectName } from '../../../sql/names/object-name.ts'
 import { BUILT_IN_TRIGGERS, builtInTriggerName } from '../../../sql/schema/built-in-triggers.ts'
 import type { ColumnDefinition, TriggerDefinition } from '../../../sql/schema/definition.ts'
+import { isIdentical } from '../../../sql/types/compare.ts'
 import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
-import { postgresText } from '../../../sql/types/postgres/text-form.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
-import type { Value } from '../../../sql/types/value.ts'
 import type { EventTriggers, RowFields } from './event-triggers.ts'
 
 /** The types that a column may have, by how the error describes them. */
@@ -37,16 +35,9 @@ export function fireBuiltIn(
     return withSearchVector(trigger, event, newRow, meter)
   if (oldRow === null) throw misused(trigger, 'must fire only on UPDATE')
   const isRedundant = event.columns.every(
-    ({ type, generated }, at) =>
-      generated !== undefined || isIdentical(oldRow[at] ?? null, newRow[at] ?? null, type),
+    ({ generated }, at) => generated !== undefined || isIdentical(oldRow[at] ?? null, newRow[at] ?? null),
   )
   return isRedundant ? null : newRow
-}
-
-/** Equal values can differ in their form, as 1.0 and 1.00 do. */
-function isIdentical(a: Value, b: Value, type: SqlType): boolean {
-  if (Object.is(a, b)) return true
-  return a !== null && b !== null && postgresText(a, type, 'UTC') === postgresText(b, type, 'UTC')
 }
 
 function misused({ routine }: TriggerDefinition, rule: string): SqlFailure {
