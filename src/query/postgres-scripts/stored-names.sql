@@ -115,3 +115,10 @@ CREATE FUNCTION running(n int) RETURNS json BEGIN ATOMIC SELECT shrink(); INSERT
 SELECT running(1);
 --> running json
 --> {"second":2,"n":"1"}
+-- A printed write names the same columns after an earlier one is dropped.
+CREATE TABLE shifted (gone int, a int, b int, c int);
+CREATE FUNCTION bump() RETURNS int BEGIN ATOMIC UPDATE shifted SET c = b + 1 WHERE b = 2 RETURNING c; END;
+ALTER TABLE shifted DROP gone, ADD d int;
+SELECT pg_get_function_sqlbody('bump'::regproc);
+--> pg_get_function_sqlbody text
+--> 'BEGIN ATOMIC\n UPDATE shifted SET c = (shifted.b + 1)\n   WHERE (shifted.b = 2)\n   RETURNING shifted.c;\nEND'

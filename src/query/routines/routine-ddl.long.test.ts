@@ -136,3 +136,11 @@ test('R7: no routine is stored while a node may not know the format', async () =
   assert.equal(await run('CREATE FUNCTION f() RETURNS int RETURN 1'), '0A000')
   assert.equal(await run('DROP FUNCTION IF EXISTS f(xml)'), '')
 })
+
+test('F1: the values of a temporary routine do not move to other columns when theirs is dropped', async () => {
+  const run = sessionOn(new SqlNode())
+  await run('CREATE TABLE t (a int, b int, c int)')
+  await run('CREATE FUNCTION pg_temp.f() RETURNS void BEGIN ATOMIC INSERT INTO t VALUES (1, 2); END')
+  await run('ALTER TABLE t DROP a')
+  assert.deepEqual([await run('SELECT pg_temp.f()'), await run('TABLE t')], ['42601', ''])
+})

@@ -127,9 +127,11 @@ class WriteBinder {
     relation = this.#environment.statement.newRelation(this.#isQuery),
   ): TableRow {
     const { table, at } = this.#syntax
-    const { rowTypes, context } = this.#environment.statement
-    const names = tableNames(this.#table, relation, this.#isPlain, { table, alias, columns: [], at })
-    const current = this.#current
+    const { statement } = this.#environment
+    const { rowTypes, context } = statement
+    const [current, former] = [this.#current, this.#syntax.stored?.().columns]
+    const names = tableNames(this.#table, relation, this.#isPlain, { table, alias, columns: [], at }, former)
+    if (former !== undefined) statement.noteDropped(current, relation)
     rowTypes.set(
       names,
       rowTypeOf(this.#syntax, current, () => tableFields(current, relation), this.#environment),
@@ -246,8 +248,10 @@ class WriteBinder {
   #insert(syntax: InsertSyntax): InsertClauses {
     const { dialect, context } = this.#environment.statement
     const table = this.#table
-    const columns =
-      syntax.columns.length === 0 ? liveColumns(table) : namedColumns(table, syntax.columns, dialect)
+    // The values of stored text must not move up into the position of a dropped column.
+    const dropped = syntax.stored ? table.columns.findIndex(({ droppedIn }) => droppedIn !== 0) : -1
+    const all = dropped === -1 ? liveColumns(table) : liveColumns(table).slice(0, dropped)
+    const columns = syntax.columns.length === 0 ? all : namedColumns(table, syntax.columns, dialect)
     const source = this.#source(syntax, columns)
     // The source may leave out the columns that get DEFAULT.
     this.#depend([...source.columns, ...columns.slice(0, valuesOf(syntax)?.[0]?.length ?? 0)])
