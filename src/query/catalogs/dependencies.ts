@@ -21,6 +21,7 @@ import {
   isUserType,
   type RoutineDefinition,
   type SequenceDefinition,
+  type StoredNames,
   type ViewDefinition,
 } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
@@ -112,6 +113,21 @@ function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Genera
     from,
     routine.namedInText?.filter(({ oid }) => oid !== routine.oid),
   )
+  for (const names of [routine.bodyNames, ...routine.parameters.map(({ defaultNames }) => defaultNames)])
+    yield* onIndexes(objects, from, names)
+}
+
+/** The keys and indexes that a stored text needs. Without these rows, a dump would create them too late. */
+function* onIndexes(objects: CatalogObjects, from: Address, names?: StoredNames): Generator<SystemRow> {
+  for (const { kind, oid, number, constant } of names?.references ?? []) {
+    if (kind !== 'constraint' && constant?.kind !== 'regclass') continue
+    const table = objects.owner(constant?.oid ?? oid)
+    if (table === null) continue
+    for (const index of indexesOf(table))
+      if (index.oid === constant?.oid) yield dependency(from, ['pg_class', index.oid])
+    for (const key of objects.constraintsOf(table))
+      if ('index' in key && key.index.id === number) yield dependency(from, ['pg_constraint', key.oid])
+  }
 }
 
 function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition): Generator<SystemRow> {
@@ -131,6 +147,7 @@ function* ofView(objects: CatalogObjects, view: ViewDefinition): Generator<Syste
   const rule: Address = ['pg_rewrite', view.oid]
   yield dependency(rule, ['pg_class', view.oid], 'i')
   yield* onObjects(objects, rule, view.dependsOn)
+  yield* onIndexes(objects, rule, view)
   const { definitions, environment } = objects.reader
   const bound = mayGroup(view) ? bindStoredView(view, definitions, environment, objects.meter) : null
   // A view that no longer binds must not make the catalog unreadable.

@@ -122,3 +122,20 @@ ALTER TABLE shifted DROP gone, ADD d int;
 SELECT pg_get_function_sqlbody('bump'::regproc);
 --> pg_get_function_sqlbody text
 --> 'BEGIN ATOMIC\n UPDATE shifted SET c = (shifted.b + 1)\n   WHERE (shifted.b = 2)\n   RETURNING shifted.c;\nEND'
+-- A dump creates a routine before all keys and indexes, except those that pg_depend lists for it.
+CREATE TABLE keyed (id int, a int, b int);
+CREATE FUNCTION put() RETURNS int BEGIN ATOMIC INSERT INTO keyed VALUES (1) ON CONFLICT (id) DO NOTHING RETURNING id; END;
+SELECT put();
+--> error 42P10
+ALTER TABLE keyed ADD PRIMARY KEY (id), ADD UNIQUE (a);
+CREATE INDEX by_b ON keyed (b);
+SELECT put();
+--> put integer
+--> 1
+CREATE FUNCTION needs() RETURNS void BEGIN ATOMIC INSERT INTO keyed SELECT * FROM keyed GROUP BY id ON CONFLICT ON CONSTRAINT keyed_a_key DO NOTHING; SELECT 'by_b'::regclass; END;
+SELECT DISTINCT coalesce(conname, relname) AS needed FROM pg_depend LEFT JOIN pg_constraint k ON k.oid = refobjid LEFT JOIN pg_class c ON c.oid = refobjid WHERE objid = 'needs'::regproc AND refclassid <> 'pg_namespace'::regclass ORDER BY 1;
+--> needed name
+--> by_b
+--> keyed
+--> keyed_a_key
+--> keyed_pkey

@@ -162,7 +162,13 @@ export function checkSqlBody(call: StatementCall, routine: RoutineDefinition, ob
       value: null,
     }))
     const inputs = inputsOf(literals, values, meter, environment, definitions)
-    const context = { definitions, namespace, rowsOf: () => 0, ...(observer && { observer }) }
+    const context = {
+      definitions,
+      namespace,
+      rowsOf: () => 0,
+      isNeverRun: true,
+      ...(observer && { observer, onGroupedByKey: observer.onGroupedByKey }),
+    }
     const bind = (hooks?: BindingHooks): BoundStatement =>
       bindStatement(queryOf(statement), { ...context, inputs: { ...inputs, ...hooks } })
     const { query } = observer?.record(statement, literals, bind) ?? bind()

@@ -14,8 +14,13 @@ import { ANY_CONSTRAINT, PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { namedColumns } from './assigned-columns.ts'
 import { boundIndex } from './gateway-expression.ts'
 
-/** Throws SqlFailure if there is none. */
-export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope: NameScope): number {
+/** Throws SqlFailure if there is none. With `isOptional`, only a constraint that is named must exist. */
+export function arbiterOf(
+  table: TableDefinition,
+  syntax: ConflictSyntax,
+  scope: NameScope,
+  isOptional = false,
+): number {
   const { columns, expressions, indexWhere, constraint, at } = syntax
   const { inputs } = scope
   const { dialect } = inputs.environment
@@ -58,6 +63,7 @@ export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope:
     .filter((index) => hasKeys(index) && coversRows(index, conditions, holds))
   // An index of all rows finds every conflict that a partial one on the same keys does.
   const index = matching.find(({ predicate }) => predicate === undefined) ?? matching[0]
+  if (index === undefined && isOptional) return ANY_CONSTRAINT
   if (index === undefined) throw new SqlFailure('NO_CONSTRAINT', [], at)
   if (index.predicate === undefined || matching.length === 1) return index.id
   throw new SqlFailure('NOT_SUPPORTED', ['ON CONFLICT that matches several partial indexes', ''], at)

@@ -14,13 +14,14 @@ import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import { isExpanded, typesNamedIn, walkSyntax } from '../parser/walk.ts'
-import { SEQ_COLUMN } from '../schema/definition.ts'
+import { SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, FunctionRow, NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { hasPart, isComposite, type SqlType } from '../types/sql-type.ts'
+import { PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { type ColumnExpression, indexOf, relationOf } from './column-numbers.ts'
 import type { BindingObserver } from './statement.ts'
 import { objectsInConstant, storedConstant } from './stored-constants.ts'
@@ -43,8 +44,8 @@ export class NameRecorder implements BindingObserver {
   readonly #routines = new Map<number, number>()
   readonly #rowTypes = new Map<number, number>()
   readonly #inWholeRows = new Set<Expression>()
-  /** For the current statement: the OID of each relation's table, and the origin of each column of a function. */
-  readonly #tables = new Map<number, number>()
+  /** For the current statement: the source of each table's relation, and the origin of each column of a function. */
+  readonly #tables = new Map<number, ViewSource>()
   readonly #origins = new Map<number, Dependency>()
 
   constructor(resolution: NameResolution, hasReferences = true) {
@@ -135,9 +136,15 @@ export class NameRecorder implements BindingObserver {
   source({ at }: QualifiedName, input: ViewInput, relation: number): void {
     const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
     const { namespace, name } = input
-    this.#sources.set(at, { at, oid, namespace, name, columns: sourceColumns(input) })
-    if (input.kind !== 'view') this.#tables.set(relation, oid)
+    const source = { at, oid, namespace, name, columns: sourceColumns(input) }
+    this.#sources.set(at, source)
+    if (input.kind !== 'view') this.#tables.set(relation, source)
     this.depend(oid)
+  }
+
+  readonly onGroupedByKey = ({ oid = 0 }: TableDefinition, relation: number): void => {
+    const at = this.#tables.get(relation)?.at
+    if (at !== undefined) this.reference({ kind: 'constraint', at, oid, number: PRIMARY_KEY })
   }
 
   functionRow(row: FunctionRow): void {
@@ -161,7 +168,8 @@ export class NameRecorder implements BindingObserver {
     const { column } = expression
     const origin = this.#origins.get(column)
     if (origin !== undefined) this.depend(origin.oid, origin.column)
-    else if (indexOf(column) < SEQ_COLUMN) this.depend(this.#tables.get(relationOf(column)), indexOf(column))
+    else if (indexOf(column) < SEQ_COLUMN)
+      this.depend(this.#tables.get(relationOf(column))?.oid, indexOf(column))
   }
 
   #noteRecord(expression: Expression): void {

@@ -41,6 +41,8 @@ export interface PlanContext extends EstimateSource {
   readonly allows?: (rewrite: Rewrite) => boolean
   /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */
   readonly isInView?: boolean
+  /** It is only checked or printed. ON CONFLICT then needs no index, because a dump creates routines first. */
+  readonly isNeverRun?: boolean
   readonly observer?: BindingObserver
   /** Is told the names that each part of a FROM clause provides. */
   readonly onSource?: (syntax: SourceSyntax, names: SourceNames) => void

@@ -333,9 +333,9 @@ class WriteBinder {
 
   #conflict(conflict: ConflictSyntax): BoundConflict {
     const { assignments, where, at } = conflict
-    const { inputs, observer } = this.#environment.statement.context
+    const { inputs, observer, isNeverRun } = this.#environment.statement.context
     const keyScope = tableScope(this.#table, this.#syntax.alias, inputs)
-    const arbiter = arbiterOf(this.#table, conflict, keyScope)
+    const arbiter = arbiterOf(this.#table, conflict, keyScope, isNeverRun)
     if (observer !== undefined) {
       const keys = [...conflict.expressions, conflict.indexWhere].flatMap((key) =>
         key ? bind(key, keyScope) : [],

@@ -128,6 +128,7 @@ export class StatementPrinter {
       inputs: this.#source.inputs,
       rowsOf: () => 0,
       isInView: kind === 'view',
+      isNeverRun: true,
     }
     bindStatement(query, {
       ...context,
