@@ -139,3 +139,8 @@ SELECT DISTINCT coalesce(conname, relname) AS needed FROM pg_depend LEFT JOIN pg
 --> keyed
 --> keyed_a_key
 --> keyed_pkey
+-- The whole row of a source hides a parameter, as a column does.
+CREATE FUNCTION row_first(k int) RETURNS json RETURN (SELECT to_json(k) FROM keyed k WHERE id = $1);
+SELECT row_first(1);
+--> row_first json
+--> {"id":1,"a":null,"b":null}

@@ -256,6 +256,7 @@ class ExpressionBinder implements Binder {
     const row = name === '*' ? rowNamed(this.scope, table) : null
     const column = row === null ? this.scope.column(table, name, at) : recordOfRow(row, at)
     if (column === null && lacksFields) throw new SqlFailure('UNKNOWN_SOURCE', [table], at)
+    if (column === null && conflict === 'column' && table === '') return bindRowName(this.scope, name, at)
     if (column === null || conflict === 'column' || lacksFields) return column
     throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
   }
