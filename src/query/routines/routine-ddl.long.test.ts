@@ -144,3 +144,14 @@ test('F1: the values of a temporary routine do not move to other columns when th
   await run('ALTER TABLE t DROP a')
   assert.deepEqual([await run('SELECT pg_temp.f()'), await run('TABLE t')], ['42601', ''])
 })
+
+test('Q11: new fields do not make the rows of a stored text grow without a limit', async () => {
+  const run = sessionOn(new SqlNode())
+  await run(`CREATE TYPE r AS (a int);
+    CREATE FUNCTION made() RETURNS int RETURN cardinality(ARRAY[${Array(70).fill('ROW(1)::r')}]);
+    CREATE FUNCTION written() RETURNS int RETURN cardinality('{${Array(700).fill('(1)')}}'::r[])`)
+  assert.equal(await run('SELECT made(), written()'), '70,700')
+  await run(`ALTER TYPE r ${Array.from({ length: 250 }, (_, n) => `ADD ATTRIBUTE a${n} int`)}`)
+  assert.deepEqual([await run('SELECT made()'), await run('SELECT written()')], ['54001', '54001'])
+  assert.match(await run("SELECT pg_get_function_sqlbody('written'::regproc)"), /^RETURN cardinality/)
+})

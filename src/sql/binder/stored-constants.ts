@@ -3,6 +3,8 @@
  * or the fields of a composite type. Those parts are recorded by number, so that they follow changes.
  */
 
+import type { Meter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CatalogLookup } from '../expression/catalog-lookup.ts'
 import { printName } from '../names/print-name.ts'
@@ -19,6 +21,25 @@ import { numberedFields, typeByOid, typeOwnerOf } from '../schema/user-types.ts'
 import { arrayText, readRecord, recordText, splitArrayText } from '../types/postgres/array-text.ts'
 import { regVariant } from '../types/postgres/builtin-types.ts'
 import { hasPart, isComposite, type SqlType, TEXT } from '../types/sql-type.ts'
+
+/** Units of the cost meter for writing a part of a constant, each of its characters, and the name of an object. */
+const PART_COST = 1_000
+const CHARACTER_COST = 50
+const NAME_COST = 5_000
+
+export type ExpansionMeter = Pick<Meter, 'charge'>
+
+/** New fields and longer names can make a stored text far larger than it was written, so that work has a limit. */
+export function expansionMeter(statement?: Meter): ExpansionMeter {
+  let cost = 0
+  return {
+    charge: (units) => {
+      statement?.charge(units)
+      cost += units
+      if (cost > limits.sqlPlanningCost) throw new SqlFailure('PLAN_TOO_COMPLEX')
+    },
+  }
+}
 
 /** Returns null if no change can affect the string, or if it is invalid, which evaluating it then reports. */
 export function storedConstant(
@@ -69,21 +90,33 @@ export function objectsInConstant(
   return [owner?.oid ?? 0, ...items.flatMap((item) => objectsInConstant(item, definitions))]
 }
 
-/** The text with today's names in its constants. Tokens keep their numbers. */
+/** The text with today's names in its constants. Tokens keep their numbers. Throws SqlFailure. */
 export function withCurrentConstants(
   text: string,
   { references = [] }: StoredNames,
   definitions: Definitions,
+  meter = expansionMeter(),
 ): string {
   const constants = new Map(references.flatMap(({ at, constant }) => (constant ? [[at, constant]] : [])))
   if (constants.size === 0) return text
+  const textOf: ConstantText = (constant) => {
+    const current = currentText(constant, definitions, textOf)
+    meter.charge((constant?.oid ? NAME_COST : PART_COST) + CHARACTER_COST * (current?.length ?? 0))
+    return current
+  }
   return replaceTokens(text, (at) => {
-    const current = currentText(constants.get(at), definitions)
+    const current = constants.has(at) ? textOf(constants.get(at)) : null
     return current === null ? undefined : printText(current)
   })
 }
 
-function currentText(constant: StoredConstant | undefined, definitions: Definitions): string | null {
+type ConstantText = (constant: StoredConstant | undefined) => string | null
+
+function currentText(
+  constant: StoredConstant | undefined,
+  definitions: Definitions,
+  textOf: ConstantText,
+): string | null {
   const { kind = 'text', oid = 0, text = null, label, items = [] } = constant ?? {}
   switch (kind) {
     case 'text':
@@ -92,13 +125,11 @@ function currentText(constant: StoredConstant | undefined, definitions: Definiti
       const type = definitions.objectByOid(oid)
       return (type?.kind === 'enum' ? type.labels : []).find(({ value }) => value === label)?.label ?? null
     }
-    case 'array': {
-      const texts = items.map((item) => currentText(item, definitions))
-      return arrayText(texts, { kind, element: TEXT }, String)
-    }
+    case 'array':
+      return arrayText(items.map(textOf), { kind, element: TEXT }, String)
     case 'row': {
       const byId = new Map(items.map((item) => [item.field, item]))
-      const texts = numberedFields(definitions, oid).map(({ id }) => currentText(byId.get(id), definitions))
+      const texts = numberedFields(definitions, oid).map(({ id }) => textOf(byId.get(id)))
       return recordText(
         texts,
         { kind: 'record', fields: texts.map(() => ({ name: '', type: TEXT })) },

@@ -3,6 +3,7 @@
  * that name-recorder.ts has recorded for it. Names keep their spelling, because aliases and result columns follow it.
  */
 
+import type { Meter } from '../../protocol/cost-meter.ts'
 import type { Dialect } from '../environment.ts'
 import { plainCall } from '../parser/calls.ts'
 import { parse } from '../parser/parse.ts'
@@ -13,20 +14,25 @@ import type { Definitions } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type { NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import { numberedFields } from '../schema/user-types.ts'
-import { withCurrentConstants } from './stored-constants.ts'
+import { type ExpansionMeter, expansionMeter, withCurrentConstants } from './stored-constants.ts'
+
+/** Units of the cost meter for binding and compiling the NULL of a new field. */
+const ADDED_FIELD_COST = 10_000
 
 type Node = ExpressionSyntax | SourceSyntax | WriteSyntax
 type Of<Kind extends Node['kind']> = Extract<Node, { readonly kind: Kind }>
 
-/** The trees are copies, which the caller may change. Their rows and constants are those of `definitions`. */
+/** The caller may change the trees. Their rows and constants are those of `definitions`. Throws SqlFailure. */
 export function parseStored(
   text: string,
   names: StoredNames,
   definitions: Definitions,
+  statementMeter?: Meter,
   dialect: Dialect = 'postgres',
 ): readonly ParsedStatement[] {
-  const meanings = new Meanings(names, definitions)
-  return parse(withCurrentConstants(text, names, definitions), dialect).map((parsed) => {
+  const meter = expansionMeter(statementMeter)
+  const meanings = new Meanings(names, definitions, meter)
+  return parse(withCurrentConstants(text, names, definitions, meter), dialect).map((parsed) => {
     const literals = [...parsed.literals]
     const statement = mapSyntax(parsed.statement, (node) => meanings.apply(node as Node, literals))
     return { ...parsed, statement, literals }
@@ -36,10 +42,12 @@ export function parseStored(
 class Meanings {
   readonly #names: StoredNames
   readonly #definitions: Definitions
+  readonly #meter: ExpansionMeter
   readonly #sources: ReadonlyMap<number, ViewSource>
   readonly #references: ReadonlyMap<string, NameReference>
 
-  constructor(names: StoredNames, definitions: Definitions) {
+  constructor(names: StoredNames, definitions: Definitions, meter: ExpansionMeter) {
+    this.#meter = meter
     this.#names = names
     this.#definitions = definitions
     this.#sources = new Map(names.sources.map((source) => [source.at, source]))
@@ -134,7 +142,9 @@ class Meanings {
     const { oid = 0, fields } = this.#find('row', at) ?? {}
     if (fields === undefined) return items
     const byId = new Map(fields.map(({ id }, index) => [id, items[index]]))
-    return numberedFields(this.#definitions, oid).map(
+    const current = numberedFields(this.#definitions, oid)
+    this.#meter.charge(ADDED_FIELD_COST * Math.max(0, current.length - fields.length))
+    return current.map(
       ({ id }) => byId.get(id) ?? { kind: 'literal', index: literals.push({ kind: 'null' }) - 1, at },
     )
   }

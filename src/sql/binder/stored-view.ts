@@ -28,7 +28,7 @@ export function bindStoredView(
   const onGroupedByKey = ({ oid = 0 }: TableDefinition): void => void groupingKeys.add(oid)
   meter?.charge(CHARACTER_COST * text.length)
   try {
-    const { query, literals } = parseStoredView(view, definitions)
+    const { query, literals } = parseStoredView(view, definitions, meter)
     const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), definitions)
     const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
     const bound = bindStatement(query, context)

@@ -1,6 +1,7 @@
 /** Views (P10): what they read, and their text as it would be written today. */
 
 import type { Dialect } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import { type Named, namedIn } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
 import { SqlTokens } from '../parser/lexer.ts'
@@ -87,7 +88,13 @@ export function withCurrentSources(
   queryDialect: Dialect = 'postgres',
   stars: readonly { readonly at: number }[] = [],
 ): string {
-  const text = withCurrentConstants(written, names, definitions)
+  let text = written
+  try {
+    text = withCurrentConstants(written, names, definitions)
+  } catch (error) {
+    // A text that has grown too large to be used must not make the catalogs unreadable.
+    if (!(error instanceof SqlFailure)) throw error
+  }
   const [aliased, targets] = [new Set<number>(), new Set<number>()]
   for (const { statement } of parse(text, queryDialect))
     walkSyntax(statement, null, (node) => {

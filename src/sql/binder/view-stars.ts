@@ -4,6 +4,7 @@
  */
 
 import { must } from '../../lib/assert.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import type { parseViewQuery } from '../parser/parse.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import { isExpanded, queryOf, walkSyntax } from '../parser/walk.ts'
@@ -48,9 +49,10 @@ export function recordStars(view: ViewDefinition, query: QuerySyntax): Expressio
 export function parseStoredView(
   view: ViewDefinition,
   definitions: Definitions,
+  meter?: Meter,
 ): ReturnType<typeof parseViewQuery> {
   const { statement, literals } = must(
-    parseStored(view.text, view, definitions, view.queryDialect)[0],
+    parseStored(view.text, view, definitions, meter, view.queryDialect)[0],
     'query',
   )
   const query = queryOf(statement) as QuerySyntax

@@ -33,7 +33,7 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const around = statement.context
   const { meter } = around.inputs
   meter.charge(CHARACTER_COST * view.text.length)
-  const { query, literals } = parseStoredView(view, around.definitions)
+  const { query, literals } = parseStoredView(view, around.definitions, meter)
   const environment = viewEnvironment(view, around.inputs.environment)
   const { types, values } = inputsOf(literals, [], meter, environment)
   const firstLiteral = addInputs(around.inputs, types, values)

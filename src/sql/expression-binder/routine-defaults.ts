@@ -43,7 +43,12 @@ export function bindDefault(
   // Defaults can make even a short, simple statement arbitrarily large.
   bound.defaultsCost = (bound.defaultsCost ?? 0) + DEFAULT_COST + CHARACTER_COST * text.length
   if (bound.defaultsCost > limits.sqlPlanningCost) throw new SqlFailure('PLAN_TOO_COMPLEX')
-  const [parsed] = parseStored(`SELECT ${text}`, must(defaultNames, 'default'), must(definitions, 'schema'))
+  const [parsed] = parseStored(
+    `SELECT ${text}`,
+    must(defaultNames, 'default'),
+    must(definitions, 'schema'),
+    meter,
+  )
   const { statement, literals } = must(parsed, 'default')
   const query = queryOf(statement) as QuerySyntax
   const environment = { ...around, dependsOn: routine.dependsOn }

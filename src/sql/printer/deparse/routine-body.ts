@@ -43,7 +43,7 @@ export function printRoutineSource(
     .map((each) => ({ type: typeByOid(definitions, each.typeOid) ?? UNKNOWN, value: null }))
   try {
     let source: BoundText | undefined
-    const statements = parseStored(text, names, definitions).map((written) => {
+    const statements = parseStored(text, names, definitions, meter).map((written) => {
       meter?.charge(STATEMENT_COST)
       const { statement, literals } = replaceVariables(written, parameterNumber, 'variable')
       source = new BoundText(source ?? text, inputsOf(literals, values, meter, environment, definitions))

@@ -58,7 +58,7 @@ export function printView(
     // The text of `classic` is read as `postgres` too, which adds the quotes that its names need there.
     const read = { ...view, queryDialect: 'postgres' } as const
     const { definitions, environment } = reader
-    const { query, literals } = parseStoredView(read, definitions)
+    const { query, literals } = parseStoredView(read, definitions, meter)
     const inputs = inputsOf(literals, [], meter, viewEnvironment(read, environment), definitions)
     text = render(
       new StatementPrinter(query, new BoundText(view.text, inputs), definitions, view, style).text(),
