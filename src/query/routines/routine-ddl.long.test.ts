@@ -155,3 +155,13 @@ test('Q11: new fields do not make the rows of a stored text grow without a limit
   assert.deepEqual([await run('SELECT made()'), await run('SELECT written()')], ['54001', '54001'])
   assert.match(await run("SELECT pg_get_function_sqlbody('written'::regproc)"), /^RETURN cardinality/)
 })
+
+test('F1: a row that is cast by position keeps the fields of its type from being replaced', async () => {
+  for (const row of ['ROW(q.*)', 'q']) {
+    const run = sessionOn(new SqlNode())
+    await run(`CREATE TYPE r AS (a int, b int);
+      CREATE FUNCTION f() RETURNS r RETURN (SELECT ${row}::r FROM (VALUES (1, 2)) q)`)
+    const answer = await run('ALTER TYPE r DROP ATTRIBUTE a, ADD ATTRIBUTE c int')
+    assert.deepEqual([answer, await run('SELECT b FROM f()')], ['2BP01', '2'], row)
+  }
+})

@@ -189,11 +189,22 @@ export class NameRecorder implements BindingObserver {
     // Where (x).* is bound by itself, it is not expanded.
     else if (kind === 'field' && (syntax.name !== null || !this.#bound.has(syntax)))
       this.fields(at, this.#bound.get(syntax.operand)?.type, syntax.name)
-    else if (kind === 'row' && !syntax.items.some(isExpanded)) {
-      const oid = this.#rowTypes.get(at)
-      if (oid !== undefined)
-        this.reference({ kind, at, oid, fields: numberedFields(this.#resolution.definitions, oid) })
+    else if (kind === 'row') this.#noteRow(syntax, this.#rowTypes.get(at))
+    else if (kind === 'cast' && syntax.operand.kind !== 'row') {
+      const [from, to] = [syntax.operand, syntax].map((each) => this.#bound.get(each)?.type)
+      if (from?.kind === 'record' && from.named === undefined && to && isComposite(to))
+        this.#noteRow(syntax, to.named.owner)
     }
+  }
+
+  /** Only values that are listed can follow their fields. Others rely on their positions, and so need all fields. */
+  #noteRow(syntax: ExpressionSyntax, oid: number | undefined): void {
+    if (oid === undefined) return
+    const { definitions } = this.#resolution
+    const fields = numberedFields(definitions, oid)
+    if (syntax.kind === 'row' && !syntax.items.some(isExpanded))
+      this.reference({ kind: 'row', at: syntax.at, oid, fields })
+    else if (definitions.objectByOid(oid)?.kind !== 'view') for (const { id } of fields) this.depend(oid, id)
   }
 
   /** The binder resolves the name in nextval('s') itself, and f(row) can mean the field f. */
