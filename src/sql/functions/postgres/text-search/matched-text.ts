@@ -1,7 +1,7 @@
 /** MatchedText: the tokens of a document, each with the operand of a query that it matches, for ts_headline(). */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
-import { operandsOf, type TsOperand, type TsQuery } from '../../../types/text-search/tsquery.ts'
+import { operandsOf, type TsNode, type TsOperand, type TsQuery } from '../../../types/text-search/tsquery.ts'
 import { MAX_POSITION } from '../../../types/text-search/tsvector.ts'
 import { dictionaryFor, type TextSearchConfig } from './configurations.ts'
 import { lexize } from './dictionaries.ts'
@@ -100,6 +100,7 @@ export class MatchedText {
   *covers(longest: number): Generator<TokenRange> {
     const { root, count } = this.#query
     if (root === null) return
+    const needed = neededOperands(root)
     for (const [from, first] of this.#matches.entries()) {
       const seen = new Map<TsOperand | null, number[]>()
       for (let next = from; (this.#matches[next] ?? Number.POSITIVE_INFINITY) - first < longest; next++) {
@@ -108,11 +109,20 @@ export class MatchedText {
         const positions = seen.get(operand) ?? []
         if (positions.at(-1) !== position) positions.push(position)
         seen.set(operand, positions)
-        this.meter?.charge(NODE_COST * count)
-        if (!matchesPositions(root, (each) => seen.get(each) ?? [], this.meter)) continue
+        this.meter?.charge(NODE_COST * (seen.size < needed ? 1 : count))
+        if (seen.size < needed || !matchesPositions(root, (each) => seen.get(each) ?? [], this.meter))
+          continue
         yield { first, last }
         break
       }
     }
   }
+}
+
+/** The fewest operands that can satisfy a query. A range with fewer need not be evaluated. */
+function neededOperands(node: TsNode): number {
+  if (node.kind === 'lexeme') return 1
+  if (node.kind === 'not') return 0
+  const [left, right] = [neededOperands(node.left), neededOperands(node.right)]
+  return node.kind === 'or' ? Math.min(left, right) : left + right
 }
