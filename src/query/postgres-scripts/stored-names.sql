@@ -144,3 +144,15 @@ CREATE FUNCTION row_first(k int) RETURNS json RETURN (SELECT to_json(k) FROM key
 SELECT row_first(1);
 --> row_first json
 --> {"id":1,"a":null,"b":null}
+-- A body that has run follows a label and a constraint, and needs a column that it only assigns.
+CREATE FUNCTION again() RETURNS feeling BEGIN ATOMIC INSERT INTO keyed VALUES (1) ON CONFLICT ON CONSTRAINT keyed_pkey DO NOTHING; UPDATE shifted SET d = 1; SELECT 'good'::feeling; END;
+SELECT again();
+--> again user-defined
+--> good
+ALTER TYPE feeling RENAME VALUE 'good' TO 'great';
+ALTER TABLE keyed RENAME CONSTRAINT keyed_pkey TO keyed_id;
+SELECT again();
+--> again user-defined
+--> great
+ALTER TABLE shifted DROP d;
+--> error 2BP01
