@@ -22,7 +22,7 @@ import { processRows } from './backfill.ts'
 import { entriesOf, type IndexEntry, isHeld } from './index-entries.ts'
 import type { RowChange } from './returned-rows.ts'
 import type { TableRows } from './table-rows.ts'
-import type { IndexShape } from './table-shape.ts'
+import { type IndexShape, isAddedSince } from './table-shape.ts'
 
 /** `keys` are as in encodeBackfill(). A command without keys begins the build. */
 export function encodeBuild(
@@ -80,9 +80,7 @@ export function clearBuiltEntries(
 ): void {
   const { keyspace, shape } = rows
   if (old === null || old === shape.table) return
-  const isBuilt = ({ definition }: IndexShape): boolean =>
-    !old.indexes.some(({ id, state }) => id === definition.id && state !== 'dropped')
-  const built = shape.indexes.filter(isBuilt)
+  const built = shape.indexes.filter((index) => isAddedSince(old, index))
   const row = new StoredRow(meter)
   const builtOf = (index: IndexShape, key: ByteString, bytes: Buffer): readonly IndexEntry[] => {
     try {

@@ -4,7 +4,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Meter } from '../../protocol/cost-meter.ts'
+import type { CostMeter, Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { immutableContext } from '../../sql/expression/row-context.ts'
@@ -36,21 +36,39 @@ export function checkedTokens(
   key: ByteString,
   meter: Meter,
 ): RowTokens {
-  const tokens = storedTokens(keyspace, indexes, row, key, meter)
+  const tokens = extract(keyspace, indexes, key, meter, (index) => indexedValues(index, row, meter))
   if (tokens.count <= limits.sqlRowTokens) return tokens
   throw new SqlFailure('ROW_TOO_LARGE_FOR_GIN', [`${limits.sqlRowTokens}`])
 }
 
 /**
  * For a row whose entries are to be removed. It stops after the limit: `indexes` are in the order of their creation,
- * so the row was never added to the one in which it exceeds the limit, nor to a later one.
+ * so the row was never added to the one in which it exceeds the limit, nor to a later one. Nor is it in an index
+ * whose expression fails on it, which is possible while that index is being built.
  */
 export function storedTokens(
   keyspace: TableKeyspace,
   indexes: readonly IndexShape[],
   row: Tuple,
   key: ByteString,
+  meter: CostMeter,
+): RowTokens {
+  return extract(keyspace, indexes, key, meter, (index) => {
+    try {
+      return indexedValues(index, row, meter)
+    } catch (error) {
+      if (error instanceof SqlFailure) return []
+      throw error
+    }
+  })
+}
+
+function extract(
+  keyspace: TableKeyspace,
+  indexes: readonly IndexShape[],
+  key: ByteString,
   meter: Meter,
+  valuesIn: (index: IndexShape) => readonly Value[],
 ): RowTokens {
   const entries: ByteString[] = []
   const exceeded = { entries, count: limits.sqlRowTokens + 1 }
@@ -59,7 +77,7 @@ export function storedTokens(
     const { id, extractors = [] } = index.definition
     const prefix = keyspace.index(id)
     const held = meter.heldBytes
-    const values = indexedValues(index, row, meter)
+    const values = valuesIn(index)
     for (const [at, extractor] of extractors.entries()) {
       const value = values[at] ?? null
       count += Math.floor(extentOf(value) / VALUE_BYTES)

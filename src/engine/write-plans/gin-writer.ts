@@ -55,12 +55,16 @@ export class GinWriter {
     const { meter, locks } = this.#context
     if (locks.isMissingSome === true) return
     const filled = gins.filter((index) => !cleared.includes(index))
+    // The commit of a new index extracts the tokens of every changed row, so a local run must count them too.
+    const hasNewIndex = gins.some(
+      (index) => cleared.includes(index) || this.#context.isUncommitted?.(table, index),
+    )
     const old = new StoredRow(meter)
     const left: ByteString[] = []
     const entered: ByteString[] = []
     mapRows(changes, ({ before, after, key }) => {
       if (before !== null) old.set(table, keyspace.row(before.key), before.bytes)
-      const mayStay = after !== null && before?.key === key && filled.length === gins.length
+      const mayStay = after !== null && before?.key === key && !hasNewIndex
       if (mayStay && hasSameTokens(gins, old, after, meter)) return
       const from = before ? storedTokens(keyspace, filled, old, before.key, meter) : NO_TOKENS
       const to = after ? checkedTokens(keyspace, gins, after, key, meter) : NO_TOKENS

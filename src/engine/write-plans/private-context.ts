@@ -20,6 +20,7 @@ import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
 import type { ReturnedRow } from './returned-rows.ts'
+import { type IndexShape, isAddedSince } from './table-shape.ts'
 import type { SnapshotCheck, WriteContext } from './write-context.ts'
 import type { ChangedTokens, WriteSet, WrittenEntries, WrittenRecord, WrittenRecords } from './write-set.ts'
 
@@ -81,6 +82,7 @@ export class PrivateContext implements WriteContext {
   readonly #hasChangedSchema: boolean
   readonly #isOuterTarget: PrivateState['isOuterTarget']
   readonly #engineLevel: number
+  readonly #committedDefinitions: Definitions
   #tokens: Map<ByteString, ChangedTokens> | null = null
 
   constructor(
@@ -103,6 +105,7 @@ export class PrivateContext implements WriteContext {
     this.#hasChangedSchema = hasChangedSchema
     this.#isOuterTarget = isOuterTarget
     this.#engineLevel = base.engineLevel
+    this.#committedDefinitions = base.tables.definitions
     this.meter = base.meter
     this.work = base.work
     this.locks = locks
@@ -145,6 +148,11 @@ export class PrivateContext implements WriteContext {
     this.#tokens ??= new Map()
     const known = this.#tokens.get(storageKey)
     this.#tokens.set(storageKey, { removed: known?.removed || removed, added: added || (known?.added ?? 0) })
+  }
+
+  isUncommitted({ id }: TableDefinition, index: IndexShape): boolean {
+    const old = this.#hasChangedSchema ? this.#committedDefinitions.tableById(id) : null
+    return old !== null && isAddedSince(old, index)
   }
 
   /** A row that was staged looks like a committed one. */

@@ -192,6 +192,11 @@ function isMaintained({ state }: IndexDefinition): boolean {
   return state === 'ready' || state === 'filling'
 }
 
+/** P22: `old` lists an index as dropped while a transaction builds it. */
+export function isAddedSince(old: TableDefinition, { definition }: IndexShape): boolean {
+  return !old.indexes.some(({ id, state }) => id === definition.id && state !== 'dropped')
+}
+
 export function boundOf({ expression, values }: StoredExpression): BoundExpression {
   return { evaluate: compileGuarded(expression), values }
 }

@@ -8,6 +8,7 @@ import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import type { Tables } from '../tables/tables.ts'
 import type { ReturnedRow } from './returned-rows.ts'
+import type { IndexShape } from './table-shape.ts'
 import type { WrittenEntries } from './write-set.ts'
 
 export interface WriteContext
@@ -23,6 +24,8 @@ export interface WriteContext
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** F19: is told the GIN tokens of the old and the new version of a row, which the commit will extract again. */
   noteTokens?(storageKey: ByteString, removed: number, added: number): void
+  /** P22: whether the transaction has added this index to a committed table. */
+  isUncommitted?(table: TableDefinition, index: IndexShape): boolean
   /** F19: if present, GIN entries go here and not to `rows`. No write reads them. */
   readonly entries?: WrittenEntries[]
   /** F7: whether an enclosing statement may have written the row, and has yet to check its foreign keys. */

@@ -17,7 +17,7 @@ export interface WrittenRecord {
   readonly tokens?: ChangedTokens
 }
 
-/** The tokens of the committed row, and of the row that replaces it. */
+/** Upper bounds for the tokens of the committed row, and of the row that replaces it. */
 export interface ChangedTokens {
   readonly removed: number
   readonly added: number
@@ -196,13 +196,14 @@ export class WriteSet {
   }
 }
 
-/** What describes the committed row comes from the older record. */
+/** The older record describes the committed row, but a new index can add to that row's tokens. */
 function merged(
   { replacedSeq, tokens: first }: WrittenRecord,
   { bytes, tokens = first }: WrittenRecord,
 ): WrittenRecord {
   if (tokens === undefined) return { bytes, replacedSeq }
-  return { bytes, replacedSeq, tokens: { removed: (first ?? tokens).removed, added: tokens.added } }
+  const removed = replacedSeq === 0 ? 0 : Math.max(first?.removed ?? 0, tokens.removed)
+  return { bytes, replacedSeq, tokens: { removed, added: tokens.added } }
 }
 
 /** Adds a record to the totals, or with a `sign` of -1 subtracts it. */

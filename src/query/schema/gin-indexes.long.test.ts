@@ -99,6 +99,15 @@ const LARGE_WRITES = {
   'a delete': [load(1, 40), INDEX, 'DELETE FROM t WHERE id > 20'],
   'a build on uncommitted rows': [load(1, 10), 'BEGIN', load(11, 20), INDEX, 'COMMIT'],
   'writes after such a build': ['BEGIN', load(1, 7), INDEX, load(8, 14), 'COMMIT', load(15, 20)],
+  'an update of another column after a build': [load(1, 20), 'BEGIN', INDEX, 'UPDATE t SET n = 1', 'COMMIT'],
+  'the old rows of an update before a build': [
+    load(1, 20),
+    'BEGIN',
+    'UPDATE t SET n = 1 WHERE id <= 5',
+    INDEX,
+    'COMMIT',
+  ],
+  'a delete before a build': [load(1, 40), 'BEGIN', 'DELETE FROM t WHERE id > 20', INDEX, 'COMMIT'],
   'the second part of a rewritten batch': [
     load(1, 20),
     INDEX,
@@ -124,6 +133,12 @@ test('F19: a row counts once in a transaction, and not at all if its indexed val
   assert.equal((await db.run('COMMIT')).entries.length, 400)
   assert.equal(db.node.table('t').id, id)
   assert.match(await db.node.message('DELETE FROM t WHERE n = 1'), /sqlChangedTokens/)
+})
+
+test('F19: the expression of a new index may fail on a row that the transaction has replaced', async () => {
+  const db = await Database.with('INSERT INTO t (id, n) VALUES (1, 0)', 'BEGIN', 'UPDATE t SET n = 1')
+  await db.run('CREATE INDEX ON t USING gin ((ARRAY[1 / n]))', 'COMMIT')
+  assert.equal(db.entries.length, 1)
 })
 
 test('F19: the database check finds missing and extra entries', async () => {

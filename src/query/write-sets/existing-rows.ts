@@ -8,6 +8,7 @@ import { processedKeys } from '../../engine/write-plans/backfill.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { storedTokens } from '../../engine/write-plans/gin-entries.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
@@ -32,6 +33,7 @@ import {
   isOwned,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { stageIfDue } from './staging.ts'
@@ -89,9 +91,27 @@ export function buildIndex(run: TransactionWork, table: TableDefinition, index: 
     const keys = rows
       .filter(({ storageKey }) => writeSet.get(storageKey) === undefined)
       .map(({ storageKey }) => (isOwned(table) ? stripTablePrefix : keySuffix)(storageKey))
-    return keys.length === 0 ? (done) => done(null) : storeEntries(run, table, index, keys)
+    const replaced = isGinIndex(index) ? rows.filter(({ storageKey }) => writeSet.get(storageKey)) : []
+    return inSequence([
+      ...(keys.length > 0 ? [storeEntries(run, table, index, keys)] : []),
+      ...(replaced.length > 0 ? [countTokens(run, table, replaced)] : []),
+    ])
   })
   return inSequence([storeEntries(run, table, index, []), batches, own])
+}
+
+/** F19: the commit extracts the tokens of the committed rows that it replaces, even those that a build has left out. */
+function countTokens(run: TransactionWork, table: TableDefinition, rows: readonly WalkedRow[]): WorkStep {
+  const keyspace = TableKeyspace.visibleTo(run.call.actor.owner, table)
+  return locally(run, (context) => {
+    const { meter } = context
+    for (const { storageKey, bytes } of rows) {
+      const row = new StoredRow(meter).set(table, storageKey, bytes)
+      const { count } = storedTokens(keyspace, shapeOf(table).gins, row, keySuffix(storageKey), meter)
+      // The new version of the row is counted when it enters the index.
+      context.noteTokens(storageKey, count, 0)
+    }
+  })
 }
 
 /** A batch that is too large for one command is split. */
