@@ -73,7 +73,7 @@ export function matchTokens(
     const operator = TOKEN_OPERATORS[key.extractor][name]
     if (operator === undefined || !isKey(subject, key, holds)) continue
     const isEncoded = operator === TOKEN_EQUALITY || key.extractor === 'array'
-    if (isEncoded && !operands.every(({ type }) => hasSameTokens(isArray ? elementOf(type) : type, key.type)))
+    if (isEncoded && !operands.every(({ type }) => isEncodedAlike(isArray ? elementOf(type) : type, key.type)))
       continue
     return operands.every(isFixed) ? { key, operator, operands, quantifier, condition } : null
   }
@@ -152,7 +152,7 @@ function isRelabeling(from: SqlType, to: SqlType): boolean {
   return [from, to].every(({ variant }) => variant === undefined || variant === 'varchar')
 }
 
-function hasSameTokens(operand: SqlType, key: SqlType): boolean {
+function isEncodedAlike(operand: SqlType, key: SqlType): boolean {
   return operand.kind === 'array' && key.kind === 'array'
     ? isExact(operand.element, key.element)
     : isExact(operand, key)
