@@ -100,6 +100,16 @@ test('F20: several indexes are intersected before rows are fetched', async () =>
   assert.match(await explain("(FORMAT JSON) SELECT FROM t WHERE doc ? 'k7'"), /"Index Name": "t_doc"/)
 })
 
+test('F20: a join searches the index even if the other table is the larger one', async () => {
+  for (const condition of ["name LIKE '%' || g || '%'", "doc ? ('k' || g)"])
+    assert.match(
+      await explain(
+        `SELECT FROM (SELECT id FROM t UNION ALL SELECT n FROM t) many (g) JOIN t ON ${condition}`,
+      ),
+      /using index t_(name|doc)/,
+    )
+})
+
 test('F20: a GIN index serves no order, range or lookup join', async () => {
   for (const text of [
     'SELECT name FROM t ORDER BY name LIMIT 1',

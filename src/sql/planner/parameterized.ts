@@ -56,8 +56,10 @@ export function parameterizer(
     return plan
   }
   return (join, left, on) => {
+    const isNestedLoop = join.kind === 'join' && join.keys.length === 0
     // A lookup join adapts to the number of left rows, so only a large gain displaces it.
-    const most = whole.kind === 'scan' ? left.cost + (join.cost - left.cost) / MIN_RUN_GAIN : join.cost
+    const most =
+      whole.kind === 'scan' && !isNestedLoop ? left.cost + (join.cost - left.cost) / MIN_RUN_GAIN : join.cost
     const costWith = (run: number): number => left.cost + left.rows * (RUN_COST + run)
     const plan = costWith(0) < most ? planOf(on) : null
     if (plan === null) return join

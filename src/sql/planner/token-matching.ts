@@ -73,7 +73,10 @@ export function matchTokens(
     const operator = TOKEN_OPERATORS[key.extractor][name]
     if (operator === undefined || !isKey(subject, key, holds)) continue
     const isEncoded = operator === TOKEN_EQUALITY || key.extractor === 'array'
-    if (isEncoded && !operands.every(({ type }) => isEncodedAlike(isArray ? elementOf(type) : type, key.type)))
+    if (
+      isEncoded &&
+      !operands.every(({ type }) => isEncodedAlike(isArray ? elementOf(type) : type, key.type))
+    )
       continue
     return operands.every(isFixed) ? { key, operator, operands, quantifier, condition } : null
   }
