@@ -13,8 +13,8 @@ import type { ScanSteps } from './scan-steps.ts'
 export const END_OF_KEYS = '\u0100'
 /** Lists are compared by how far this many entries reach. */
 export const SAMPLE_ENTRIES = 16
-/** Searching for one key takes as long as reading this many entries. */
-const SEARCH_ENTRIES = 16
+/** Searching for this many keys is faster than starting to read a list. */
+const FEW_KEYS = 16
 /** A read of longer keys gets fewer of them. */
 const USUAL_KEY_BYTES = 64
 
@@ -33,10 +33,15 @@ export interface PostingList {
 }
 
 export interface PostingSource {
-  /** Visits the keys that follow a token's `prefix` in its entries, starting at `from`, until `visit` returns false. */
-  read(prefix: ByteString, from: ByteString, visit: (key: ByteString) => boolean): ScanSteps
+  /**
+   * Visits the keys that follow a token's `prefix` in its entries, starting at `from`, until `visit` returns false. It
+   * may be offered that last key again. `wanted` is about how many it will take.
+   */
+  read(prefix: ByteString, from: ByteString, wanted: number, visit: (key: ByteString) => boolean): ScanSteps
   /** Appends the keys that have an entry to `found`. */
   search(prefix: ByteString, keys: Keys, found: ByteString[]): ScanSteps
+  /** Like search(), but reads on while that passes enough of the keys. Returns how many it has decided. */
+  merge(prefix: ByteString, keys: Keys, found: ByteString[]): ScanSteps<number>
   /** Counts memory, or with a negative number releases it. */
   hold(bytes: number): void
   /** Counts work on this many keys, and returns whether the time slice has ended. */
@@ -47,16 +52,14 @@ export interface PostingSource {
 export class StoredList implements PostingList {
   readonly #source: PostingSource
   readonly #prefix: ByteString
-  readonly #maxEntries: number
   /** All keys from the last one that was asked about up to #end. */
   #keys: ByteString[] = []
   #end: ByteString = ''
   #bytes = 0
 
-  constructor(source: PostingSource, prefix: ByteString, maxEntries: number) {
+  constructor(source: PostingSource, prefix: ByteString) {
     this.#source = source
     this.#prefix = prefix
-    this.#maxEntries = maxEntries
   }
 
   *reach(from: ByteString, count: number): ScanSteps<ByteString> {
@@ -72,29 +75,23 @@ export class StoredList implements PostingList {
     return keys
   }
 
-  /** Reads on while that passes enough of the keys, and then searches for each of the others. */
   *filter(keys: Keys): ScanSteps<Keys> {
     const found: ByteString[] = []
-    let at = this.#match(keys, 0, found)
-    for (let count = 4 * SEARCH_ENTRIES; keys.length - at > SEARCH_ENTRIES; count *= 8) {
-      const before = at
-      yield* this.#load(keys[at] as ByteString, Math.min(count, this.#maxEntries, 8 * (keys.length - at)))
-      at = this.#match(keys, at, found)
-      if (SEARCH_ENTRIES * (at - before) < this.#keys.length) break
-    }
+    let at = this.#match(keys, found)
+    if (keys.length - at > FEW_KEYS) at += yield* this.#source.merge(this.#prefix, keys.slice(at), found)
     if (at < keys.length) yield* this.#source.search(this.#prefix, keys.slice(at), found)
     return found
   }
 
-  /** Decides the keys from position `first` on that lie below #end, and returns the position after them. */
-  #match(keys: Keys, first: number, found: ByteString[]): number {
+  /** Decides the keys that lie below #end, and returns the position after them. */
+  #match(keys: Keys, found: ByteString[]): number {
     const own = this.#keys
     const end = countBelow(keys, this.#end)
-    let ownAt = countBelow(own, keys[first] ?? '')
-    for (let at = first; at < end; at++) {
+    let ownAt = countBelow(own, keys[0] ?? '')
+    for (let at = 0; at < end; at++) {
       const key = keys[at] as ByteString
       while (ownAt < own.length && (own[ownAt] as ByteString) < key) ownAt++
-      if (own[ownAt] === key) found.push(key)
+      if (ownAt < own.length && own[ownAt] === key) found.push(key)
     }
     return end
   }
@@ -105,7 +102,7 @@ export class StoredList implements PostingList {
     let length = keys.reduce((sum, key) => sum + key.length, 0)
     this.#keys = keys
     this.#end = END_OF_KEYS
-    yield* this.#source.read(this.#prefix, start, (key) => {
+    yield* this.#source.read(this.#prefix, start, count, (key) => {
       if (keys.length >= count || (keys.length >= SAMPLE_ENTRIES && length > USUAL_KEY_BYTES * count)) {
         this.#end = key
         return false
@@ -180,14 +177,13 @@ export class MergedList implements PostingList {
   }
 
   *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
-    const all: ByteString[] = []
-    for (const part of this.#parts.slice(0, this.#covering))
-      for (const key of yield* part.keysIn(from, to)) all.push(key)
-    if (this.#covering > 1) all.sort()
+    const lists: Keys[] = []
+    for (const part of this.#parts.slice(0, this.#covering)) lists.push(yield* part.keysIn(from, to))
+    const all = mergeSorted(lists)
     const keys: ByteString[] = []
     const counts: number[] = []
     for (let at = 0, first = 0; at < all.length; at++) {
-      if (all[at] === all[at + 1]) continue
+      if (at + 1 < all.length && all[at] === all[at + 1]) continue
       keys.push(all[at] as ByteString)
       counts.push(at + 1 - first)
       first = at + 1
@@ -221,7 +217,7 @@ export class MergedList implements PostingList {
       const least = this.#needed - (this.#parts.length - next - 1)
       let kept = 0
       for (let at = 0, foundAt = 0; at < keys.length; at++) {
-        const hit = Number(found[foundAt] === keys[at])
+        const hit = Number(foundAt < found.length && found[foundAt] === keys[at])
         const count = (counts[at] as number) + hit
         foundAt += hit
         if (count < least) continue
@@ -232,6 +228,21 @@ export class MergedList implements PostingList {
     }
     return keys
   }
+}
+
+/** Keeps duplicates. */
+function mergeSorted(lists: readonly Keys[]): Keys {
+  if (lists.length <= 1) return lists[0] ?? []
+  const left = mergeSorted(lists.slice(0, lists.length >> 1))
+  const right = mergeSorted(lists.slice(lists.length >> 1))
+  const all: ByteString[] = []
+  let at = 0
+  for (const key of left) {
+    while (at < right.length && (right[at] as ByteString) < key) all.push(right[at++] as ByteString)
+    all.push(key)
+  }
+  while (at < right.length) all.push(right[at++] as ByteString)
+  return all
 }
 
 function countBelow(sorted: Keys, key: ByteString): number {

@@ -14,7 +14,7 @@ import {
 } from '../../sql/planner/token-tree.ts'
 import { encodeToken, encodeTokenPrefix, primaryKeyOfEntry } from '../../sql/rows/gin-tokens.ts'
 import { endOfPrefix } from '../../sql/rows/storage-keys.ts'
-import type { BorrowedRow, ScanRange, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { ScanRange, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { KEY_BYTES, lookUp } from './key-lookups.ts'
 import {
   END_OF_KEYS,
@@ -25,6 +25,7 @@ import {
   SortedList,
   StoredList,
 } from './posting-lists.ts'
+import { CandidateMerge, keyAfter, keyBetween } from './posting-visitors.ts'
 import { RangeScan } from './range-scan.ts'
 import { ScanStepper, type ScanSteps } from './scan-steps.ts'
 import { type AccessRead, ascending, type TableReader } from './table-reader.ts'
@@ -73,16 +74,52 @@ export class TokenScan implements SlicedRead, PostingSource {
     return this.#stepper.step(this.#steps, slice)
   }
 
-  *read(prefix: ByteString, from: ByteString, visit: (key: ByteString) => boolean): ScanSteps {
+  *read(
+    prefix: ByteString,
+    from: ByteString,
+    wanted: number,
+    visit: (key: ByteString) => boolean,
+  ): ScanSteps {
     const { state, ready } = this.#reader
-    const range = { from: prefix + from, to: endOfPrefix(prefix), reverse: false }
+    const range = { from: [prefix, from].join(''), to: endOfPrefix(prefix), reverse: false }
     let count = 0
     const visitEntry: VisitBorrowedRow = (entry) => {
       count++
       return visit(keyAfter(entry, prefix.length))
     }
+    const visitSpan: VisitBorrowedRow['span'] = ({ bytes, count: rows, keyStarts, keyEnds }) => {
+      let row = 0
+      while (
+        row < rows &&
+        visit(keyBetween(bytes, (keyStarts[row] as number) + prefix.length, keyEnds[row] as number))
+      )
+        row++
+      this.#stepper.slice.weigh?.(KEY_WEIGHT * row)
+      count += row
+      return row
+    }
+    // Filling a span would read far more entries than a sample needs.
+    visitEntry.span = wanted > SAMPLE_ENTRIES ? visitSpan : undefined
     yield* this.#stepper.run(state.walk(range, visitEntry, ready))
     this.#read.onEntries?.(count)
+  }
+
+  *merge(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): ScanSteps<number> {
+    const { state, ready } = this.#reader
+    const range = {
+      from: [prefix, keys[0]].join(''),
+      to: [prefix, keys.at(-1), '\0'].join(''),
+      reverse: false,
+    }
+    const merge = new CandidateMerge(keys, prefix.length, found)
+    const visit: VisitBorrowedRow = (entry) => merge.visit(entry)
+    visit.span = (span) => {
+      this.#stepper.slice.weigh?.(KEY_WEIGHT * span.count)
+      return merge.visitSpan(span)
+    }
+    yield* this.#stepper.run(state.walk(range, visit, ready))
+    this.#read.onEntries?.(merge.entries)
+    return merge.hasGivenUp ? merge.at : keys.length
   }
 
   *search(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): ScanSteps {
@@ -139,9 +176,7 @@ export class TokenScan implements SlicedRead, PostingSource {
   /** The result consists of at most `maxLists` lists, and may have more rows than the tree. */
   #listOf(tree: TokenTree, maxLists: number): PostingList {
     if (!('parts' in tree))
-      return tree.isPrefix
-        ? this.#sortedList([tree])
-        : new StoredList(this, this.#prefixOf(tree), this.#maxEntries)
+      return tree.isPrefix ? this.#sortedList([tree]) : new StoredList(this, this.#prefixOf(tree))
     const { needed, parts } = tree
     if (parts.length > maxLists) return this.#sortedList(coveringLeaves(tree))
     const share = leafCount(tree) <= maxLists ? maxLists : maxLists / parts.length
@@ -196,14 +231,4 @@ export class TokenScan implements SlicedRead, PostingSource {
     )
       yield 'again'
   }
-}
-
-function keyAfter(entry: BorrowedRow, skipped: number): ByteString {
-  const { bytes, keyStart = -1, keyEnd = 0 } = entry
-  if (keyStart < 0) return entry.key.slice(skipped)
-  const at = keyStart + skipped
-  if (keyEnd - at !== 8) return bytes.toString('latin1', at, keyEnd)
-  // Most keys are integers, and this is several times faster than a call into native code.
-  const byte = (offset: number): number => bytes[at + offset] as number
-  return String.fromCharCode(byte(0), byte(1), byte(2), byte(3), byte(4), byte(5), byte(6), byte(7))
 }

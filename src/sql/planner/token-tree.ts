@@ -46,15 +46,16 @@ export function atLeast(count: number, given: readonly (TokenTree | null)[]): To
   if (needed <= 0) return null
   if (needed > parts.length) return NO_ROWS
   if (parts.length === 1) return parts[0] as TokenTree
-  if (needed === 1)
-    return {
-      needed,
-      parts: parts.flatMap((part) => ('parts' in part && part.needed === 1 ? part.parts : part)),
-    }
-  if (needed < parts.length) return { needed, parts }
-  const required = parts
-    .flatMap((part) => ('parts' in part && part.needed === part.parts.length ? part.parts : part))
-    .slice(0, MAX_REQUIRED_PARTS)
+  if (needed > 1 && needed < parts.length) return { needed, parts }
+  // An OR absorbs the ORs among its parts, and an AND the ANDs.
+  const flat: TokenTree[] = []
+  for (const part of parts) {
+    if ('parts' in part && part.needed === (needed === 1 ? 1 : part.parts.length))
+      for (const inner of part.parts) flat.push(inner)
+    else flat.push(part)
+  }
+  if (needed === 1) return { needed, parts: flat }
+  const required = flat.slice(0, MAX_REQUIRED_PARTS)
   return { needed: required.length, parts: required }
 }
 
