@@ -12,6 +12,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
 import { type CompileCall, define, type SqlFunction } from './function.ts'
+import { rememberingLast } from './last-result.ts'
 
 /** Non-scalar array elements are searched for one by one, so the number of steps is limited. */
 class Search {
@@ -26,6 +27,7 @@ class Search {
         (key) => Object.hasOwn(whole, key) && this.contains(whole[key] as Json, part[key] as Json),
       )
     }
+    if (typeof whole !== 'object' && typeof part !== 'object') return whole === part
     return isScalar(whole) && isScalar(part) && scalarKey(whole) === scalarKey(part)
   }
 
@@ -54,6 +56,8 @@ function scalarKey(value: Json): string {
 /** What one step of a search costs (costs.ts). */
 const STEP = 700
 
+const readPart = rememberingLast(readJson)
+
 /** `whole` is the index of the containing argument. */
 export function contains(whole: 0 | 1): CompileCall {
   return (_call, args) => {
@@ -61,7 +65,7 @@ export function contains(whole: 0 | 1): CompileCall {
     return (row, frame) => {
       const texts = [first(row, frame), second(row, frame)] as const
       if (texts[0] === null || texts[1] === null) return null
-      const [outer, part] = [readJson(String(texts[whole])), readJson(String(texts[1 - whole]))]
+      const [outer, part] = [readJson(String(texts[whole])), readPart(String(texts[1 - whole]))]
       const search = new Search()
       // An array contains a scalar that is one of its elements.
       const result = search.contains(outer, Array.isArray(outer) && isScalar(part) ? [part] : part)

@@ -61,10 +61,25 @@ export function trigramSequence(text: string): TrigramSequence {
   return writer
 }
 
-function distinct(trigrams: readonly number[]): number[] {
+/** Up to this length, an insertion sort is faster than allocating a typed array. */
+const SHORT_LENGTH = 64
+
+function sorted(trigrams: number[]): Iterable<number> {
+  if (trigrams.length > SHORT_LENGTH) return new Int32Array(trigrams).sort()
+  for (let next = 1; next < trigrams.length; next++) {
+    const trigram = trigrams[next] as number
+    let at = next
+    for (; at > 0 && (trigrams[at - 1] as number) > trigram; at--) trigrams[at] = trigrams[at - 1] as number
+    trigrams[at] = trigram
+  }
+  return trigrams
+}
+
+/** May reorder `trigrams`. */
+function distinct(trigrams: number[]): number[] {
   const found: number[] = []
   let last = -1
-  for (const trigram of new Int32Array(trigrams).sort()) {
+  for (const trigram of sorted(trigrams)) {
     if (trigram !== last) found.push(trigram)
     last = trigram
   }

@@ -140,10 +140,8 @@ function readers(kind: JsonKind, first: number): readonly SqlFunction[] {
 function hasNames(quantifier: 'some' | 'every'): CompileCall {
   return strict(({ text }: Jsonb, names: string | ValueList) => {
     const known = namesIn(text)
-    return [names]
-      .flat()
-      .filter((name) => name !== null)
-      [quantifier]((name) => known.has(name as string))
+    if (typeof names === 'string') return known.has(names)
+    return names.filter((name) => name !== null)[quantifier]((name) => known.has(name as string))
   })
 }
 

@@ -14,6 +14,7 @@ import {
   strictInContext,
 } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
+import { rememberingLast } from '../last-result.ts'
 import { trigramBytes, trigramSequence, trigramsOf } from '../trigrams.ts'
 import type { FunctionSet } from './function-set.ts'
 import { onGateway } from './session.ts'
@@ -32,18 +33,6 @@ export function thresholdOf(operator: number, { gateway }: StatementContext): nu
   const { name, initial } =
     THRESHOLDS[operator === FUNCTION.similar ? 0 : operator < FUNCTION.strictWordSimilar ? 1 : 2]
   return Number((gateway as GatewayState | undefined)?.session.setting(name) ?? initial)
-}
-
-const REMEMBERED_LENGTH = 1_024
-
-/** One argument is usually the same for all rows. */
-function rememberingLast<Result>(compute: (text: string) => Result): (text: string) => Result {
-  let last: { readonly text: string; readonly result: Result } | undefined
-  return (text) => {
-    if (text.length > REMEMBERED_LENGTH) return compute(text)
-    if (last?.text !== text) last = { text, result: compute(text) }
-    return last.result
-  }
 }
 
 const [leftTrigrams, rightTrigrams] = [rememberingLast(trigramsOf), rememberingLast(trigramsOf)]
