@@ -10,6 +10,7 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { warning } from '../runtime/reports.ts'
 import type { Holder, LockCaller, LockDone } from './holder.ts'
+import { countKey, isConfinedKey, isCounted } from './session-locks.ts'
 
 /** Each call can add a command to the log, or a warning to the client's output. */
 const CALLS_MAX = 100_000
@@ -19,6 +20,8 @@ interface AdvisoryQuery {
   readonly holder: Holder
   readonly requests: QueryRequests
   readonly nameOf: (key: AdvisoryKey) => ByteString
+  /** F26: whether a call of this author is the code of a service in an administrator's session. */
+  readonly isConfined: (author?: number) => boolean
   readonly notice: (report: ErrorReport) => void
   readonly readBarrier: (done: LockDone) => void
 }
@@ -37,13 +40,14 @@ export class AdvisoryCalls implements AdvisoryAccess {
     this.#query = query
   }
 
-  *call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey): Pauses<boolean> {
+  *call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey, author?: number): Pauses<boolean> {
     if (++this.#calls > CALLS_MAX) throw new SqlFailure('TOO_MANY_ADVISORY_CALLS', [`${CALLS_MAX}`])
     const { call, holder, nameOf } = this.#query
     const request = { name: nameOf(key), mode }
-    const lock = `${mode} ${request.name}`
+    const isConfined = this.#query.isConfined(author)
+    const lock = countKey(request, isConfined)
     yield* this.#sleep()
-    if (action === 'unlock') return yield* this.#unlock(lock, request)
+    if (action === 'unlock') return yield* this.#unlock(request, isConfined)
     const isHeld = holder.holds(request, scope)
     if (!isHeld && action === 'try' && (yield* this.#isBusy(request))) return false
     const before = holder.sessionLocks.get(lock) ?? 0
@@ -55,9 +59,10 @@ export class AdvisoryCalls implements AdvisoryAccess {
     return true
   }
 
-  *unlockAll(): Pauses {
-    const { holder, requests } = this.#query
+  *unlockAll(author?: number): Pauses {
+    const { holder, requests, isConfined } = this.#query
     yield* this.#sleep()
+    if (isConfined(author) && ![...holder.sessionLocks.keys()].every(isConfinedKey)) throw releaseDenied()
     this.hasUnlocked ||= holder.sessionLocks.size > 0
     this.#requested.clear()
     yield* requests.send<void>((done) => holder.unlockAll(done))
@@ -73,9 +78,9 @@ export class AdvisoryCalls implements AdvisoryAccess {
   /** Releases what the client does not know of: locks that were undone, or granted after a cancellation (P16). */
   close(done: () => void): void {
     const { holder } = this.#query
-    const surplus = [...this.#requested]
-      .filter(([lock, { request }]) => !holder.sessionLocks.has(lock) && holder.holds(request, 'session'))
-      .map(([, { request }]) => request)
+    const surplus = [...this.#requested.values()]
+      .map(({ request }) => request)
+      .filter((request) => !isCounted(holder.sessionLocks, request) && holder.holds(request, 'session'))
     if (surplus.length === 0) done()
     else holder.unlock(surplus, done)
   }
@@ -93,17 +98,21 @@ export class AdvisoryCalls implements AdvisoryAccess {
     return holder.isBlocked(request)
   }
 
-  *#unlock(lock: string, request: LockRequest): Pauses<boolean> {
+  *#unlock(request: LockRequest, isConfined: boolean): Pauses<boolean> {
     const { holder, requests, notice } = this.#query
-    const count = holder.sessionLocks.get(lock) ?? 0
+    const { sessionLocks } = holder
+    // An administrator can also release what a service's code has left behind.
+    const lock = countKey(request, isConfined || !sessionLocks.has(countKey(request, false)))
+    const count = sessionLocks.get(lock) ?? 0
     if (count === 0) {
+      if (isCounted(sessionLocks, request)) throw releaseDenied()
       const type = request.mode === 'shared' ? 'ShareLock' : 'ExclusiveLock'
       notice(warning('01000', `you don't own a lock of type ${type}`))
       return false
     }
     this.hasUnlocked = true
     this.#setCount(lock, count - 1)
-    if (count > 1) return true
+    if (isCounted(sessionLocks, request)) return true
     this.#requested.delete(lock)
     yield* requests.send<void>((done) => holder.unlock([request], done))
     return true
@@ -123,4 +132,10 @@ export class AdvisoryCalls implements AdvisoryAccess {
     if (error.kind === 'sql' && error.failure.code === 'LOCK_BUSY') return false
     throw requests.stop({ kind: 'error', error })
   }
+}
+
+function releaseDenied(): SqlFailure {
+  return new SqlFailure('NOT_PERMITTED', [
+    "release an administrator's advisory lock in the code of a service",
+  ])
 }

@@ -67,7 +67,7 @@ export interface HolderOwner {
 }
 
 export class Holder implements RegisteredHolder {
-  /** How often the session has taken each of its session locks. The lock table has each of them once. */
+  /** How often the session has taken each session lock, by countKey(). The lock table has each of them once. */
   readonly sessionLocks = new Map<string, number>()
   readonly #registry: HolderRegistry
   readonly #owner: HolderOwner

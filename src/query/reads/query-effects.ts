@@ -1,9 +1,12 @@
 /** EffectfulQuery: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
 
+import { roleOf } from '../../api/actor.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
+import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
+import { limitedByAuthor } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
@@ -104,6 +107,8 @@ function advisoryCalls(
     requests,
     holder: holderOf(host, session),
     nameOf: (key) => advisoryName(database, key, actor),
+    isConfined: (author = ROOT_AUTHOR) =>
+      limitedByAuthor(author, actor, roleOf(session.principal)).isConfined === true,
     notice: (report) => session.connection.notice(report),
     readBarrier: (done) => reads.confirm({ ...options, consistency: 'linearizable' }, done),
   })

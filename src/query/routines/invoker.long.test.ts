@@ -344,6 +344,44 @@ test("F26: an administrator can read a service's view that does only what a serv
   assert.equal(await ask(root, 'TABLE v'), '42501')
 })
 
+test("F26: a service's code releases its own advisory locks, and not an administrator's", async (t) => {
+  const { root, service } = await startWithSecrets(t)
+  const schema = `${runner('theirs')}
+    CREATE VIEW takes AS SELECT pg_try_advisory_lock(1);
+    CREATE VIEW frees AS SELECT pg_advisory_unlock(id) AS x FROM t;
+    CREATE VIEW frees_all AS SELECT 1 AS x FROM pg_advisory_unlock_all();
+    CREATE FUNCTION by_default(a bool = pg_advisory_unlock(1)) RETURNS bool RETURN a;
+    ${plpgsql('FUNCTION fired() RETURNS trigger', 'PERFORM pg_advisory_unlock(1); RETURN NULL;')}
+    CREATE TRIGGER g AFTER UPDATE ON t EXECUTE FUNCTION fired()`
+  assert.equal(await ask(service, schema), '')
+  const held = (): Promise<string> => ask(root, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'")
+  for (const release of [
+    "SELECT theirs('SELECT pg_advisory_unlock(1)')",
+    "SELECT theirs('SELECT run(''SELECT pg_advisory_unlock_all()'')')",
+    'SELECT by_default()',
+    'UPDATE t SET n = 1',
+    'SELECT count(*) FROM frees JOIN t ON x',
+    'TABLE frees_all',
+  ]) {
+    await root.query('SELECT pg_advisory_lock(1)')
+    assert.deepEqual([await ask(root, release), await held()], ['42501', '1'], release)
+    await root.query(`SELECT pg_advisory_unlock(1); SELECT theirs('SELECT pg_advisory_lock(1)'); ${release}`)
+    assert.equal(await held(), '0', release)
+    await service.query(`SELECT pg_advisory_lock(1); ${release}`)
+    assert.equal(await held(), '0', release)
+  }
+  for (const [text, answer, count] of [
+    ['SELECT pg_try_advisory_lock(1), * FROM takes', 't t', '1'],
+    ['TABLE frees', 't', '1'],
+    ['TABLE frees', '42501', '1'],
+    ["SELECT theirs('DISCARD ALL')", '0A000', '1'],
+    ['SELECT *, pg_advisory_unlock(1) FROM takes', 't t', '1'],
+    ['SELECT pg_advisory_unlock(1)', 't', '0'],
+    ['TABLE frees', 'f', '0'],
+  ] as const)
+    assert.deepEqual([await ask(root, text), await held()], [answer, count], text)
+})
+
 test("F26: a service's function signals no connection in an administrator's name", async (t) => {
   const { root, service } = await startWithSecrets(t)
   await service.query(runner('theirs'))

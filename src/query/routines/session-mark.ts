@@ -3,8 +3,8 @@
  * returns to it, so its routines seem to have run once. The write set is restored by whoever runs the statement.
  */
 
-import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isCounted, requestOfKey } from '../locks/session-locks.ts'
 import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import type { SavedSettings, SessionState } from '../session/session-state.ts'
@@ -70,9 +70,10 @@ export class SessionMark {
       this.#control.routines = null
     }
     if (this.#notices === null && !this.#control.mayPause) this.#sendNotices()
-    const surplus = this.#undone.filter((lock) => !holder?.sessionLocks.has(lock))
-    if (holder === null || surplus.length === 0) done()
-    else holder.unlock(surplus.map(requestOf), done)
+    if (holder === null) return done()
+    const surplus = this.#undone.map(requestOfKey).filter((lock) => !isCounted(holder.sessionLocks, lock))
+    if (surplus.length === 0) done()
+    else holder.unlock(surplus, done)
   }
 
   #sendNotices(): void {
@@ -81,10 +82,4 @@ export class SessionMark {
     session.heldNotices = null
     for (const notice of notices) session.connection.sendNotice(notice)
   }
-}
-
-/** A session lock is counted under its mode and its name. */
-function requestOf(lock: string): LockRequest {
-  const space = lock.indexOf(' ')
-  return { mode: lock.slice(0, space) as LockRequest['mode'], name: lock.slice(space + 1) }
 }

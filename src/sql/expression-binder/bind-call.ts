@@ -163,16 +163,17 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
-  if (name === 'session_user' && inputs.environment.hasOtherUser && call.kind === 'call')
-    return { ...call, function: SESSION_USER }
-  if (
-    name === 'current_setting' &&
-    (inputs.uses.changesSettings ?? inputs.uses.volatileRoutines) &&
-    call.kind === 'call'
-  )
+  return call.kind === 'call' ? adaptedToContext(name, call, inputs) : call
+}
+
+/** Some calls depend on the statement or view that contains them. */
+function adaptedToContext(name: string, call: CallExpression, inputs: StatementInputs): Expression {
+  const { author, environment, uses } = inputs
+  if (author && ADVISORY_FUNCTIONS.has(name)) return { ...call, author }
+  if (name === 'session_user' && environment.hasOtherUser) return { ...call, function: SESSION_USER }
+  if (name === 'current_setting' && (uses.changesSettings ?? uses.volatileRoutines))
     return { ...call, function: CHANGED_SETTING }
-  const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
-  if (!isSchema || inputs.namespace === undefined) return call
+  if (call.function !== FUNCTION.currentSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
 }
 

@@ -86,6 +86,7 @@ export function isSameExpression(
         b.kind === 'call' &&
         a.function === b.function &&
         a.routine?.oid === b.routine?.oid &&
+        a.author === b.author &&
         a.isImplied === b.isImplied &&
         (a.subquery === b.subquery || isSameSyntax(a.syntax, b.syntax, inputs)) &&
         a.args.length === b.args.length &&

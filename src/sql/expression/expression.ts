@@ -46,6 +46,8 @@ export interface CallExpression {
   readonly syntax?: object
   /** For FUNCTION.routine and FUNCTION.volatileRoutine. */
   readonly routine?: CalledRoutine
+  /** F26: for an advisory lock function within the view of a service, that author. */
+  readonly author?: number
   /** For x = ANY (array): about how many elements the array has. It is at least 2. */
   readonly elements?: number
   /** With grouping sets: it is implied, like x IS NULL by x IS NOT NULL, and differs from a written one. */

@@ -13,10 +13,11 @@ export interface AdvisoryCall {
   readonly mode: 'exclusive' | 'shared'
 }
 
+/** `author` is that of the CallExpression. */
 export interface AdvisoryAccess {
   /** Returns whether the lock was taken or released. Throws SqlFailure. */
-  call(call: AdvisoryCall, key: AdvisoryKey): Pauses<boolean>
-  unlockAll(): Pauses
+  call(call: AdvisoryCall, key: AdvisoryKey, author?: number): Pauses<boolean>
+  unlockAll(author?: number): Pauses
 }
 
 export interface BackendAccess {

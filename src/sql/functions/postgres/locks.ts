@@ -41,19 +41,21 @@ function waitingFunction(
   number: number,
   name: string,
   signatures: string,
-  run: (locks: AdvisoryAccess, args: readonly Value[]) => Pauses<Value>,
+  run: (locks: AdvisoryAccess, args: readonly Value[], author?: number) => Pauses<Value>,
 ): SqlFunction {
-  const compile: CompileCall = (_call, args) =>
-    waiting(name, args, ({ frame }, values) => run(required(frame.context.advisoryLocks, name), values))
+  const compile: CompileCall = ({ author }, args) =>
+    waiting(name, args, ({ frame }, values) =>
+      run(required(frame.context.advisoryLocks, name), values, author),
+    )
   return define(number, name, signatures, compile, { isFrozen: false, stability: 'never', waits: true })
 }
 
 function advisoryFunction(number: number, name: string, call: AdvisoryCall): SqlFunction {
   const result = call.action === 'lock' ? 'void' : 'boolean'
   const signatures = `bigint -> ${result}, int int -> ${result}`
-  return waitingFunction(number, name, signatures, function* (locks, args) {
+  return waitingFunction(number, name, signatures, function* (locks, args, author) {
     if (args.includes(null)) return null
-    const isDone = yield* locks.call(call, keyOf(args as readonly Integer[]))
+    const isDone = yield* locks.call(call, keyOf(args as readonly Integer[]), author)
     return result === 'void' ? '' : isDone
   })
 }
@@ -65,8 +67,8 @@ export const advisorySet: FunctionSet = {
       advisoryFunction(FIRST_NUMBER + 2 * at, name, { action, scope, mode: 'exclusive' }),
       advisoryFunction(FIRST_NUMBER + 2 * at + 1, `${name}_shared`, { action, scope, mode: 'shared' }),
     ]),
-    waitingFunction(1912, 'pg_advisory_unlock_all', '-> void', function* (locks) {
-      yield* locks.unlockAll()
+    waitingFunction(1912, 'pg_advisory_unlock_all', '-> void', function* (locks, _args, author) {
+      yield* locks.unlockAll(author)
       return ''
     }),
   ],
