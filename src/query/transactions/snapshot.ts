@@ -15,6 +15,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { CatalogView } from '../host.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
@@ -125,7 +126,7 @@ export class TransactionSnapshot implements PausedQuery {
 
 /**
  * A write takes its checks and indexes from the newest definition, so those may differ. But it must still maintain
- * every index that queries on the snapshot can read.
+ * every index that queries on the snapshot can read, and it takes gateway checks (F15) from its plan.
  */
 function isWrittenAlike(planned: TableDefinition, newest: TableDefinition): boolean {
   const isKept = ({ oid }: IndexDefinition): boolean =>
@@ -133,7 +134,7 @@ function isWrittenAlike(planned: TableDefinition, newest: TableDefinition): bool
   const bare = ({ pending: _, ...table }: TableDefinition): TableDefinition => ({
     ...table,
     indexes: [],
-    checks: [],
+    checks: table.checks.filter(({ condition }) => isGateway(condition)),
   })
   return (
     planned.name === newest.name &&

@@ -105,6 +105,19 @@ test('F16: a routine cannot read a table that has only some of its rewritten row
   }
 })
 
+test('F16, P17: a write cannot skip a gateway check that is newer than its snapshot', async () => {
+  const other = await sessionWith('INSERT INTO t VALUES (1)', 'ALTER TABLE t ADD CONSTRAINT c CHECK (true)')
+  const writer = new LocalSession(other.node)
+  const writes = ['INSERT INTO t VALUES (2, 50)', 'UPDATE t SET n = 50', 'INSERT INTO t SELECT 3, 50']
+  for (const [at, write] of writes.entries()) {
+    assert.equal(await run(writer, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT 1'), '1')
+    const replace = `ALTER TABLE t DROP CONSTRAINT c, ADD CONSTRAINT c CHECK (twice(n) < ${10 + at})`
+    assert.equal(await run(other, replace), '')
+    assert.equal(await run(writer, write), '40001', write)
+    assert.match(await run(writer, 'ROLLBACK', write), /^23514/)
+  }
+})
+
 test('F16: USING calls a routine for each row of a large table', async () => {
   const session = await sessionWith(INDEX, `INSERT INTO t SELECT generate_series(1, ${MANY})`)
   const alter = 'ALTER TABLE t ALTER n TYPE int USING twice(id)'
