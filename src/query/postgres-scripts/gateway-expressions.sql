@@ -255,3 +255,24 @@ SELECT * FROM sizes ORDER BY n;
 --> n integer | label boolean | extra integer
 --> 4 | t | 5
 --> 6 | f | 5
+
+-- A wider integer can change the result of a check.
+CREATE FUNCTION is_int(anyelement) RETURNS boolean IMMUTABLE LANGUAGE sql AS 'SELECT length(to_hex($1)) <= 8';
+CREATE TABLE widths (a int CHECK (length(to_hex(a)) <= 8), b int CHECK (b << 31 <= 0), c int CHECK (to_hex(c) ~ '^.{1,8}$'), d int CHECK (is_int(d)), e int);
+INSERT INTO widths VALUES (-1, 1, -1, -1, -1);
+--> INSERT 0 1
+ALTER TABLE widths ALTER a TYPE bigint;
+--> error 23514
+ALTER TABLE widths ALTER b TYPE bigint;
+--> error 23514
+ALTER TABLE widths ALTER c TYPE bigint;
+--> error 23514
+ALTER TABLE widths ALTER d TYPE bigint;
+--> error 23514
+UPDATE widths SET a = 1, b = 0, c = 1, d = 1;
+--> UPDATE 1
+ALTER TABLE widths ADD CHECK (to_hex(e) = '0') NOT VALID;
+ALTER TABLE widths ALTER a TYPE bigint, ALTER e TYPE bigint;
+ALTER TABLE widths ALTER b TYPE bigint, ALTER c TYPE bigint, ALTER d TYPE bigint;
+INSERT INTO widths (a) VALUES (-1);
+--> error 23514

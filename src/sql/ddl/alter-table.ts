@@ -39,7 +39,7 @@ import {
   withIndexAsConstraint,
   withoutPrimaryKey,
 } from './alter-constraints.ts'
-import { isClassicColumn, withPostgresType } from './column-type.ts'
+import { isClassicColumn, withPostgresType, withRevalidatedChecks } from './column-type.ts'
 import {
   checkOrdered,
   clashingColumn,
@@ -332,7 +332,10 @@ function changeType(given: TableDefinition, change: Of<'column type'>, ddl: Tabl
   const declared = declaredType(change.column, change.type, ddl.inputs)
   const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
   const isClassic = dialect === 'classic' && isClassicColumn(table, column)
-  const retyped = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
+  const typed = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
+  const widensRows =
+    ddl.hasRows && declared.type.kind !== column.type.kind && !ddl.effects.newValues.has(column.id)
+  const retyped = widensRows ? withRevalidatedChecks(typed, column.id) : typed
   if (change.isNullable === null) return { table: retyped, said }
   const { table: altered } = changeNullable(retyped, change.column, change.isNullable, dialect)
   return { table: altered, said: `${said}${change.isNullable ? ' NULL' : ' NOT NULL'}` }

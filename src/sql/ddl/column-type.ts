@@ -6,11 +6,12 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import { rewriteExpression } from '../expression-binder/hoist.ts'
+import { hasCall, rewriteExpression } from '../expression-binder/hoist.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { qualifyCalls } from '../printer/built-in-calls.ts'
@@ -129,6 +130,23 @@ export function withPostgresType(
     condition: { ...check.condition, expression: rewriteExpression(check.condition.expression, retyped) },
   }))
   return withClasses({ ...after, checks })
+}
+
+/** The frozen functions whose results depend on the width of an integer. */
+const WIDTH_DEPENDENT = ['to_hex', '<<', '>>']
+
+/** Widening keeps the values, so only the checks that can tell the two types apart are validated again. */
+export function withRevalidatedChecks(table: TableDefinition, column: number): TableDefinition {
+  const mayDiffer = ({ expression, gateway }: StoredExpression): boolean =>
+    columnsOf(expression).has(column) &&
+    (gateway !== undefined ||
+      hasCall(expression, (call) => WIDTH_DEPENDENT.includes(functionOf(call.function).name)))
+  return {
+    ...table,
+    checks: table.checks.map((check) =>
+      check.state === 'ready' && mayDiffer(check.condition) ? { ...check, state: 'checking' } : check,
+    ),
+  }
 }
 
 /** F15: gives the column its new type in the gateway expressions that use it. Throws SqlFailure. */
