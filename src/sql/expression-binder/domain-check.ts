@@ -8,20 +8,28 @@ import type { RoutineDefinition } from '../schema/objects.ts'
 import { domainChain } from '../schema/user-types.ts'
 import { hasDomain, type SqlType } from '../types/sql-type.ts'
 
+/** PL/pgSQL asks for the routines at each assignment to a domain. */
+const cache = new WeakMap<Definitions, WeakMap<SqlType, readonly RoutineDefinition[]>>()
+
 /** The routines that the check of a value can call. */
 export function domainRoutines(type: SqlType, definitions: Definitions): readonly RoutineDefinition[] {
+  const byType = cache.get(definitions) ?? new WeakMap<SqlType, readonly RoutineDefinition[]>()
+  const known = byType.get(type)
+  if (known !== undefined) return known
   const parts =
     type.kind === 'record'
       ? type.fields.map((field) => field.type)
       : type.kind === 'array'
         ? [type.element]
         : []
-  return [
+  const found = [
     ...domainChain(definitions, type.domain?.oid)
       .flatMap(({ checks }) => checks)
       .flatMap(({ condition }) => routinesUsedBy(condition, definitions)),
     ...parts.flatMap((part) => domainRoutines(part, definitions)),
   ]
+  cache.set(definitions, byType.set(type, found))
+  return found
 }
 
 /** For a function that makes its rows from JSON, and so must check the domains of its columns. */
