@@ -36,19 +36,22 @@ export function separated(items: readonly TextLayout[], separator: TextLayout = 
 }
 
 /** Null if the text is too long. Parts can be shared, so a small layout may stand for a huge and deep text. */
-export function render(layout: TextLayout): string | null {
+export function render(layout: TextLayout, isOneLine = false): string | null {
   const lines: string[] = []
+  const pieces: string[] = []
   let [line, level, length] = ['', 0, 0]
   // A number is the level to go back to.
   const pending: (TextLayout | number)[] = [layout]
   for (let part = pending.pop(); part !== undefined; part = pending.pop()) {
     length += typeof part === 'string' ? part.length : 1
     if (length > LONGEST) return null
-    if (typeof part === 'string') line += part
+    if (typeof part === 'string' && isOneLine) appendToLine(pieces, part)
+    else if (typeof part === 'string') line += part
     else if (typeof part === 'number') level = part
     else if ('length' in part) for (const each of part.toReversed()) pending.push(each)
     else if ('indent' in part) level += part.indent
     else if ('scope' in part) pending.push(level, part.scope)
+    else if (isOneLine) appendToLine(pieces, ' ')
     else {
       level += part.before
       const text = line.trimEnd()
@@ -58,7 +61,15 @@ export function render(layout: TextLayout): string | null {
       level = Math.max(level + part.after, 0)
     }
   }
-  return [...lines, line].join('\n')
+  return isOneLine ? pieces.join('') : [...lines, line].join('\n')
+}
+
+/** Leaves out the spaces that only align lines: repeated ones, and those just inside parentheses. */
+function appendToLine(pieces: string[], text: string): void {
+  const last = pieces.at(-1) ?? '('
+  if (last === ' ' && text.startsWith(')')) pieces.pop()
+  const piece = last.endsWith('(') || last.endsWith(' ') ? text.trimStart() : text
+  if (piece !== '') pieces.push(piece)
 }
 
 function widthOf(level: number): number {

@@ -52,7 +52,7 @@ export function printRoutineSource(
         ? printer.text()
         : printer.expression(typeByOid(definitions, typeOid) ?? UNKNOWN)
     })
-    const printed = render([{ indent: typeOid === undefined ? 1 : 0 }, separated(statements, ';\n')])
+    const printed = render([{ indent: 1 }, separated(statements, ';\n')], typeOid !== undefined)
     if (printed !== null && printed.length <= limits.sqlRoutineLength) return printed
   } catch (error) {
     if (!(error instanceof SqlFailure) || error.code === 'CPU_LIMIT') throw error
