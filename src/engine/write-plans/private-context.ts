@@ -150,6 +150,12 @@ export class PrivateContext implements WriteContext {
     this.#tokens.set(storageKey, { removed: known?.removed || removed, added: added || (known?.added ?? 0) })
   }
 
+  /** F19: a new index has added to the tokens of a committed row that the transaction replaces. */
+  recountTokens(storageKey: ByteString, removed: number): void {
+    this.#tokens ??= new Map()
+    this.#tokens.set(storageKey, { removed, added: 0, isRecount: true })
+  }
+
   isUncommitted({ id }: TableDefinition, index: IndexShape): boolean {
     const old = this.#hasChangedSchema ? this.#committedDefinitions.tableById(id) : null
     return old !== null && isAddedSince(old, index)

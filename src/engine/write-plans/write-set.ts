@@ -21,6 +21,8 @@ export interface WrittenRecord {
 export interface ChangedTokens {
   readonly removed: number
   readonly added: number
+  /** `removed` is a new count of the committed row, although the transaction has replaced that row already. */
+  readonly isRecount?: boolean
 }
 
 export type WrittenRecords = readonly (readonly [ByteString, WrittenRecord])[]
@@ -202,7 +204,7 @@ function merged(
   { bytes, tokens = first }: WrittenRecord,
 ): WrittenRecord {
   if (tokens === undefined) return { bytes, replacedSeq }
-  const removed = replacedSeq === 0 ? 0 : Math.max(first?.removed ?? 0, tokens.removed)
+  const removed = replacedSeq === 0 ? 0 : (tokens.isRecount ? tokens : (first ?? tokens)).removed
   return { bytes, replacedSeq, tokens: { removed, added: tokens.added } }
 }
 

@@ -135,6 +135,15 @@ test('F19: a row counts once in a transaction, and not at all if its indexed val
   assert.match(await db.node.message('DELETE FROM t WHERE n = 1'), /sqlChangedTokens/)
 })
 
+test('F19: a version of a row that is never committed does not count', async () => {
+  const db = await Database.with(INDEX, 'INSERT INTO t SELECT generate_series(1, 6)')
+  const { id } = db.node.table('t')
+  await db.run('BEGIN', `UPDATE t SET a = ${tags(20, 1)}`)
+  for (let row = 1; row <= 6; row++) await db.run(`UPDATE t SET a = ${tags(20, 2)} WHERE id = ${row}`)
+  assert.equal((await db.run('COMMIT')).entries.length, 120)
+  assert.equal(db.node.table('t').id, id)
+})
+
 test('F19: the expression of a new index may fail on a row that the transaction has replaced', async () => {
   const db = await Database.with('INSERT INTO t (id, n) VALUES (1, 0)', 'BEGIN', 'UPDATE t SET n = 1')
   await db.run('CREATE INDEX ON t USING gin ((ARRAY[1 / n]))', 'COMMIT')

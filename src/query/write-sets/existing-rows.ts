@@ -109,7 +109,7 @@ function countTokens(run: TransactionWork, table: TableDefinition, rows: readonl
       const row = new StoredRow(meter).set(table, storageKey, bytes)
       const { count } = storedTokens(keyspace, shapeOf(table).gins, row, keySuffix(storageKey), meter)
       // The new version of the row is counted when it enters the index.
-      context.noteTokens(storageKey, count, 0)
+      context.recountTokens(storageKey, count)
     }
   })
 }
