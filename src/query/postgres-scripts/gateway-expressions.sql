@@ -276,3 +276,8 @@ ALTER TABLE widths ALTER a TYPE bigint, ALTER e TYPE bigint;
 ALTER TABLE widths ALTER b TYPE bigint, ALTER c TYPE bigint, ALTER d TYPE bigint;
 INSERT INTO widths (a) VALUES (-1);
 --> error 23514
+CREATE TABLE unsigned_widths (a int CHECK (a::oid > 0));
+INSERT INTO unsigned_widths VALUES (-1);
+--> INSERT 0 1
+ALTER TABLE unsigned_widths ALTER a TYPE bigint;
+--> error 22003
