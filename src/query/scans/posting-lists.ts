@@ -5,6 +5,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { lowerBound } from '../../lib/lower-bound.ts'
 import { coveringCount } from '../../sql/planner/token-tree.ts'
 import { KEY_BYTES } from './key-lookups.ts'
 import type { ScanSteps } from './scan-steps.ts'
@@ -63,14 +64,14 @@ export class StoredList implements PostingList {
   }
 
   *reach(from: ByteString, count: number): ScanSteps<ByteString> {
-    const left = this.#keys.length - countBelow(this.#keys, from)
+    const left = this.#keys.length - lowerBound(this.#keys, from)
     if (this.#end !== END_OF_KEYS && left < Math.max(SAMPLE_ENTRIES, count / 2))
       yield* this.#load(from, count)
-    return this.#keys[countBelow(this.#keys, from) + count] ?? this.#end
+    return this.#keys[lowerBound(this.#keys, from) + count] ?? this.#end
   }
 
   *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
-    const keys = this.#keys.slice(countBelow(this.#keys, from), countBelow(this.#keys, to))
+    const keys = this.#keys.slice(lowerBound(this.#keys, from), lowerBound(this.#keys, to))
     if (this.#source.mustPause(keys.length)) yield 'again'
     return keys
   }
@@ -86,8 +87,8 @@ export class StoredList implements PostingList {
   /** Decides the keys that lie below #end, and returns the position after them. */
   #match(keys: Keys, found: ByteString[]): number {
     const own = this.#keys
-    const end = countBelow(keys, this.#end)
-    let ownAt = countBelow(own, keys[0] ?? '')
+    const end = lowerBound(keys, this.#end)
+    let ownAt = lowerBound(own, keys[0] ?? '')
     for (let at = 0; at < end; at++) {
       const key = keys[at] as ByteString
       while (ownAt < own.length && (own[ownAt] as ByteString) < key) ownAt++
@@ -97,7 +98,7 @@ export class StoredList implements PostingList {
   }
 
   *#load(from: ByteString, count: number): ScanSteps {
-    const keys = this.#keys.slice(countBelow(this.#keys, from))
+    const keys = this.#keys.slice(lowerBound(this.#keys, from))
     const start = from > this.#end ? from : this.#end
     let length = keys.reduce((sum, key) => sum + key.length, 0)
     this.#keys = keys
@@ -130,13 +131,13 @@ export class SortedList implements PostingList {
   *reach(from: ByteString, count: number): ScanSteps<ByteString> {
     if (this.#source.mustPause(1)) yield 'again'
     if (this.keys === null) return from
-    const last = this.keys[countBelow(this.keys, from) + count]
+    const last = this.keys[lowerBound(this.keys, from) + count]
     return last === undefined ? END_OF_KEYS : `${last}\0`
   }
 
   *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
     const all = this.keys ?? []
-    const keys = all.slice(countBelow(all, from), countBelow(all, to))
+    const keys = all.slice(lowerBound(all, from), lowerBound(all, to))
     if (this.#source.mustPause(keys.length)) yield 'again'
     return keys.filter((key, at) => key !== keys[at + 1])
   }
@@ -144,7 +145,7 @@ export class SortedList implements PostingList {
   *filter(keys: Keys): ScanSteps<Keys> {
     const all = this.keys
     if (this.#source.mustPause(keys.length)) yield 'again'
-    return all === null ? keys : keys.filter((key) => all[countBelow(all, key)] === key)
+    return all === null ? keys : keys.filter((key) => all[lowerBound(all, key)] === key)
   }
 }
 
@@ -243,15 +244,4 @@ function mergeSorted(lists: readonly Keys[]): Keys {
   }
   while (at < right.length) all.push(right[at++] as ByteString)
   return all
-}
-
-function countBelow(sorted: Keys, key: ByteString): number {
-  let low = 0
-  let high = sorted.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((sorted[middle] as ByteString) < key) low = middle + 1
-    else high = middle
-  }
-  return low
 }
