@@ -533,7 +533,7 @@ export class StatementExecutor implements SessionExecutor {
     if (note !== null) return encodeNote(note)
     const { audit } = specOf(statement)
     const { address = '' } = this.#scope.client
-    // F24: the audited account is that of the session, also in a SECURITY DEFINER routine.
+    // F26: the audited account is that of the session, also in a SECURITY DEFINER routine.
     return (
       audit &&
       auditNoteOf(audit, statement, {
