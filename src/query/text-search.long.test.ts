@@ -16,13 +16,16 @@ async function run(session: LocalSession, text: string): Promise<string | undefi
 }
 
 test('the parser charges for failed lookahead, and reads a chain of labels only once', () => {
-  const parse = (piece: string): void => {
+  const parse = (text: string): void => {
     const meter = new CostMeter()
     meter.begin(true, 10_000_000)
-    vectorOf(searchObject('configuration', 'simple'), piece.repeat(5000), meter)
+    vectorOf(searchObject('configuration', 'simple'), text, meter)
   }
-  for (const piece of ['<!--', '/.']) assert.throws(() => parse(piece), CostLimitExceeded)
-  for (const piece of ['a ', 'a_']) assert.doesNotThrow(() => parse(piece))
+  // One blank token of this length is within the limit, but not if it is first read as an unfinished tag.
+  const blank = ' '.repeat(300_000)
+  assert.doesNotThrow(() => parse(`a${blank}`))
+  assert.throws(() => parse(`<a${blank}`), CostLimitExceeded)
+  for (const piece of ['a ', 'a_']) assert.doesNotThrow(() => parse(piece.repeat(5000)))
 })
 
 test('documents and headlines have limited lengths', async () => {
