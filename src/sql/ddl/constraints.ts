@@ -238,6 +238,7 @@ function postgresFields(
 
 /** What PostgreSQL calls the column of an index that has this key. */
 export function keyName(key: ExpressionSyntax): string {
+  if (key.kind === 'array') return 'array'
   if (key.kind === 'cast')
     return key.operand.kind === 'column' || key.operand.kind === 'call' ? keyName(key.operand) : key.type.name
   return key.kind === 'column' || key.kind === 'call' ? key.name : 'expr'
