@@ -1,4 +1,4 @@
-/** Tests that text search does no more work than the length of its input warrants. */
+/** Tests that text search does no more work than the length of its input requires. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -67,10 +67,6 @@ export class TsVector implements ObjectValue {
     return 4 + 4 * this.count + (entry >>> LENGTH_BITS) + (entry & LENGTH_MASK)
   }
 
-  lexemeBytes(at: number): Buffer {
-    return this.bytes.subarray(this.start(at), this.end(at))
-  }
-
   lexeme(at: number): string {
     return this.bytes.toString('utf8', this.start(at), this.end(at))
   }

@@ -6,15 +6,6 @@ import { dictionaryFor, type TextSearchConfig } from './configurations.ts'
 import { lexize } from './dictionaries.ts'
 import { TextParser } from './text-parser.ts'
 
-export interface TextLexeme {
-  readonly word: string
-  /** From 1. Stop words leave gaps. */
-  readonly position: number
-}
-
-/** The memory of a TextLexeme, apart from its characters. */
-const LEXEME_BYTES = 80
-
 /** Such a token is ignored, and takes no position. */
 export function isTooLong(token: string): boolean {
   return token.length * 3 > MAX_LEXEME_BYTES && Buffer.byteLength(token) > MAX_LEXEME_BYTES
@@ -39,14 +30,4 @@ export function visitLexemes(
     if (word !== null) visit(word, position)
   }
   return position
-}
-
-export function lexemesOf(config: TextSearchConfig, text: string, meter: Meter | undefined): TextLexeme[] {
-  const lexemes: TextLexeme[] = []
-  visitLexemes(config, text, meter, (word, position) => {
-    meter?.hold(LEXEME_BYTES)
-    lexemes.push({ word, position })
-  })
-  meter?.release(LEXEME_BYTES * lexemes.length)
-  return lexemes
 }
