@@ -293,7 +293,7 @@ export class KvEngine implements Engine {
   ): ReadOutcome {
     const { code } = command.spec
     const { database, args } = command
-    // A local run brings its own implementation (write-plans/private-context.ts).
+    // A local read brings its own implementation (commands/local-read.ts).
     const row = 'execute' in command.spec ? (command.spec as CommandRow) : commandRow(code)
     assert(row.kind === 'read', () => `Cannot execute ${row.name} as a read`)
     const now = Math.max(Math.floor(nowMs), this.#stampMs)

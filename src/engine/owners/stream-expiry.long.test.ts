@@ -12,7 +12,7 @@ import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
 import { changedSinceArgs, decodeChangedSince } from '../tables/changed-since.ts'
-import { decodeRows, rangeToRead } from '../tables/read-rows.ts'
+import { RowRead } from '../tables/read-rows.ts'
 import { dueRange } from './retention-queue.ts'
 import { sweep, wasFull } from './sweep.ts'
 
@@ -46,11 +46,11 @@ class Streams extends SqlEngine {
   /** What a query reads at `ms` on this state. 'tick' means that it must wait for the log to reach that time. */
   read(owner: string, ms = this.nowMs): Value[][] | 'tick' {
     const { from, to } = TableKeyspace.of(this.table, owner).range(kinds.row)
-    const command = { spec: internalCommands.readRows, database: 0, args: rangeToRead(from, to, 10_000) }
-    const outcome = this.engine.executeRead(command, ms)
+    const read = new RowRead({ from, to }, 10_000)
+    const outcome = this.engine.executeRead(read.command, ms)
     if (outcome.kind !== 'reply') return 'tick'
     const row = new StoredRow()
-    return (decodeRows(outcome.reply) ?? []).map(({ key, value }) => {
+    return (read.rows ?? []).map(({ key, value }) => {
       row.set(this.table, key, value)
       return this.table.columns.map(({ id }) => row.at(id))
     })

@@ -1,97 +1,48 @@
-/**
- * Small reads of SQL rows, served from the applied state as GET reads a key, so that such a query needs no pin. The
- * first argument is a u32. If it is 0, physical keys follow; otherwise it is a row limit, and the bounds of a range
- * follow. The reply is one bulk string with the length-prefixed key and value of each existing row. An empty array
- * means that the result is too large to read at once.
- */
+/** Small reads of SQL rows, served from the applied state as GET reads a key, so that such a query needs no pin. */
 
-import {
-  type ByteString,
-  copyInto,
-  fromByteString,
-  readU32,
-  toByteString,
-  writeByteString,
-  writeU32,
-} from '../../lib/bytes.ts'
-import { blankBulkReply, EMPTY_ARRAY_REPLY } from '../../protocol/reply.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { OK_REPLY } from '../../protocol/reply.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
-import { ownerAt, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
+import { ownerAt, type StorageKeyRange, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import { internalCommand } from '../commands/command.ts'
+import { localRead } from '../commands/local-read.ts'
 import type { CommandContext } from '../context.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
 import type { Row } from '../state/store.ts'
 
-/** The size limit of one reply. */
-const REPLY_BYTES = 1024 * 1024
+/** The size limit of one result. */
+const RESULT_BYTES = 1024 * 1024
 /** Longer values are truncated, so that a range cannot hold many large ones. */
 const TRUNCATE_BYTES = 64 * 1024
-const LINE_END = 0x0a
-const CRLF_SIZE = 2
-const U32_SIZE = 4
-const KEYS_FOLLOW = limitArg(0)
 
-/** The arguments that ask for the rows at `keys`. */
-export function keysToRead(keys: readonly ByteString[]): Buffer[] {
-  return [KEYS_FOLLOW, ...keys.map(fromByteString)]
-}
+/** The storage keys of rows, or their range. */
+export type RowTarget = readonly ByteString[] | StorageKeyRange
 
-/** The arguments that ask for all rows with from <= key < to, if they are at most `limit`. */
-export function rangeToRead(from: ByteString, to: ByteString, limit: number): Buffer[] {
-  return [limitArg(limit), fromByteString(from), fromByteString(to)]
-}
+export class RowRead {
+  readonly command: Command
+  /** The existing rows, once the command has succeeded. Null if they are too many or too large to read at once. */
+  rows: readonly Row[] | null = null
 
-function limitArg(limit: number): Buffer {
-  const bytes = Buffer.allocUnsafe(U32_SIZE)
-  writeU32(bytes, 0, limit)
-  return bytes
-}
-
-/** Null if the result was too large. */
-export function decodeRows(reply: Buffer): Row[] | null {
-  if (reply[0] === EMPTY_ARRAY_REPLY[0]) return null
-  let at = 0
-  while (reply[at++] !== LINE_END);
-  const rows: Row[] = []
-  while (at < reply.length - CRLF_SIZE) {
-    const keyEnd = at + U32_SIZE + readU32(reply, at)
-    const key = reply.toString('latin1', at + U32_SIZE, keyEnd)
-    at = keyEnd + U32_SIZE + readU32(reply, keyEnd)
-    rows.push({ key, value: reply.subarray(keyEnd + U32_SIZE, at) })
+  /** `limit` is the most rows that a range may have. */
+  constructor(target: RowTarget, limit: number) {
+    this.command = localRead(readRows, (context) => {
+      const stored = 'from' in target ? rowsIn(context, target, limit) : rowsAt(context, target)
+      this.rows = stored === null || stored.length === 0 ? stored : copied(withoutExpired(context, stored))
+    })
   }
-  return rows
 }
 
-/** Writes straight into the reply, because every point read comes here. */
-function encodeRows(rows: readonly Row[]): Buffer {
+/** The store's values are valid only during the command. */
+function copied(rows: readonly Row[]): Row[] | null {
   let bytes = 0
   for (const { key, value } of rows) bytes += key.length + value.length
-  if (bytes > REPLY_BYTES) return EMPTY_ARRAY_REPLY
-  const size = bytes + 2 * U32_SIZE * rows.length
-  const reply = blankBulkReply(size)
-  let at = reply.length - CRLF_SIZE - size
-  for (const { key, value } of rows) {
-    const keyEnd = at + U32_SIZE + key.length
-    writeU32(reply, at, key.length)
-    writeByteString(reply, at + U32_SIZE, key)
-    writeU32(reply, keyEnd, value.length)
-    copyInto(reply, keyEnd + U32_SIZE, value)
-    at = keyEnd + U32_SIZE + value.length
-  }
-  return reply
+  if (bytes > RESULT_BYTES) return null
+  return rows.map(({ key, value }) => ({ key, value: Buffer.from(value) }))
 }
 
-function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const limit = readU32(args[0] as Buffer, 0)
-  const others = args.slice(1)
-  const stored = limit === 0 ? rowsAt(context, others) : rowsIn(context, others, limit)
-  if (stored === null) return EMPTY_ARRAY_REPLY
-  return encodeRows(stored.length === 0 ? stored : withoutExpired(context, stored))
-}
-
-function rowsAt({ rows }: CommandContext, args: readonly Buffer[]): readonly Row[] {
-  const keys = args.map(toByteString)
+function rowsAt({ rows }: CommandContext, keys: readonly ByteString[]): readonly Row[] {
   if (keys.length > 1) rows.need(keys)
   const found: Row[] = []
   for (const key of keys) {
@@ -101,8 +52,11 @@ function rowsAt({ rows }: CommandContext, args: readonly Buffer[]): readonly Row
   return found
 }
 
-function rowsIn({ rows }: CommandContext, bounds: readonly Buffer[], limit: number): readonly Row[] | null {
-  const [from = '', to = ''] = bounds.map(toByteString)
+function rowsIn(
+  { rows }: CommandContext,
+  { from, to }: StorageKeyRange,
+  limit: number,
+): readonly Row[] | null {
   const found = rows.range(from, to, limit + 1, TRUNCATE_BYTES)
   return found.length > limit || found.some(({ value }) => value.length >= TRUNCATE_BYTES) ? null : found
 }
@@ -117,9 +71,9 @@ function withoutExpired(context: CommandContext, found: readonly Row[]): readonl
 }
 
 export const readRows = internalCommand(39, 'internal|readrows', {
-  syntax: 'part:string...',
+  syntax: '',
   does: 'read',
   level: SQL_LEVEL,
   summary: 'Reads a small number of table rows.',
-  execute,
+  execute: () => OK_REPLY,
 })

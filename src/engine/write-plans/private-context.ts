@@ -4,7 +4,6 @@
  */
 
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
-import type { Command } from '../../protocol/commands.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { FILES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
@@ -13,7 +12,7 @@ import { seqOf } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import { type CommandRow, internalCommand } from '../commands/command.ts'
+import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { checkWithoutStoredFiles } from '../files/file-links.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
@@ -33,25 +32,13 @@ export function hasProvisionalKey(table: TableDefinition, storageKey: ByteString
   return keySuffix(storageKey) >= encodeKey(keyTypesOf(table), [PROVISIONAL_SEQ])
 }
 
-const LOCAL_READ = internalCommand(69, 'internal|localread', {
+export const LOCAL_RUN = internalCommand(69, 'internal|localread', {
   syntax: '',
   does: 'read',
   level: TRANSACTIONS_LEVEL,
   summary: 'Runs a statement of a transaction on this node.',
   execute: () => OK_REPLY,
 })
-
-/** A read command that calls `run`, and calls it again after each miss. `run` must pass a miss on. */
-export function localRead(run: (context: CommandContext) => void): Command {
-  const spec: CommandRow = {
-    ...LOCAL_READ,
-    execute: (context) => {
-      run(context)
-      return OK_REPLY
-    },
-  }
-  return { spec, database: 0, args: [] }
-}
 
 export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferred'> {
   readonly writeSet: WriteSet

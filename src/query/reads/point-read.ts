@@ -5,15 +5,14 @@
 
 import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
-import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
-import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
+import { RowRead, type RowTarget } from '../../engine/tables/read-rows.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
-import { kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -22,16 +21,13 @@ import { isCurrent, type SqlReadOutcome } from '../scans/reads.ts'
 /** The most rows that one command reads. */
 const ROWS_MAX = 256
 
-/** The storage keys of rows, in order, or their range. */
-export type PointReadTarget = readonly ByteString[] | StorageKeyRange
-
-/** Where the query finds `owner`'s rows; null if there may be too many. */
+/** Where the query finds `owner`'s rows, in key order; null if there may be too many. */
 export function pointReadTarget(
   source: TableQuery,
   owner: string,
   tableRows: number,
   frame: EvalFrame,
-): PointReadTarget | null {
+): RowTarget | null {
   const { table, access, isDeleted } = source
   if (isDeleted || access.index !== null || access.union.length > 0) return null
   const isKeyLookup = isPointLookup(table, access)
@@ -69,7 +65,7 @@ export type PointReadOutcome =
 export function pointRead(
   host: QueryHost,
   { table }: TableQuery,
-  target: PointReadTarget,
+  target: RowTarget,
   { tables, transaction, actor }: StatementCall,
   options: ExecuteOptions,
   done: (outcome: PointReadOutcome) => void,
@@ -79,13 +75,12 @@ export function pointRead(
     if ('from' in target || table.kind === 'stream') return done({ kind: 'many' })
     if (target.some((key) => writeSet.get(key) !== undefined)) return done(writtenRows(writeSet, target))
   }
-  const args = 'from' in target ? rangeToRead(target.from, target.to, ROWS_MAX) : keysToRead(target)
-  const command = { spec: internalCommands.readRows, database: 0, args }
-  host.hosts.ofTable(table, actor.owner).group.execute(command, options, (result) => {
+  const read = new RowRead(target, ROWS_MAX)
+  host.hosts.ofTable(table, actor.owner).group.execute(read.command, options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     if (!isCurrent(table, tables.definitions)) return done({ kind: 'again' })
-    const rows = decodeRows(result.reply)
+    const { rows } = read
     done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
   })
 }

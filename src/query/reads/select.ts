@@ -1,5 +1,6 @@
 /** Planning and execution of SELECT and VALUES. */
 
+import type { RowTarget } from '../../engine/tables/read-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
@@ -21,7 +22,7 @@ import type { QueryExecution } from '../scans/query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
-import { type PointReadTarget, pointRead, pointReadTarget } from './point-read.ts'
+import { pointRead, pointReadTarget } from './point-read.ts'
 import { EffectfulQuery } from './query-effects.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
@@ -273,7 +274,7 @@ function readOneTable(
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
     })
   }
-  let target: PointReadTarget | null
+  let target: RowTarget | null
   try {
     target = pointReadTarget(query, call.actor.owner, tables.rowsOf(table.id), frame)
   } catch (error) {

@@ -6,10 +6,11 @@
 
 import { errorOf, errorOfResult } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
+import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
-import { localRead, PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import type { WriteContext } from '../../engine/write-plans/write-context.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -105,7 +106,7 @@ export class LocalRun<T> {
     if (error !== null) return this.#done({ kind: 'error', error })
     if (call.control.failure !== null) return this.#done(failed(call.control.failure))
     let attempt: LocalAttempt<T> | null = null
-    const command = localRead((base) => {
+    const command = localRead(LOCAL_RUN, (base) => {
       attempt = this.#attempt(base)
     })
     const consistency = needsBarrier ? 'linearizable' : 'stale'

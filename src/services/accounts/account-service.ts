@@ -38,7 +38,7 @@ import { decodeTokenKeys, KEY_SIGNS_MS, TOKEN_KEYS, type TokenKey } from '../../
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import { PASSWORD_HASHES_LEVEL } from '../../engine/level.ts'
-import { decodeRows, keysToRead } from '../../engine/tables/read-rows.ts'
+import { RowRead } from '../../engine/tables/read-rows.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
@@ -66,7 +66,7 @@ const NO_SCRAM =
   'a password that was set by its hash does not work on the PostgreSQL port; set it with >password'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
 const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; use >password until then`
-const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
+const { changeAccount, changeTokenKeys, countLogin, writeRecord } = internalCommands
 /** A login is recorded if the last recorded one is this old, or if it follows failed attempts. */
 const LOGIN_MS = 60 * 60_000
 /** A change that has to be retried this often is racing with a loop of other changes. */
@@ -411,11 +411,11 @@ export class AccountService implements Accounts, EffectsListener {
     options: ExecuteOptions,
     done: (row: Buffer | null, error: ErrorCode | null) => void,
   ): void {
-    const command = { spec: readRows, database: 0, args: keysToRead([key]) }
-    this.#options.group.execute(command, asRoot(options), ({ reply, error }) => {
+    const read = new RowRead([key], 1)
+    this.#options.group.execute(read.command, asRoot(options), ({ error }) => {
       // R7: while some member does not support tables, there are no accounts.
       if (error !== null) return done(null, error === 'UPGRADING' ? null : error)
-      done(decodeRows(reply)?.[0]?.value ?? null, null)
+      done(read.rows?.[0]?.value ?? null, null)
     })
   }
 
