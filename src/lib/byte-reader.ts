@@ -1,6 +1,9 @@
 /** ByteReader: decodes what ByteWriter encodes, and asserts that no bytes are missing or left over. */
-import { assert } from './assert.ts'
+import { AssertionError, assert } from './assert.ts'
 import { type ByteString, readU32, readU64 } from './bytes.ts'
+
+/** Up to this length, a loop decodes ASCII faster than the native call. */
+const LOOP_LENGTH = 8
 
 /** A forward-only cursor over a buffer. The buffers that it returns are views. */
 export class ByteReader {
@@ -71,12 +74,21 @@ export class ByteReader {
 
   #string(size: number, encoding: 'utf8' | 'latin1'): string {
     const at = this.#take(size)
-    return size === 0 ? '' : this.#bytes.toString(encoding, at, at + size)
+    const bytes = this.#bytes
+    if (size <= LOOP_LENGTH) {
+      let text = ''
+      for (let i = at; i < at + size && (bytes[i] as number) < 0x80; i++)
+        text += String.fromCharCode(bytes[i] as number)
+      if (text.length === size) return text
+    }
+    return bytes.toString(encoding, at, at + size)
   }
 
   #take(size: number): number {
     const at = this.#at
-    assert(at + size <= this.#bytes.length, () => `Message is truncated at ${this.#bytes.length} bytes`)
+    // A function for the message would be allocated at every read.
+    if (at + size > this.#bytes.length)
+      throw new AssertionError(`Message is truncated at ${this.#bytes.length} bytes`)
     this.#at = at + size
     return at
   }

@@ -92,6 +92,13 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#size)
   }
 
+  /** Like finish(), but the result does not refer to the memory that the constructor was given. */
+  copy(): Buffer {
+    const bytes = Buffer.allocUnsafe(this.#size)
+    copyRange(bytes, 0, this.#bytes, 0, this.#size)
+    return bytes
+  }
+
   /** Makes room for `size` bytes and returns where they go. */
   #grow(size: number): number {
     const at = this.#size

@@ -69,6 +69,8 @@ export function fromByteString(text: ByteString): Buffer {
 /** Up to these sizes a loop is quicker than a native call: for bytes, and for the characters of a string. */
 const LOOP_BYTES = 32
 const LOOP_CHARACTERS = 96
+/** The native copy of a part of a buffer has to create a view first. */
+const LOOP_PART_BYTES = 80
 
 export function writeByteString(to: Buffer, at: number, text: ByteString): void {
   if (text.length > LOOP_CHARACTERS) to.write(text, at, 'latin1')
@@ -83,8 +85,9 @@ export function copyInto(to: Buffer, at: number, from: Buffer): void {
 
 /** Copies bytes [start, end) of `from` to `at`. Within one buffer, `at` must not exceed `start`. */
 export function copyRange(to: Buffer, at: number, from: Buffer, start: number, end: number): void {
-  if (end - start <= LOOP_BYTES) for (let i = start; i < end; i++) to[at + i - start] = from[i] as number
-  else if (end - start === from.length) to.set(from, at)
+  if (end - start === from.length) copyInto(to, at, from)
+  else if (end - start <= LOOP_PART_BYTES)
+    for (let i = start; i < end; i++) to[at + i - start] = from[i] as number
   else from.copy(to, at, start, end)
 }
 

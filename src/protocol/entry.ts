@@ -52,7 +52,7 @@ export function encodeEntry(
     copyInto(frame, offset, chunk)
     offset += chunk.length
   }
-  frame.fill(0, offset)
+  for (let at = offset; at < frame.length; at++) frame[at] = 0
   writeU32(frame, 4, crc32(frame.subarray(8, offset)))
   return { term, index, kind, frame }
 }

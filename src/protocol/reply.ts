@@ -67,7 +67,7 @@ export function byteStringReply(text: ByteString): Buffer {
 }
 
 /** A bulk string whose contents the caller must write: the `length` bytes before the final CRLF. */
-function blankBulkReply(length: number): Buffer {
+export function blankBulkReply(length: number): Buffer {
   let digits = 1
   for (let rest = length; rest >= 10; rest = Math.floor(rest / 10)) digits++
   const out = Buffer.allocUnsafe(digits + length + 5)

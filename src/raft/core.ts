@@ -218,7 +218,7 @@ export class RaftCore {
     return this.#ready.isDue()
   }
 
-  /** Returns the host's next work; see Ready. The object and its arrays are reused, and valid until the next call. */
+  /** Returns the host's next work; see Ready. The object is reused, and valid until the next call. */
   takeReady(): Ready<Message> {
     const state = this.#state
     if (state.sendDue) {

@@ -15,7 +15,6 @@ interface Waiting {
 
 export class Outbox {
   #ready: Message[] = []
-  #given: Message[] = []
   #waiting: Waiting[] = []
 
   /** Queues a message that may be sent immediately. */
@@ -78,12 +77,10 @@ export class Outbox {
     this.#waiting = this.#waiting.filter((waiting) => waiting.message.kind !== 'appendResponse')
   }
 
-  /** The outgoing messages; the array is valid until the next call. */
+  /** Removes and returns the outgoing messages. */
   take(): readonly Message[] {
     const taken = this.#ready
-    this.#ready = this.#given
-    this.#ready.length = 0
-    this.#given = taken
+    this.#ready = []
     return taken
   }
 }

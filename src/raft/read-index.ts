@@ -29,7 +29,6 @@ export class ReadIndexRounds {
   readonly #acks = new Map<PeerId, number>()
   #lostTo = 0
   #confirmed: ReadState[] = []
-  #taken: ReadState[] = []
 
   /** At most `limit` reads wait at a time. */
   constructor(limit: number) {
@@ -110,12 +109,10 @@ export class ReadIndexRounds {
     return this.#confirmed.length > 0 || this.#lostTo > 0
   }
 
-  /** Confirmed reads since the last call; the array is valid until the next one. */
+  /** Confirmed reads since the last call. */
   takeConfirmed(): readonly ReadState[] {
     const taken = this.#confirmed
-    this.#confirmed = this.#taken
-    this.#confirmed.length = 0
-    this.#taken = taken
+    this.#confirmed = []
     return taken
   }
 

@@ -18,7 +18,7 @@ const RESULT_BYTES = 1024 * 1024
 const TRUNCATE_BYTES = 64 * 1024
 
 /** The storage keys of rows, or their range. */
-export type RowTarget = readonly ByteString[] | StorageKeyRange
+export type PointReadTarget = readonly ByteString[] | StorageKeyRange
 
 export class RowRead {
   readonly command: Command
@@ -26,7 +26,7 @@ export class RowRead {
   rows: readonly Row[] | null = null
 
   /** `limit` is the most rows that a range may have. */
-  constructor(target: RowTarget, limit: number) {
+  constructor(target: PointReadTarget, limit: number) {
     this.command = localRead(readRows, (context) => {
       const stored = 'from' in target ? rowsIn(context, target, limit) : rowsAt(context, target)
       this.rows = stored === null || stored.length === 0 ? stored : copied(withoutExpired(context, stored))

@@ -78,10 +78,12 @@ export function indexValuesOf(
 /** Reads the columns of a key, and charges for encoding them. */
 export function keyValuesOf(row: Tuple, columns: readonly number[], meter: Meter): Value[] {
   const held = meter.heldBytes
-  const values = columns.map((column) => row.at(column))
+  const values: Value[] = []
   let bytes = 0
   let units = COST.key
-  for (const value of values) {
+  for (const column of columns) {
+    const value = row.at(column)
+    values.push(value)
     bytes += extentOf(value)
     units += typeof value === 'object' && value !== null ? COST.keyObject : COST.keyColumn
   }

@@ -94,7 +94,10 @@ export class NewRow implements Tuple {
 function emptyValues({ size }: TableShape, { meter }: StatementContext): Value[] {
   meter?.charge(COST.column * size)
   meter?.hold(OBJECT_BYTES + 8 * size)
-  return new Array(size).fill(null)
+  // For the few columns of a row, fill() takes several times as long.
+  const values: Value[] = new Array(size)
+  for (let at = 0; at < size; at++) values[at] = null
+  return values
 }
 
 /** Whether the assignments leave the row as it is. Such a row does not count as changed. */

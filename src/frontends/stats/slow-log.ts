@@ -60,7 +60,7 @@ export class SlowLog {
 
   #add(spec: CommandSpec | null, words: readonly Buffer[], facts: SlowFacts): void {
     if (this.#lengthMax === 0) return
-    this.#entries.unshift({ ...facts, spec, id: this.#nextId++, words: trimmed(words) })
+    this.#entries.unshift({ id: this.#nextId++, spec, words: trimmed(words), ...facts })
     if (this.#entries.length > this.#lengthMax) this.#entries.length = this.#lengthMax
   }
 

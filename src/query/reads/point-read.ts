@@ -6,7 +6,7 @@
 import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Row } from '../../engine/state/store.ts'
-import { RowRead, type RowTarget } from '../../engine/tables/read-rows.ts'
+import { type PointReadTarget, RowRead } from '../../engine/tables/read-rows.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
@@ -27,7 +27,7 @@ export function pointReadTarget(
   owner: string,
   tableRows: number,
   frame: EvalFrame,
-): RowTarget | null {
+): PointReadTarget | null {
   const { table, access, isDeleted } = source
   if (isDeleted || access.index !== null || access.union.length > 0) return null
   const isKeyLookup = isPointLookup(table, access)
@@ -65,7 +65,7 @@ export type PointReadOutcome =
 export function pointRead(
   host: QueryHost,
   { table }: TableQuery,
-  target: RowTarget,
+  target: PointReadTarget,
   { tables, transaction, actor }: StatementCall,
   options: ExecuteOptions,
   done: (outcome: PointReadOutcome) => void,

@@ -1,6 +1,6 @@
 /** Planning and execution of SELECT and VALUES. */
 
-import type { RowTarget } from '../../engine/tables/read-rows.ts'
+import type { PointReadTarget } from '../../engine/tables/read-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
@@ -274,7 +274,7 @@ function readOneTable(
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
     })
   }
-  let target: RowTarget | null
+  let target: PointReadTarget | null
   try {
     target = pointReadTarget(query, call.actor.owner, tables.rowsOf(table.id), frame)
   } catch (error) {

@@ -34,7 +34,7 @@ export class HeldWrites {
     this.#bytes -= write.encoded.length
     if (this.#head === this.#writes.length) {
       assert(this.#bytes === 0, () => `No writes are held, but ${this.#bytes} bytes are accounted for`)
-      this.#writes.length = 0
+      this.#writes = []
       this.#head = 0
       this.#sinceMs = null
     }

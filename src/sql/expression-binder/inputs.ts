@@ -12,7 +12,7 @@ import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
 import { isIdenticalType } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
-import { integerOf } from '../types/integer.ts'
+import { integerOf, smallNatural } from '../types/integer.ts'
 import { readNumeric } from '../types/numeric.ts'
 import { checkNoNul } from '../types/postgres/bytes-input.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
@@ -275,10 +275,12 @@ const BIGINT: SqlType = { kind: 'bigint' }
 
 /** Picks the first type that fits: INT, BIGINT, and then numeric, or in classic DECIMAL or DOUBLE. */
 function numberInput(text: string, dialect: Dialect): TypedValue {
+  const small = smallNatural(text)
+  if (small >= 0) return { type: INT, value: small }
   const number = Number(text)
   const size = Math.abs(number)
   if (/^-?\d{1,19}$/.test(text)) {
-    // Most integers are small. Adding 0 turns -0 into 0.
+    // Adding 0 turns -0 into 0.
     if (size <= INT_MAX) return { type: INT, value: number + 0 }
     if (Number.isSafeInteger(number)) return { type: BIGINT, value: number }
     const value = BigInt(text)

@@ -80,7 +80,7 @@ export function assembleRow(
     const value = values(slot.column.id)
     if (value === null) {
       row[slot.nullAt] = (row[slot.nullAt] as number) | slot.nullBit
-      row.fill(0, slot.at, slot.at + slot.size)
+      for (let at = slot.at; at < slot.at + slot.size; at++) row[at] = 0
     } else if (slot.form < FORM.text) {
       writeSlot(row, slot, value)
     } else {

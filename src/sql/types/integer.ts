@@ -106,3 +106,15 @@ export function readInteger(text: string): Integer | null {
   if (Number.isSafeInteger(small)) return sign === '-' ? 0 - small : small
   return integerOf(sign === '-' ? -BigInt(digits) : BigInt(digits))
 }
+
+/** The value of one to nine digits, and -1 for any other text. */
+export function smallNatural(text: string): number {
+  if (text.length === 0 || text.length > 9) return -1
+  let value = 0
+  for (let at = 0; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - 0x30
+    if (digit < 0 || digit > 9) return -1
+    value = 10 * value + digit
+  }
+  return value
+}

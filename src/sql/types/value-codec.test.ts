@@ -23,3 +23,16 @@ test('every value comes back from its bytes', () => {
     reader.end()
   }
 })
+
+test('a wide integer is a little-endian i64, and is read as a number while that is exact', () => {
+  for (const size of [2n ** 31n + 2n, 2n ** 32n, 2n ** 53n, 2n ** 63n - 2n]) {
+    for (const wide of [-1n, 0n, 1n].flatMap((step) => [size + step, -size - step])) {
+      const value = Number.isSafeInteger(Number(wide)) ? Number(wide) : wide
+      const writer = new ByteWriter()
+      writeValue(writer, value)
+      const bytes = writer.copy()
+      assert.equal(bytes.readBigInt64LE(1), wide)
+      assert.equal(readValue(new ByteReader(bytes)), value)
+    }
+  }
+})

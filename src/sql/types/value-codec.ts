@@ -10,6 +10,7 @@
 import { unreachable } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { fromHalves } from '../../lib/bytes.ts'
 import { descriptors } from './descriptors.ts'
 import { readI128, writeI128 } from './int128-codec.ts'
 import { magnitude } from './numeric.ts'
@@ -59,8 +60,12 @@ function writeNumber(writer: ByteWriter, value: number): void {
 }
 
 function writeInteger(writer: ByteWriter, value: Integer): void {
+  if (typeof value === 'number') {
+    writer.u32(value >>> 0)
+    return writer.u32(Math.floor(value / 2 ** 32) >>> 0)
+  }
   const bytes = Buffer.allocUnsafe(8)
-  bytes.writeBigInt64LE(BigInt(value))
+  bytes.writeBigInt64LE(value)
   writer.raw(bytes)
 }
 
@@ -143,9 +148,10 @@ export function readValue(reader: ByteReader): Value {
 }
 
 function readInteger(reader: ByteReader): Integer {
-  const value = reader.raw(8).readBigInt64LE()
-  const number = Number(value)
-  return Number.isSafeInteger(number) ? number : value
+  const low = reader.u32()
+  const high = reader.u32() | 0
+  const number = fromHalves(high, low)
+  return Number.isSafeInteger(number) ? number : (BigInt(high) << 32n) + BigInt(low)
 }
 
 /** The approximate memory of `value`. */

@@ -64,11 +64,11 @@ export interface ResultsSection {
   readonly queries: readonly (Buffer | null)[]
 }
 
-/** Every write takes this much of the buffer pool, which is slow to refill. */
-const USUAL_HEADER_BYTES = 64
+/** Each write takes only its exact size from the buffer pool, which is slow to refill. */
+const SCRATCH = Buffer.allocUnsafeSlow(4096)
 
 export function encodeHeader(header: WritePlanHeader): Buffer {
-  const writer = new ByteWriter(Buffer.allocUnsafe(USUAL_HEADER_BYTES))
+  const writer = new ByteWriter(SCRATCH)
   const { owner, results, rulesEpoch = 0 } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
@@ -86,7 +86,7 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
     writer.list(results.queries, (query) => writeOptional(writer, query, (bytes) => writer.bytes(bytes)))
   }
   if (rulesEpoch > 0) writer.u64(rulesEpoch)
-  return writer.finish()
+  return writer.copy()
 }
 
 /** Returns the two arguments of a statement. Throws SqlFailure. */
@@ -176,7 +176,7 @@ function readTemplate(reader: ByteReader): WriteTemplate {
 }
 
 function encodeInputs({ values, rows, keys, found }: WriteInputs): Buffer {
-  const writer = new ByteWriter()
+  const writer = new ByteWriter(SCRATCH)
   writeValues(writer, values)
   writer.list(rows, (row) => {
     writer.u32(row.form)
@@ -187,7 +187,7 @@ function encodeInputs({ values, rows, keys, found }: WriteInputs): Buffer {
     writer.u64(seq)
     writer.u64(changes)
   })
-  return writer.finish()
+  return writer.copy()
 }
 
 export function decodeInputs(bytes: Buffer): WriteInputs {

@@ -9,7 +9,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
-import { bulkReply, errorReply, isErrorReply } from '../../protocol/reply.ts'
+import { blankBulkReply, errorReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { shortened } from '../types/value.ts'
 
@@ -33,13 +33,16 @@ export const PLAN_AGAIN = errorReply('SQLAGAIN plan')
 export const SEARCH_AGAIN = errorReply('SQLAGAIN search')
 
 export function doneReply(statements: readonly StatementChanges[]): Buffer {
-  const bytes = Buffer.allocUnsafe(statements.length * CHANGED_BYTES)
-  statements.forEach(({ count, first, last }, i) => {
-    writeU32(bytes, i * CHANGED_BYTES, count)
-    writeU64(bytes, i * CHANGED_BYTES + 4, first)
-    writeU64(bytes, i * CHANGED_BYTES + 12, last)
-  })
-  return bulkReply(bytes)
+  const size = statements.length * CHANGED_BYTES
+  const reply = blankBulkReply(size)
+  let at = reply.length - 2 - size
+  for (const { count, first, last } of statements) {
+    writeU32(reply, at, count)
+    writeU64(reply, at + 4, first)
+    writeU64(reply, at + 12, last)
+    at += CHANGED_BYTES
+  }
+  return reply
 }
 
 /** The reply is short enough to be stored for a retry, which must not be told that the statement applied (R13). */

@@ -81,7 +81,10 @@ export function failureOfRow(failure: SqlFailure, rows: readonly PlannedRow[]): 
 }
 
 export function evaluateAll(evaluates: readonly Evaluate[], frame: EvalFrame): Value[] {
-  return evaluates.map((evaluate) => evaluate(NO_ROW, frame))
+  // map() would convert its array in a slow call whenever a number has more than 31 bits.
+  const values: Value[] = []
+  for (const evaluate of evaluates) values.push(evaluate(NO_ROW, frame))
+  return values
 }
 
 /** All distinct keys that the values combine to, in order. NULL matches nothing. */
@@ -89,7 +92,11 @@ export function keysOf({ table, keys }: TargetAccess, frame: EvalFrame): WriteIn
   let combined: Value[][] = [[]]
   const types = keyTypesOf(table)
   for (const values of pointValues(keys ?? [], types, frame, evaluateOnce)) {
-    // Every point write runs this code, and flatMap() is several times slower than a loop.
+    // Every point write runs this code, so a single value copies nothing.
+    if (values.length === 1) {
+      for (const before of combined) before.push(values[0] as Value)
+      continue
+    }
     const longer: Value[][] = []
     for (const before of combined) for (const value of values) longer.push([...before, value])
     combined = longer

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import { readDouble } from '../double.ts'
 import { readInet } from '../inet.ts'
-import { type IntegerKind, integerNames, integerOf } from '../integer.ts'
+import { type IntegerKind, integerNames, integerOf, smallNatural } from '../integer.ts'
 import type { EnumType, TypeVariant } from '../sql-type.ts'
 import { type Integer, LONGEST_SHORT_TEXT, shortened } from '../value.ts'
 import { readJsonPath } from './jsonpath/canonical.ts'
@@ -13,7 +13,6 @@ function invalid(type: string, text: string): SqlFailure {
 }
 
 const INTEGER = /^[ \t-\r]*([+-]?\d+)[ \t-\r]*$/
-const SMALL_NATURAL = /^\d{1,9}$/
 const BOUNDS: Readonly<Record<IntegerKind, bigint>> = {
   smallint: 1n << 15n,
   int: 1n << 31n,
@@ -30,7 +29,8 @@ function readBetween(text: string, type: string, least: bigint, bound: bigint): 
 
 export function readWhole(text: string, kind: IntegerKind): Integer {
   // Most parameters are such numbers, and BigInt is several times slower.
-  if (kind !== 'smallint' && SMALL_NATURAL.test(text)) return Number(text)
+  const small = kind === 'smallint' ? -1 : smallNatural(text)
+  if (small >= 0) return small
   return readBetween(text, integerNames[kind], -BOUNDS[kind], BOUNDS[kind])
 }
 
