@@ -3,6 +3,7 @@
  * PostgreSQL with `fastupdate` off, interleaved. Both must return the same rows.
  */
 
+import { indexSizes } from './index-sizes.ts'
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../lib/random.ts'
 import { WireClient } from '../../postgres/wire-client.ts'
@@ -21,6 +22,8 @@ export interface SearchBenchOptions {
   readonly folder: string
 }
 
+/** A row of a printed table, by heading. */
+type Result = Record<string, string>
 type Clients = readonly [kvorum: WireClient, postgres: WireClient]
 
 const ROWS_PER_INSERT = 100
@@ -34,13 +37,15 @@ export function searchBench({ rounds, rows, folder }: SearchBenchOptions, print:
     const open = (port: number, user: string): Promise<WireClient> =>
       WireClient.open({ host: HOST, port }, { user, database: 'postgres' })
     const clients: Clients = [await open(nodePort, 'root'), await open(postgres.port, 'postgres')]
-    const loads: Record<string, string>[] = []
-    const searches: Record<string, string>[] = []
+    let loads: Result[] = []
+    const searches: Result[] = []
     try {
       await loadOnce(async () => {
         await onBoth(clients, 'CREATE EXTENSION pg_trgm')
-        for (const table of SEARCH_TABLES) loads.push(await load(clients, node, table, rows))
-      })
+        for (const table of SEARCH_TABLES) loads.push(await load(clients, table, rows))
+await flush(node)
+})
+loads = await withSizes(loads, node, clients[1])
       await rowsOf(clients[0], 'ANALYZE')
       for (const { name, document, searches: conditions } of SEARCH_TABLES) {
         for (const [title, condition] of Object.entries(conditions)) {
@@ -77,20 +82,34 @@ async function elapsedMs(client: WireClient, texts: readonly string[]): Promise<
   return performance.now() - beganMs
 }
 
-async function flushedBytes(node: NodeProcess): Promise<number> {
+async function flush(node: NodeProcess): Promise<void> {
   const http = new SqlHttp(node.options.httpPort)
   const answer = await http.ask('CLUSTER SNAPSHOT', 'default').finally(() => http.close())
   if (answer.kind === 'error') assert.fail(answer.message)
-  return (await node.status()).counters.table_bytes ?? Number.NaN
 }
 
-/** The size of Kvorum's index is what the table adds to the SSTables beyond a copy without the index. */
+/** Adds each index's size to the results of its load. */
+async function withSizes(loads: readonly Result[], node: NodeProcess, postgres: WireClient): Promise<Result[]> {
+  const sizes = indexSizes(node.options.data)
+  assert.equal(sizes.length, SEARCH_TABLES.length)
+  const results: Result[] = []
+  for (const [at, { name, operatorClass }] of SEARCH_TABLES.entries()) {
+    const [theirBytes] = await rowsOf(postgres, `SELECT pg_relation_size('${name}_gin')`)
+    results.push({
+      Index: `\`${operatorClass}\``,
+      ...loads[at],
+      'Size, MB': (Number(sizes[at]) / 1e6).toFixed(1),
+      'PostgreSQL, MB': (Number(theirBytes) / 1e6).toFixed(1),
+    })
+  }
+  return results
+}
+
 async function load(
   clients: Clients,
-  node: NodeProcess,
   table: SearchTable,
   rows: number,
-): Promise<Record<string, string>> {
+): Promise<Result> {
   const { name, columns, operatorClass, document } = table
   const [kvorum, postgres] = clients
   const random = new SeededRandom(1)
@@ -99,7 +118,6 @@ async function load(
     clients,
     `CREATE INDEX ${name}_gin ON ${name} USING gin (value ${operatorClass}) WITH (fastupdate = off)`,
   )
-  const emptyBytes = await flushedBytes(node)
   let [ourMs, theirMs] = [0, 0]
   for (let from = 0; from < rows; from += ROWS_PER_INSERT) {
     const values = Array.from({ length: ROWS_PER_INSERT }, (_, i) => `(${from + i}, '${document(random)}')`)
@@ -107,20 +125,10 @@ async function load(
     ourMs += await elapsedMs(kvorum, insert)
     theirMs += await elapsedMs(postgres, insert)
   }
-  const loadedBytes = await flushedBytes(node)
-  await rowsOf(
-    kvorum,
-    `CREATE TABLE ${name}_copy (LIKE ${name}, PRIMARY KEY (id)); INSERT INTO ${name}_copy SELECT * FROM ${name}`,
-  )
-  const rowBytes = (await flushedBytes(node)) - loadedBytes
-  const [theirBytes] = await rowsOf(postgres, `SELECT pg_relation_size('${name}_gin')`)
   return {
-    Index: `\`${operatorClass}\``,
     'Rows/s': ((1_000 * rows) / ourMs).toFixed(0),
     'PostgreSQL, rows/s': ((1_000 * rows) / theirMs).toFixed(0),
     Ratio: (theirMs / ourMs).toFixed(2),
-    'Index, MB': ((loadedBytes - emptyBytes - rowBytes) / 1e6).toFixed(1),
-    'PostgreSQL, MB': (Number(theirBytes) / 1e6).toFixed(1),
   }
 }
 
@@ -129,7 +137,7 @@ async function search(
   clients: Clients,
   queries: readonly string[],
   rounds: number,
-): Promise<Record<string, string>> {
+): Promise<Result> {
   let [matches, entries] = [0, 0]
   for (const query of queries) {
     const [ours = [], theirs = []] = await onBoth(clients, query)
