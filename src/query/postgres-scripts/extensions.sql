@@ -34,6 +34,21 @@ SELECT pg_catalog.show_trgm('a');
 CREATE TABLE public.town (id int PRIMARY KEY, name varchar(40));
 INSERT INTO town VALUES (1, 'Newcastle upon Tyne'), (2, 'New Castle'), (3, 'Castleford'), (4, 'Zürich'), (5, ''), (6, NULL);
 --> INSERT 0 6
+SELECT id, name % ANY (SELECT o.name FROM town o WHERE o.id < town.id) AS earlier, name NOT LIKE ALL (VALUES ('New%'), (NULL)) AS other FROM town ORDER BY id;
+--> id integer | earlier boolean | other boolean
+--> 1 | f | f
+--> 2 | t | f
+--> 3 | t | NULL
+--> 4 | f | NULL
+--> 5 | f | NULL
+--> 6 | NULL | NULL
+SELECT 'a' % ANY (SELECT name, name FROM town);
+--> error 42601
+CREATE VIEW public.alike AS SELECT id FROM town WHERE name % ANY (SELECT 'castle');
+SELECT id, pg_get_viewdef('alike') FROM alike ORDER BY id LIMIT 1;
+--> id integer | pg_get_viewdef text
+--> 2 | ' SELECT town.id\n   FROM town\n  WHERE ((town.name)::text % ANY ( SELECT 'castle'::text));'
+DROP VIEW alike;
 CREATE VIEW public.near AS SELECT similarity(name, 'castle'), name <-> 'castle' AS far FROM town WHERE name % ANY (ARRAY['castle']);
 SET search_path = public, tools;
 SELECT similarity('a', 'a');

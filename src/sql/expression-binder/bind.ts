@@ -183,7 +183,10 @@ class ExpressionBinder implements Binder {
   /** `classic` takes lists apart by their syntax. Only its array columns are arrays. */
   #quantified(syntax: Of<'quantified'>): Expression {
     const { right } = syntax
-    if (right.kind === 'query') return bindQuantified(this, syntax)
+    if (right.kind === 'query') {
+      if (!this.#isPostgres || comparisonNumbers.has(syntax.operator)) return bindQuantified(this, syntax)
+      return bindAny(this, syntax, this.subquery({ kind: 'array', query: right, at: syntax.at }))
+    }
     if (this.#isPostgres) return bindAny(this, syntax, this.bind(right))
     const list = right.kind === 'column' ? this.column(right) : null
     return list?.type.kind === 'array' ? bindAny(this, syntax, list) : bindQuantified(this, syntax)
