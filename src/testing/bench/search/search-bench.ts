@@ -3,7 +3,6 @@
  * PostgreSQL with `fastupdate` off, interleaved. Both must return the same rows.
  */
 
-import { indexSizes } from './index-sizes.ts'
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../lib/random.ts'
 import { WireClient } from '../../postgres/wire-client.ts'
@@ -14,6 +13,7 @@ import { type Print, printTable } from '../markdown-table.ts'
 import { HOST } from '../port-targets.ts'
 import { withServerPair } from '../server-pair.ts'
 import { SEARCH_TABLES, type SearchTable } from './corpus.ts'
+import { indexSizes } from './index-sizes.ts'
 
 export interface SearchBenchOptions {
   readonly rounds: number
@@ -43,9 +43,9 @@ export function searchBench({ rounds, rows, folder }: SearchBenchOptions, print:
       await loadOnce(async () => {
         await onBoth(clients, 'CREATE EXTENSION pg_trgm')
         for (const table of SEARCH_TABLES) loads.push(await load(clients, table, rows))
-await flush(node)
-})
-loads = await withSizes(loads, node, clients[1])
+        await flush(node)
+      })
+      loads = await withSizes(loads, node, clients[1])
       await rowsOf(clients[0], 'ANALYZE')
       for (const { name, document, searches: conditions } of SEARCH_TABLES) {
         for (const [title, condition] of Object.entries(conditions)) {
@@ -89,7 +89,11 @@ async function flush(node: NodeProcess): Promise<void> {
 }
 
 /** Adds each index's size to the results of its load. */
-async function withSizes(loads: readonly Result[], node: NodeProcess, postgres: WireClient): Promise<Result[]> {
+async function withSizes(
+  loads: readonly Result[],
+  node: NodeProcess,
+  postgres: WireClient,
+): Promise<Result[]> {
   const sizes = indexSizes(node.options.data)
   assert.equal(sizes.length, SEARCH_TABLES.length)
   const results: Result[] = []
@@ -105,11 +109,7 @@ async function withSizes(loads: readonly Result[], node: NodeProcess, postgres: 
   return results
 }
 
-async function load(
-  clients: Clients,
-  table: SearchTable,
-  rows: number,
-): Promise<Result> {
+async function load(clients: Clients, table: SearchTable, rows: number): Promise<Result> {
   const { name, columns, operatorClass, document } = table
   const [kvorum, postgres] = clients
   const random = new SeededRandom(1)
@@ -133,11 +133,7 @@ async function load(
 }
 
 /** Returns the means of one query. */
-async function search(
-  clients: Clients,
-  queries: readonly string[],
-  rounds: number,
-): Promise<Result> {
+async function search(clients: Clients, queries: readonly string[], rounds: number): Promise<Result> {
   let [matches, entries] = [0, 0]
   for (const query of queries) {
     const [ours = [], theirs = []] = await onBoth(clients, query)
