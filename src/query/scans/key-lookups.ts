@@ -25,13 +25,14 @@ export function lookUp(
   let walk: SlicedRead | null = null
   let slice: Slice | null = null
   let goesOn = true
-  const found: VisitValue = (value, at) => {
-    if (value === null) return true
-    slice?.weigh?.(value.length)
-    slice?.keep?.(value.length)
-    goesOn = visit(view.set(keys[at] as ByteString, value))
+  const visitRow: VisitBorrowedRow = (row) => {
+    slice?.weigh?.(row.end - row.start)
+    slice?.keep?.(row.end - row.start)
+    goesOn = visit(row)
     return goesOn
   }
+  const found: VisitValue = (value, at) => value === null || visitRow(view.set(keys[at] as ByteString, value))
+  found.borrowed = visitRow
   return {
     step: (next) => {
       slice = next

@@ -155,6 +155,19 @@ export class SSTableBlock implements SortedKeys {
     this.#at = bits
   }
 
+  /** Like touch(), for the offsets, which a search needs first. */
+  touchOffsets(): void {
+    this.#at = this.bytes[this.#offsets + 2 * this.count] as number
+  }
+
+  /** Like touch(), for the keys that the first three steps of a search can compare. */
+  touchPivots(): void {
+    let bits = 0
+    for (let eighth = 1; eighth < 8; eighth++)
+      bits |= this.bytes[this.#offset((eighth * this.count) >> 3)] as number
+    this.#at = bits
+  }
+
   /** Fills `span` with the first rows in [from, to). It stops at a tombstone. */
   fill(span: RowSpan, from: number, to: number): void {
     const { bytes } = this

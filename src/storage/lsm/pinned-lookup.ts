@@ -2,10 +2,13 @@
  * Point lookups in a pinned state, in time slices. A block that is not in memory ends the slice, and is loaded together
  * with the blocks that the next keys need.
  */
+
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { SSTableBlock } from './block.ts'
 import { hashKey } from './hash.ts'
+import { type KeyLocation, locateKeys } from './locate-keys.ts'
+import { RowView } from './row-view.ts'
 import { AHEAD_BYTES, type SSTable } from './sstable.ts'
 import type { PinnedSources } from './state.ts'
 import type { VisitValue } from './types.ts'
@@ -13,6 +16,8 @@ import { type HeldBlock, lookup, type MissingBlock, sizeOfHeld } from './version
 
 /** How many keys ahead are checked for missing blocks after a miss. */
 const AHEAD = 64
+/** The keys that are located together. */
+const BATCH = { least: 4, most: 32 }
 
 /** The value of a key (null if it is absent), or a block that must be loaded first. */
 type Found = { readonly value: Buffer | null } | MissingBlock
@@ -21,6 +26,7 @@ export class PinnedLookup {
   readonly #pin: PinnedSources
   readonly #keys: readonly ByteString[]
   readonly #visit: VisitValue
+  readonly #view = new RowView()
   #at = 0
   /** Loaded blocks, held until all the keys that they were loaded for have been visited. */
   #held: HeldBlock[] = []
@@ -35,13 +41,18 @@ export class PinnedLookup {
   /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
   step(slice: Slice): 'done' | 'again' | readonly MissingBlock[] {
     slice.keep?.(sizeOfHeld(this.#held))
-    for (;;) {
+    let locations: readonly KeyLocation[] = []
+    for (let next = 0; ; next++) {
       const key = this.#keys[this.#at]
       if (key === undefined) return 'done'
       if (!slice.shouldContinue()) return 'again'
-      const found = this.#find(key)
-      if (!('value' in found)) return this.#missing()
-      if (!this.#visit(found.value, this.#at)) return 'done'
+      if (next === locations.length && this.#keys.length - this.#at >= BATCH.least) {
+        locations = locateKeys(this.#pin, this.#keys.slice(this.#at, this.#at + BATCH.most))
+        next = 0
+      }
+      const goesOn = this.#visitKey(key, locations[next])
+      if (goesOn === null) return this.#missing()
+      if (!goesOn) return 'done'
       this.#at++
       if (this.#at >= this.#heldUntil && this.#held.length > 0) this.#held = []
     }
@@ -49,6 +60,20 @@ export class PinnedLookup {
 
   hold(table: SSTable, block: number, content: SSTableBlock): void {
     this.#held.push({ table, block, content })
+  }
+
+  /** Returns the visitor's answer, or null if a block is missing. */
+  #visitKey(key: ByteString, block: KeyLocation): boolean | null {
+    const visit = this.#visit
+    if (block === null) return visit(null, this.#at)
+    const position = block?.find(key) ?? -1
+    if (block === undefined || position < 0) {
+      const found = this.#find(key)
+      return 'value' in found ? visit(found.value, this.#at) : null
+    }
+    const view = this.#view
+    if (!block.view(position, view)) return visit(null, this.#at)
+    return visit.borrowed?.(view.withKey(key)) ?? visit(view.value, this.#at)
   }
 
   /** The distinct blocks that are missing for this key and the following ones. */

@@ -370,7 +370,7 @@ export class PinnedScan {
     }
     const from = this.#cursor ?? ''
     const source = new RunSource(age, runParts(run, from, this.#end, this.#block))
-    return source.seek(from) ? source : null
+    return source.seek(from) && (this.#end === null || source.isBelow(this.#end)) ? source : null
   }
 
   readonly #block: BlockReader = (table, block) => {

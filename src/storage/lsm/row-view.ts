@@ -15,8 +15,7 @@ export class RowView implements BorrowedRow {
 
   set(key: ByteString, value: Buffer): this {
     this.point(value, -1, 0, 0, value.length)
-    this.#key = key
-    return this
+    return this.withKey(key)
   }
 
   /** Points the view at a key and a value within a block or an arena chunk. */
@@ -32,6 +31,12 @@ export class RowView implements BorrowedRow {
   get key(): ByteString {
     this.#key ??= this.bytes.toString('latin1', this.keyStart, this.keyEnd)
     return this.#key
+  }
+
+  /** Saves decoding the key that the view points at. */
+  withKey(key: ByteString): this {
+    this.#key = key
+    return this
   }
 
   /** Stays valid and unchanged. */

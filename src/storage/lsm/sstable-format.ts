@@ -19,7 +19,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { readU32, readU64 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { CorruptError } from './errors.ts'
-import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
+import { compareBytes } from './key-search.ts'
 import { VarintReader, VarintWriter } from './varint.ts'
 
 const SSTABLE_FORMAT_VERSION = 1
@@ -147,10 +147,23 @@ export function readSummary(reader: VarintReader): SSTableSummary {
   }
 }
 
+const PROBE_BYTES = 256
+/** The start of the key that an index is searched for, so that it is compared four bytes at a time. */
+const probe = new Uint32Array(PROBE_BYTES / 4)
+
+function setProbe(key: ByteString): void {
+  const length = Math.min(key.length, PROBE_BYTES) & ~3
+  for (let at = 0, word = 0; at < length; at++) {
+    word = (word << 8) | key.charCodeAt(at)
+    probe[at >> 2] = word
+  }
+}
+
 /** The block index: each block's offset and key range. It is kept in memory in its file encoding. */
-export class SSTableIndex implements SortedKeys {
+export class SSTableIndex {
   readonly count: number
   readonly #bytes: Buffer
+  readonly #view: DataView
   readonly #crcs: number
   readonly #separators: number
   readonly #keys: number
@@ -159,6 +172,7 @@ export class SSTableIndex implements SortedKeys {
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     this.count = readU32(bytes, 0)
     this.#crcs = 4 + 4 * (this.count + 1)
     this.#separators = this.#crcs + 4 * this.count
@@ -176,18 +190,32 @@ export class SSTableIndex implements SortedKeys {
 
   /** The only block that may hold `key`. */
   find(key: ByteString): number {
+    setProbe(key)
     const last = this.#lastFound
-    const isAbove = last + 1 < this.count && this.compareKey(last + 1, key, 0) <= 0
-    if (!isAbove && (last === 0 || this.compareKey(last, key, 0) <= 0)) return last
+    const isAbove = last + 1 < this.count && !this.#startsAfter(last + 1, key)
+    if (!isAbove && (last === 0 || !this.#startsAfter(last, key))) return last
     // A search of the whole index always begins with the same few keys, which stay in the CPU's cache.
-    const block = searchKeys(this, 1, this.count, key)
-    this.#lastFound = block >= 0 ? block : ~block - 1
-    return this.#lastFound
+    let low = 1
+    for (let high = this.count; low < high; ) {
+      const middle = (low + high) >>> 1
+      if (this.#startsAfter(middle, key)) high = middle
+      else low = middle + 1
+    }
+    this.#lastFound = low - 1
+    return low - 1
   }
 
-  /** Compares the block's separator. */
-  compareKey(block: number, key: ByteString, shared: number): number {
-    return compareBytes(this.#bytes, this.#separatorAt(block), this.#separatorAt(block + 1), key, shared)
+  /** Whether the block's separator is above `key`, which must be in `probe`. */
+  #startsAfter(block: number, key: ByteString): boolean {
+    const view = this.#view
+    const start = this.#separatorAt(block)
+    const end = this.#separatorAt(block + 1)
+    const words = Math.min(end - start, key.length, PROBE_BYTES) >> 2
+    for (let word = 0; word < words; word++) {
+      const stored = view.getUint32(start + 4 * word)
+      if (stored !== probe[word]) return stored > (probe[word] as number)
+    }
+    return compareBytes(this.#bytes, start, end, key, 4 * words) > 0
   }
 
   offset(block: number): number {
@@ -226,7 +254,7 @@ export class SSTableIndex implements SortedKeys {
   }
 
   #separatorAt(block: number): number {
-    return this.#keys + readU32(this.#bytes, this.#separators + 4 * block)
+    return this.#keys + this.#view.getUint32(this.#separators + 4 * block, true)
   }
 }
 

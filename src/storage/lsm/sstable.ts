@@ -91,7 +91,7 @@ export class SSTable {
   readonly #index: SSTableIndex
   readonly #filter: Buffer
   readonly #tail: readonly Buffer[]
-  readonly #slots: CacheSlots = []
+  readonly #slots: CacheSlots
   /** The callbacks waiting for each block that is being read. */
   readonly #loading = new Map<number, Callback<SSTableBlock>[]>()
   #references = 0
@@ -103,6 +103,8 @@ export class SSTable {
     this.#file = file
     this.info = info
     this.#index = meta.index
+    // V8 would turn an array that is filled in random order into a hash table.
+    this.#slots = new Array(meta.index.count)
     this.#filter = meta.filter
     this.#tail = [meta.bytes, meta.footer]
   }

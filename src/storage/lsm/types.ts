@@ -96,7 +96,11 @@ export interface VisitBorrowedRow {
 }
 
 /** Receives each key's value (null if absent), and returns false to stop. A value stays valid and unchanged. */
-export type VisitValue = (value: Buffer | null, index: number) => boolean
+export interface VisitValue {
+  (value: Buffer | null, index: number): boolean
+  /** A faster way to receive a value, which a lookup may use instead. The row is valid only during the call. */
+  borrowed?: (row: BorrowedRow) => boolean
+}
 
 /** A read whose time slices are scheduled by the caller. */
 export interface SlicedRead {

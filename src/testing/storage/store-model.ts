@@ -3,10 +3,12 @@
  * reads through every interface, and adds seals, compactions, faults, kills and power losses. After each step the store
  * must agree with the map. One seed decides everything.
  */
+
 import assert from 'node:assert/strict'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import type { VisitValue } from '../../storage/lsm/types.ts'
 import {
   MISS,
   type Pin,
@@ -244,8 +246,15 @@ export class StoreModel {
     const keys = Array.from({ length: this.random.below(100) }, () => this.key())
     const stopAt = this.random.below(200)
     const found: (Buffer | null)[] = []
+    const visit: VisitValue = (value, at) => found.push(value) > 0 && at < stopAt
+    if (stopAt % 2 === 0) {
+      visit.borrowed = ({ key, value }) => {
+        assert.equal(key, keys[found.length])
+        return visit(value, found.length)
+      }
+    }
     this.#read(
-      (ready) => state.pinned.get(keys, (value, at) => found.push(value) > 0 && at < stopAt, ready),
+      (ready) => state.pinned.get(keys, visit, ready),
       () => {
         const expected = keys.slice(0, stopAt + 1).map((key) => state.map.get(key) ?? null)
         assert.deepEqual(found, expected)
