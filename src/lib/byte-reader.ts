@@ -8,10 +8,13 @@ const LOOP_LENGTH = 8
 /** A forward-only cursor over a buffer. The buffers that it returns are views. */
 export class ByteReader {
   readonly #bytes: Buffer
-  #at = 0
+  readonly #end: number
+  #at: number
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, start = 0, end = bytes.length) {
     this.#bytes = bytes
+    this.#at = start
+    this.#end = end
   }
 
   u8(): number {
@@ -61,15 +64,12 @@ export class ByteReader {
 
   /** All bytes that have not been read. */
   rest(): Buffer {
-    return this.raw(this.#bytes.length - this.#at)
+    return this.raw(this.#end - this.#at)
   }
 
   /** Asserts that everything was read. */
   end(): void {
-    assert(
-      this.#at === this.#bytes.length,
-      () => `Message has ${this.#bytes.length - this.#at} trailing bytes`,
-    )
+    assert(this.#at === this.#end, () => `Message has ${this.#end - this.#at} trailing bytes`)
   }
 
   #string(size: number, encoding: 'utf8' | 'latin1'): string {
@@ -87,8 +87,7 @@ export class ByteReader {
   #take(size: number): number {
     const at = this.#at
     // A function for the message would be allocated at every read.
-    if (at + size > this.#bytes.length)
-      throw new AssertionError(`Message is truncated at ${this.#bytes.length} bytes`)
+    if (at + size > this.#end) throw new AssertionError(`Message is truncated at ${this.#end} bytes`)
     this.#at = at + size
     return at
   }

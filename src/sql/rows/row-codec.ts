@@ -247,6 +247,9 @@ export class StoredRow implements Tuple {
   #start = 0
   /** Decoded on first access to a key column. */
   #key: readonly Value[] | null = null
+  /** The tagged value that was decoded last, because a filter and the output often need the same one. */
+  #taggedSlot: ColumnSlot | null = null
+  #taggedValue: Value = null
 
   readonly #meter: Meter | null
 
@@ -269,6 +272,8 @@ export class StoredRow implements Tuple {
     this.#bytes = bytes
     this.#start = start
     this.#key = null
+    this.#taggedSlot = null
+    this.#taggedValue = null
     return this
   }
 
@@ -393,6 +398,21 @@ export class StoredRow implements Tuple {
     return text
   }
 
+  /** Every read is charged, whether or not it decodes. */
+  #tagged(slot: ColumnSlot): Value {
+    const begin = this.#begin(slot)
+    const end = this.#end(slot)
+    this.#charge(READ.taggedByte * (end - begin), TAGGED_GROWTH * (end - begin))
+    if (slot === this.#taggedSlot) return this.#taggedValue
+    const value = readValue(new ByteReader(this.#bytes, begin, end))
+    // A list can be many times larger than the row, which is all that the holder of this object accounts for.
+    if (!Array.isArray(value)) {
+      this.#taggedSlot = slot
+      this.#taggedValue = value
+    }
+    return value
+  }
+
   #charge(units: number, bytes: number): void {
     this.#meter?.charge(units)
     this.#meter?.hold(bytes)
@@ -432,12 +452,9 @@ export class StoredRow implements Tuple {
     const bytes = this.#bytes
     const at = this.#start + slot.at
     if (slot.form === FORM.uuid) return readUuid(bytes, at)
+    if (slot.form === FORM.tagged) return this.#tagged(slot)
     const tail = bytes.subarray(this.#begin(slot), this.#end(slot))
     if (slot.form === FORM.bytes) return tail
-    if (slot.form === FORM.tagged) {
-      this.#charge(READ.taggedByte * tail.length, TAGGED_GROWTH * tail.length)
-      return readValue(new ByteReader(tail))
-    }
     this.#charge(READ.number * (tail.length / 4), tail.length)
     const numbers = new Float32Array(tail.length / 4)
     const view = new DataView(tail.buffer, tail.byteOffset, tail.length)
