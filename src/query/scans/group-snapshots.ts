@@ -61,8 +61,8 @@ function pinSettled(
   const streams = tables.filter(({ kind }) => kind === 'stream')
   const stream = streams[settled]
   const barrier = stream && settledCommand(stream, owner)
-  if (barrier === undefined || settled + 1 === streams.length)
-    return group.snapshot({ ...options, barrier }, done)
+  if (barrier === undefined) return group.snapshot(options, done)
+  if (settled + 1 === streams.length) return group.snapshot({ ...options, barrier }, done)
   group.execute(barrier, options, ({ error }) =>
     error === null ? pinSettled(group, request, settled + 1, done) : done(error),
   )

@@ -181,6 +181,7 @@ export class MergedList implements PostingList {
     const lists: Keys[] = []
     for (const part of this.#parts.slice(0, this.#covering)) lists.push(yield* part.keysIn(from, to))
     const all = mergeSorted(lists)
+    if (this.#covering === 1) return yield* this.#intersect(all, 1)
     const keys: ByteString[] = []
     const counts: number[] = []
     for (let at = 0, first = 0; at < all.length; at++) {
@@ -193,6 +194,7 @@ export class MergedList implements PostingList {
   }
 
   filter(keys: Keys): ScanSteps<Keys> {
+    if (this.#covering === 1) return this.#intersect(keys, 0)
     return this.#narrow([...keys], new Array<number>(keys.length).fill(0), 0)
   }
 
@@ -208,6 +210,16 @@ export class MergedList implements PostingList {
     ranked.sort((a, b) => (a.reach > b.reach ? -1 : a.reach < b.reach ? 1 : 0))
     this.#parts = ranked.map(({ part }) => part)
     return ranked[this.#covering - 1]?.reach ?? from
+  }
+
+  /** Like #narrow() if all parts are needed, which requires no counts. */
+  *#intersect(candidates: Keys, asked: number): ScanSteps<Keys> {
+    let keys = candidates
+    for (let next = asked; next < this.#parts.length && keys.length > 0; next++) {
+      if (this.#source.mustPause(keys.length)) yield 'again'
+      keys = yield* (this.#parts[next] as PostingList).filter(keys)
+    }
+    return keys
   }
 
   /** Discards keys as soon as too many parts lack them. `counts` says how many of the first `asked` parts have each. */

@@ -8,7 +8,9 @@ import { RowView } from '../../storage/lsm/row-view.ts'
 import { CandidateMerge } from './posting-visitors.ts'
 
 const PREFIX = 'token'
-const KEYS = Array.from({ length: 2_000 }, (_, i) => `${i}`.replaceAll('9', '\xff')).sort()
+const KEYS = Array.from({ length: 2_000 }, (_, i) =>
+  `${i}`.replaceAll('9', '\xff').replaceAll('0', '\0'),
+).sort()
 
 function spanOf(entries: readonly string[]): RowSpan {
   const span = new RowSpan()

@@ -9,6 +9,8 @@ import type { BorrowedRow } from '../../storage/lsm/types.ts'
 const COST = { spanned: 1, single: 4, search: 64 } as const
 /** A merge may lose the time of this many searches before it gives up. */
 const TRIAL_SEARCHES = 4
+/** A merge tries to pass this many keys with one comparison. */
+const STRIDE = 8
 
 /** Merges ascending candidates with the entries, for as long as that is faster than a search for each candidate. */
 export class CandidateMerge {
@@ -36,26 +38,57 @@ export class CandidateMerge {
     return !this.hasGivenUp
   }
 
-  /** It compares the stored bytes, and creates no strings. */
-  visitSpan({ bytes, count, keyStarts, keyEnds }: RowSpan): number {
-    if (this.hasGivenUp) return 0
+  visitSpan(span: RowSpan): number {
+    if (this.hasGivenUp || span.count === 0) return 0
+    const { bytes, count, keyStarts, keyEnds } = span
     const keys = this.#keys
-    const skipped = this.#skipped
-    for (let low = 0; low < count && this.at < keys.length; this.at++) {
-      const key = keys[this.at] as ByteString
-      let order = -1
-      // The steps grow until one passes the key, and then the search is binary.
-      for (let high = count, step = 1; low < high && order !== 0; step *= 4) {
-        const row = Math.min(low + step - 1, (low + high) >> 1)
-        order = compareBytes(bytes, (keyStarts[row] as number) + skipped, keyEnds[row] as number, key, 0)
-        if (order > 0) high = row
-        else low = row + 1
-      }
-      if (order === 0) this.#found.push(key)
-      else if (low === count) break
-    }
+    const last = keyBetween(
+      bytes,
+      (keyStarts[count - 1] as number) + this.#skipped,
+      keyEnds[count - 1] as number,
+    )
+    const first = keyBetween(bytes, (keyStarts[0] as number) + this.#skipped, keyEnds[0] as number)
+    while (this.at < keys.length && (keys[this.at] as ByteString) < first) this.at++
+    let end = this.at
+    while (end + STRIDE <= keys.length && (keys[end + STRIDE - 1] as ByteString) <= last) end += STRIDE
+    while (end < keys.length && (keys[end] as ByteString) <= last) end++
+    let shared = 0
+    while (shared < first.length && first.charCodeAt(shared) === last.charCodeAt(shared)) shared++
+    this.#intersect(span, end, shared)
     this.#count(count, COST.spanned)
     return count
+  }
+
+  /**
+   * Decides the candidates up to `end`, which lie within the span and so have its `shared` first bytes. The next two
+   * bytes are compared as a number, which nearly always settles the order.
+   */
+  #intersect(span: RowSpan, end: number, shared: number): void {
+    const { bytes, count, keyStarts, keyEnds } = span
+    const keys = this.#keys
+    const skipped = this.#skipped
+    const offset = skipped + shared
+    const isSparse = count > STRIDE * (end - this.at)
+    let row = 0
+    let stored = headOfEntry(span, 0, offset)
+    for (let at = this.at; at < end; at++) {
+      const key = keys[at] as ByteString
+      const head = headOfKey(key, shared)
+      while (isSparse && row + STRIDE < count && headOfEntry(span, row + STRIDE, offset) < head) row += STRIDE
+      for (; stored <= head; stored = headOfEntry(span, ++row, offset)) {
+        if (stored < head) continue
+        const order = compareBytes(
+          bytes,
+          (keyStarts[row] as number) + skipped,
+          keyEnds[row] as number,
+          key,
+          shared,
+        )
+        if (order === 0) this.#found.push(key)
+        if (order >= 0) break
+      }
+    }
+    this.at = end
   }
 
   #count(entries: number, cost: number): void {
@@ -63,6 +96,19 @@ export class CandidateMerge {
     this.#cost += entries * cost
     this.hasGivenUp ||= this.#cost > COST.search * (TRIAL_SEARCHES + this.at)
   }
+}
+
+/** The two bytes at `offset` as a number. Missing bytes count as zero. */
+function headOfKey(key: ByteString, offset: number): number {
+  const high = offset < key.length ? key.charCodeAt(offset) << 8 : 0
+  return offset + 1 < key.length ? high | key.charCodeAt(offset + 1) : high
+}
+
+function headOfEntry({ bytes, keyStarts, keyEnds }: RowSpan, row: number, offset: number): number {
+  const at = (keyStarts[row] as number) + offset
+  const end = keyEnds[row] as number
+  const high = at < end ? (bytes[at] as number) << 8 : 0
+  return at + 1 < end ? high | (bytes[at + 1] as number) : high
 }
 
 export function keyAfter(entry: BorrowedRow, skipped: number): ByteString {

@@ -33,7 +33,7 @@ import { type AccessRead, ascending, type TableReader } from './table-reader.ts'
 /** The most lists in a merge. The tokens of a larger tree are sorted together. */
 const MAX_LISTS = 256
 /** The entries that one list reads for the first window, and the most that all lists read for any. */
-const WINDOW_ENTRIES = { first: 256, most: 16_384 }
+const WINDOW_ENTRIES = { cautious: 256, first: 2_048, most: 16_384 }
 /** A list that must be sorted may read this many entries for each candidate that it could discard. */
 const SORTED_ENTRIES_PER_KEY = 4
 /** What merging a key weighs in a time slice. */
@@ -147,7 +147,10 @@ export class TokenScan implements SlicedRead, PostingSource {
     const ranges = this.#reader.matchingRanges()
     const end = ranges.at(-1)?.to ?? END_OF_KEYS
     let from = ranges[0]?.from ?? end
-    let count = Math.min(WINDOW_ENTRIES.first, Math.max(SAMPLE_ENTRIES, 2 * (this.#read.wanted ?? Infinity)))
+    // A small first window leaves little work to waste if another index or a sorted list turns out to be narrower.
+    const isAlone = this.#pending.size === 0 && this.#read.access.rivals.length === 0
+    const first = isAlone && root instanceof MergedList ? WINDOW_ENTRIES.first : WINDOW_ENTRIES.cautious
+    let count = Math.min(first, Math.max(SAMPLE_ENTRIES, 2 * (this.#read.wanted ?? Infinity)))
     for (; from < end; count *= 8) {
       count = Math.min(count, this.#maxEntries)
       for (const pending of this.#pending) yield* this.#collect(pending, SORTED_ENTRIES_PER_KEY * count)
