@@ -40,8 +40,10 @@ SELECT jsonb_to_tsvector('{}', '["text"]');
 
 -- Stored vectors depend on these stems, so a new version of a library must not change them.
 SELECT config, to_tsvector(config::regconfig, words) FROM (VALUES
-  ('arabic', 'المكتبات والطالبات يكتبون'), ('armenian', 'գրքերը քաղաքներում'), ('basque', 'etxeetan liburuak'),
-  ('catalan', 'biblioteques cantaven'), ('danish', 'og bøgerne kærligheden'), ('dutch', 'de mogelijkheden boeken'),
+  ('arabic', 'المكتبات والطالبات يكتبون'), ('armenian', 'գրքերը քաղաքներում'), ('finnish', 'ja taloissa'),
+  ('greek', 'βιβλιοθήκες ΔΡΟΜΟΣ'), ('hindi', 'किताबों books'), ('indonesian', 'membacakan bukunya'),
+  ('lithuanian', 'knygomis namuose'), ('nepali', 'र किताबहरू'),
+  ('serbian', 'књигама gradovima'), ('danish', 'og bøgerne kærligheden kaldéé'), ('dutch', 'de mogelijkheden boeken'),
   ('english', 'generously skies dying added university organization a𐐷e'), ('german', 'die Häuser Straßen Ärztinnen'),
   ('french', 'les chevaux mangeaient maïs ambiguë égoïsme inouïes'), ('hungarian', 'az házakban könyveket'),
   ('irish', 'bhfuinneog eolaíochta'), ('italian', 'gli abbandonati città'), ('norwegian', 'og bøkene mulighetene'),
@@ -51,20 +53,25 @@ SELECT config, to_tsvector(config::regconfig, words) FROM (VALUES
 --> config text | to_tsvector tsvector
 --> arabic | ''مكتب':1 'والطالبا':2 'يكتب':3'
 --> armenian | ''գրքերը':1 'քաղ':2'
---> basque | ''etxe':1 'liburu':2'
---> catalan | ''bibliot':1 'cant':2'
---> danish | ''bøg':2 'kær':3'
+--> danish | ''bøg':2 'kaldéé':4 'kær':3'
 --> dutch | ''boek':3 'mogelijk':2'
 --> english | ''ad':4 'a𐐷e':7 'die':3 'generous':1 'organ':6 'sky':2 'univers':5'
+--> finnish | ''talo':2'
 --> french | ''ambigu':5 'cheval':2 'inouï':7 'le':1 'mang':3 'maï':4 'égo':6'
 --> german | ''arztinn':4 'haus':2 'strass':3'
+--> greek | ''βιβλιοθηκ':1 'δρομ':2'
+--> hindi | ''book':2 'किताब':1'
 --> hungarian | ''ház':2 'könyv':3'
+--> indonesian | ''baca':1 'buku':2'
 --> irish | ''eol':2 'fuinneog':1'
 --> italian | ''abbandon':2 'citt':3'
+--> lithuanian | ''knyg':1 'nam':2'
+--> nepali | ''किताब':2'
 --> norwegian | ''bøk':2 'mul':3'
 --> portuguese | ''cant':3 'inform':2'
 --> romanian | ''cop':1 'frumoas':2'
 --> russian | ''book':4 'зелен':2 'книг':3'
+--> serbian | ''gradov':2 'knjig':1'
 --> spanish | ''cancion':2 'rapid':3'
 --> swedish | ''flick':2 'huset':3'
 --> tamil | ''புத்தகம்':1 'வீடு':2'
@@ -72,7 +79,7 @@ SELECT config, to_tsvector(config::regconfig, words) FROM (VALUES
 SELECT ts_lexize('english_stem', 'Ponies'), ts_lexize('english_stem', 'the'), ts_lexize('simple', 'The'), ts_lexize('simple', '');
 --> ts_lexize text[] | ts_lexize text[] | ts_lexize text[] | ts_lexize text[]
 --> {poni} | {} | {the} | {}
-SELECT to_tsvector('finnish', 'talossa');
+SELECT to_tsvector('basque', 'etxeetan');
 --> refused
 
 -- Configurations

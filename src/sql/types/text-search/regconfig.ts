@@ -11,28 +11,33 @@ export const CONFIG_OIDS = {
   simple: 3748,
   arabic: 13_152,
   armenian: 13_154,
-  basque: 13_156,
-  catalan: 13_158,
   danish: 13_160,
   dutch: 13_162,
   english: 13_164,
+  finnish: 13_166,
   french: 13_168,
   german: 13_170,
+  greek: 13_172,
+  hindi: 13_174,
   hungarian: 13_176,
+  indonesian: 13_178,
   irish: 13_180,
   italian: 13_182,
+  lithuanian: 13_184,
+  nepali: 13_186,
   norwegian: 13_188,
   portuguese: 13_190,
   romanian: 13_192,
   russian: 13_194,
+  serbian: 13_196,
   spanish: 13_198,
   swedish: 13_200,
   tamil: 13_202,
   turkish: 13_204,
 } as const
 
-/** PostgreSQL also has these, but our libraries lack their stemmers or give other stems. */
-export const MISSING_LANGUAGES = 'finnish greek hindi indonesian lithuanian nepali serbian yiddish'.split(' ')
+/** PostgreSQL also has these, but our libraries lack their stemmers. */
+export const MISSING_LANGUAGES = ['basque', 'catalan', 'yiddish']
 
 const OIDS = new Map<string, number>(Object.entries(CONFIG_OIDS))
 const NAMES = new Map([...OIDS].map(([name, oid]) => [oid, name]))

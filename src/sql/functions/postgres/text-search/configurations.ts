@@ -29,7 +29,7 @@ export const textSearchConfigs: readonly TextSearchConfig[] = Object.entries(CON
       oid,
       name,
       words,
-      asciiWords: name === 'russian' ? stemmerOf('english', CONFIG_OIDS.english) : words,
+      asciiWords: name === 'russian' || name === 'hindi' ? stemmerOf('english', CONFIG_OIDS.english) : words,
     }
   },
 )

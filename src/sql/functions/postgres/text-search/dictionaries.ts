@@ -29,7 +29,7 @@ const CACHED_LENGTH = 24
 /** Units of the cost meter, for a token and for each of its characters. */
 const LOOKUP_COST = { token: 150, character: 15 }
 const ENGLISH_COST = { token: 2000, character: 100 }
-const SNOWBALL_COST = { token: 30_000, character: 5000 }
+const SNOWBALL_COST = { token: 15_000, character: 2000 }
 
 const languages = new Map<string, LoadedLanguage>()
 let cachedTokens = 0

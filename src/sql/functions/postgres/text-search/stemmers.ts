@@ -1,4 +1,4 @@
-/** Snowball stemmers (F22). The libraries are loaded at their first use, because one of them has 850 kB of code. */
+/** Snowball stemmers (F22). Each language is loaded at its first use. */
 
 import { createRequire } from 'node:module'
 
@@ -9,29 +9,12 @@ export interface Stemmer {
 const FIRST_HALF = /[\ud800-\udbff]/g
 const SECOND_HALF = /[\udc00-\udfff]/g
 
-/** The endings of the second conjugation, which are not removed if their i has a diaeresis. */
-const FRENCH_ENDINGS =
-  'es?|[st]|r(as?|ai(s|t|ent)?|ent|ont|i?(ez|ons))?|ss(ai(s|t|ent)|ante?s?|es?|ent|i?(ez|ons))'
-const FRENCH_VERB_ENDING = new RegExp(`Hi(?!ssement)(?=(${FRENCH_ENDINGS})?(ments?)?$)`)
-
-/** The library predates Snowball 2, which PostgreSQL 15 has. They differ in these letters with a diaeresis. */
-const CORRECTIONS: Readonly<Record<string, (stemmer: Stemmer, word: string) => string>> = {
-  russian: (stemmer, word) => stemmer.stem(word.replaceAll('ё', 'е')),
-  // The diaeresis counts as a consonant before its vowel. No word has an H, because words are in lower case.
-  french: (stemmer, word) =>
-    stemmer
-      .stem(word.replaceAll('ë', 'He').replaceAll('ï', 'Hi').replace(FRENCH_VERB_ENDING, 'Hï'))
-      .replaceAll('He', 'ë')
-      .replaceAll('Hi', 'ï')
-      .replaceAll('H', ''),
-}
-
 export function loadStemmer(language: string): Stemmer {
   const load = createRequire(import.meta.url)
-  const stemmer: Stemmer =
-    language === 'english' ? load('porter2') : load('snowball-stemmers').newStemmer(language)
-  const correct = CORRECTIONS[language]
-  const stem = (word: string): string => (correct === undefined ? stemmer.stem(word) : correct(stemmer, word))
+  const stem: Stemmer['stem'] =
+    language === 'english'
+      ? load('porter2').stem
+      : load(`@orama/stemmers/${language === 'hindi' ? 'indian' : language}`).stemmer
   return { stem: (word) => byCharacters(stem, word) }
 }
 
