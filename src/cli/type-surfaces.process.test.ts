@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { type Client, connect } from '../client/web.ts'
 import { must } from '../lib/assert.ts'
+import { askDuckDb, skipWithoutDuckDb } from '../testing/duckdb.ts'
 import { TYPE_SAMPLES } from '../testing/postgres/type-samples.ts'
 import { int32 } from '../testing/postgres/wire-client.ts'
 import { openCluster, type TestCluster } from '../testing/processes/cluster.ts'
@@ -123,4 +124,84 @@ test('F17: live queries and topics deliver them', async () => {
   }
   const [message] = await db.query<{ payload: Uint8Array }>('CONSUME FROM feed FROM EARLIEST')
   assert.deepEqual(withoutSystemColumns(JSON.parse(`${Buffer.from(must(message, 'message').payload)}`)), ROW)
+})
+
+/** Flushes a table, and returns the expression with which DuckDB reads its files. */
+async function flushed(table: string): Promise<string> {
+  await db.query(`STORAGE FLUSH TABLE ${table}`, { dialect: 'classic' })
+  const unfinished = "SELECT 1 FROM system.jobs WHERE status <> 'completed'"
+  await until('the flush', async () => (await db.query(unfinished, { dialect: 'classic' })).length === 0)
+  return `read_parquet('${cluster.node(0).options.data}/**/${table}/batch-*.parquet')`
+}
+
+test("F17: a storage's Parquet files have them, and the case of a key", {
+  skip: skipWithoutDuckDb(),
+}, async () => {
+  assert.deepEqual(askDuckDb(`FROM ${await flushed('t')} WHERE NOT _deleted`).map(withoutSystemColumns), [
+    ROW,
+  ])
+  await db.query(
+    "CREATE TABLE names (name citext PRIMARY KEY); INSERT INTO names VALUES ('Ann'), ('B'), ('C')",
+  )
+  await flushed('names')
+  await db.query("DELETE FROM names WHERE name = 'ANN'")
+  assert.deepEqual(askDuckDb(`SELECT name FROM ${await flushed('names')} WHERE name ILIKE 'ann'`), [
+    { name: 'Ann' },
+    { name: 'Ann' },
+  ])
+})
+
+test('F17: a citext key keeps its case in errors, topics and resumed live queries', async () => {
+  await db.query(`CREATE TABLE people (n int, name citext, shown bool, PRIMARY KEY (n, name));
+    INSERT INTO people VALUES (1, 'Ann', true), (1, 'Bob', true)`)
+  await assert.rejects(db.query("INSERT INTO people VALUES (1, 'ANN', true)", { dialect: 'classic' }), /ANN/)
+  await db.query('CREATE TOPIC gone')
+  await db.query("ALTER TOPIC gone ADD SOURCE people ON DELETE WITH (payload = 'key')")
+  const [last] = await db.query('SELECT max(_seq) AS seq FROM people', { dialect: 'classic' })
+  await db.query("DELETE FROM people WHERE n = 1 AND name = 'ANN'; UPDATE people SET shown = false")
+  const [message] = await db.query<{ payload: Uint8Array }>('CONSUME FROM gone FROM EARLIEST')
+  assert.match(`${Buffer.from(must(message, 'message').payload)}`, /"Ann"/)
+
+  const search = new URLSearchParams({ sql: 'SELECT * FROM people WHERE shown', from: `${last?.seq}` })
+  const { body } = await fetch(`http://127.0.0.1:${cluster.node(0).options.httpPort}/v1/live?${search}`)
+  let events = ''
+  for await (const chunk of must(body, 'body')) {
+    events += Buffer.from(chunk)
+    if (/"ann"/i.test(events) && /"bob"/i.test(events)) break
+  }
+  assert.deepEqual(events.match(/"(ann|bob)"/gi)?.sort(), ['"Ann"', '"Bob"'])
+})
+
+test('F20: live queries follow search conditions on a table with GIN indexes', async () => {
+  await db.query(`CREATE EXTENSION pg_trgm;
+    CREATE TABLE notes (id int PRIMARY KEY, body text, tags text[], facts jsonb,
+      words tsvector GENERATED ALWAYS AS (to_tsvector('english', body)) STORED);
+    CREATE INDEX ON notes USING gin (words, tags, facts, body gin_trgm_ops);
+    CREATE INDEX ON notes USING gin (to_tsvector('simple', body));
+    INSERT INTO notes SELECT n, 'hen', '{}', '{}' FROM generate_series(1, 500) n`)
+  const matching = `(body, tags, facts) = ('foxes', '{fox}', '{"fox": 1}')`
+  await db.query(`UPDATE notes SET ${matching} WHERE id = 1`)
+  for (const condition of [
+    "words @@ websearch_to_tsquery('fox')",
+    "to_tsvector('simple', body) @@ 'fox:*'",
+    "tags @> '{fox}'",
+    "facts ? 'fox'",
+    "body % 'foxe'",
+    "body ILIKE '%OXE%'",
+  ]) {
+    const seen: unknown[] = []
+    for await (const event of db.live<{ id: number }>(`SELECT * FROM notes WHERE ${condition}`)) {
+      if (event.type === 'rows') {
+        seen.push(event.rows.map(({ id }) => id))
+        await db.query(`UPDATE notes SET ${matching} WHERE id = 2`)
+      } else if (event.type === 'insert') {
+        seen.push(Object.keys(withoutSystemColumns(event.row)).join(), event.row.id)
+        await db.query("UPDATE notes SET body = 'hen', tags = NULL, facts = NULL WHERE id = 2")
+      } else if (event.type === 'delete') {
+        seen.push(event.old.id)
+        break
+      }
+    }
+    assert.deepEqual(seen, [[1], 'id,body,tags,facts,words', 2, 2], condition)
+  }
 })

@@ -8,7 +8,7 @@ import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.t
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
-import { encodeChange, encodeTombstone, readTombstone } from '../../sql/rows/changes.ts'
+import { encodeChange, readTombstone, tombstoneOf } from '../../sql/rows/changes.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { bornOf, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -425,7 +425,10 @@ export class TableRows {
     this.#budget.takeBytes(before.key.length + before.bytes.length)
     const seq = tables.takeSeq(stampMs)
     rows.put(this.keyspace.row(before.key), null)
-    replicated?.rows.putIndex(this.keyspace.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
+    replicated?.rows.putIndex(
+      this.keyspace.deleted(before.key),
+      tombstoneOf(this.shape.table, this.keyspace.row(before.key), before.bytes, seq),
+    )
     replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(true, before.key))
     this.#emitRowEvent(before.key, before.bytes, null, seq)
     tables.count(this.#id, -1)

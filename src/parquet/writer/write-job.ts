@@ -7,11 +7,9 @@ import { ByteWriter, type ColumnSource, ParquetWriter } from 'hyparquet-writer'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode, isBug } from '../../lib/coded-error.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import { readTombstone } from '../../sql/rows/changes.ts'
-import { decodeKey } from '../../sql/rows/key-codec.ts'
-import { keyTypesOf } from '../../sql/rows/layout.ts'
+import { readTombstone, writtenKey } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kindAt, kinds } from '../../sql/rows/storage-keys.ts'
+import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
 import { directoryOf } from '../../storage/atomic-file.ts'
@@ -226,7 +224,9 @@ function* groupsOf(
   let bytes = 0
   for (const { key, value } of rowsOf(chunks)) {
     const isDeleted = kindAt(key) === kinds.deleted
-    const cell = isDeleted ? deletedCells(table, key, value) : cells(row.set(table, key, value))
+    const cell = isDeleted
+      ? deletedCells(table, key, value)
+      : cells(row.set(table, key, value), writtenKey(table, key, value))
     let valueBytes = 0
     for (let i = 0; i < columns.length; i++) {
       const column = columns[i] as FileColumn
@@ -248,13 +248,13 @@ function* groupsOf(
 
 type Cell = (column: FileColumn) => Value
 
-function cells(row: StoredRow): Cell {
-  return ({ id, keyAt }) => (keyAt >= 0 ? (row.key[keyAt] as Value) : row.at(id))
+function cells(row: StoredRow, key: readonly Value[]): Cell {
+  return ({ id, keyAt }) => (keyAt >= 0 ? (key[keyAt] as Value) : row.at(id))
 }
 
 /** Only the key and the `_seq` of a deleted row are known. */
 function deletedCells(table: TableDefinition, storageKey: ByteString, bytes: Buffer): Cell {
-  const key = decodeKey(keyTypesOf(table), keySuffix(storageKey))
+  const key = writtenKey(table, storageKey, bytes)
   const { seq } = readTombstone(bytes)
   return ({ id, keyAt }) => {
     if (keyAt >= 0) return key[keyAt] as Value

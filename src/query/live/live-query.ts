@@ -9,10 +9,8 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
-import { decodeKey } from '../../sql/rows/key-codec.ts'
-import { keyTypesOf } from '../../sql/rows/layout.ts'
+import { writtenKey } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { keySuffix } from '../../sql/rows/storage-keys.ts'
 import type { LivePlan } from './live-plan.ts'
 
 /** A subscription that has caught up and is notified of each change as it happens. */
@@ -36,11 +34,20 @@ export class LiveQuery {
     const was = before === null ? null : this.project(storageKey, before)
     const is = after === null ? null : this.project(storageKey, after)
     if (was === null && is === null) return null
-    return this.change(storageKey, was, is, was === null ? 'insert' : is === null ? 'delete' : 'update', seq)
+    return this.change(
+      storageKey,
+      (after ?? before) as Buffer,
+      was,
+      is,
+      was === null ? 'insert' : is === null ? 'delete' : 'update',
+      seq,
+    )
   }
 
+  /** `stored` is the row or tombstone at `storageKey`. */
   change(
     storageKey: ByteString,
+    stored: Buffer,
     before: LiveRow | null,
     after: LiveRow | null,
     kind: LiveChange['kind'],
@@ -49,9 +56,7 @@ export class LiveQuery {
     const { shape, table } = this.plan.form
     const row = after ?? before
     const key =
-      row === null
-        ? decodeKey(keyTypesOf(table), keySuffix(storageKey))
-        : shape.keyAt.map((at) => row[at] ?? null)
+      row === null ? writtenKey(table, storageKey, stored) : shape.keyAt.map((at) => row[at] ?? null)
     return { kind, shape, key, before, after, seq, bodies: new Map() }
   }
 

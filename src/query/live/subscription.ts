@@ -348,7 +348,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       this.#initial = null
       const isKnown = born <= knownSeq
       const kind = row === null ? 'delete' : isKnown ? 'update' : 'insert'
-      if (row !== null || isKnown) this.#send(reader.change(storageKey, null, row, kind, seq))
+      if (row !== null || isKnown) this.#send(reader.change(storageKey, value, null, row, kind, seq))
     }
     this.#sentSeq = seq
   }

@@ -2,16 +2,20 @@
  * Change records and tombstones: a table stores the latest change of each key, and which keys were deleted.
  *
  *   change    flags u8 (1: a deletion) | primary key
- *   deleted   seq u56 | born u56
+ *   deleted   seq u56 | born u56 | the citext columns of the primary key as they were written (value-codec.ts)
  */
 
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import { elementOf, type SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
+import { readValue, writeValue } from '../types/value-codec.ts'
 import { decodeKey } from './key-codec.ts'
-import { keyTypesOf } from './layout.ts'
-import { readU56, writeU56 } from './row-codec.ts'
-import { keySuffix } from './storage-keys.ts'
+import { layoutOf } from './layout.ts'
+import { bornOf, readU56, StoredRow, writeU56 } from './row-codec.ts'
+import { keySuffix, kindAt, kinds } from './storage-keys.ts'
 
 const DELETION = 1
 const TOMBSTONE_SIZE = 14
@@ -44,6 +48,43 @@ export function encodeTombstone(seq: number, born: number): Buffer {
   return bytes
 }
 
+/** F17: the encoded key has such a column only in lower case. */
+function losesCase(type: SqlType): boolean {
+  return elementOf(type).kind === 'citext'
+}
+
+/** The tombstone of the stored row `bytes`. */
+export function tombstoneOf(
+  table: TableDefinition,
+  storageKey: ByteString,
+  bytes: Buffer,
+  seq: number,
+): Buffer {
+  const head = encodeTombstone(seq, bornOf(bytes))
+  const { keyTypes } = layoutOf(table, table.version)
+  if (!keyTypes.some(losesCase)) return head
+  const row = new StoredRow().set(table, storageKey, bytes)
+  const writer = new ByteWriter()
+  for (const [at, type] of keyTypes.entries())
+    if (losesCase(type)) writeValue(writer, row.at(table.primaryKey[at] as number))
+  return Buffer.concat([head, writer.finish()])
+}
+
+/** The primary key of the row or tombstone `bytes`, with each citext as it was written. */
+export function writtenKey(table: TableDefinition, storageKey: ByteString, bytes: Buffer): Value[] {
+  const types = layoutOf(table, table.version).keyTypes
+  const key = decodeKey(types, keySuffix(storageKey))
+  if (!types.some(losesCase)) return key
+  const row = kindAt(storageKey) === kinds.deleted ? null : new StoredRow().set(table, storageKey, bytes)
+  const tail = new ByteReader(bytes.subarray(TOMBSTONE_SIZE))
+  for (const [at, type] of types.entries()) {
+    if (!losesCase(type)) continue
+    if (row !== null) key[at] = row.at(table.primaryKey[at] as number)
+    else if (bytes.length > TOMBSTONE_SIZE) key[at] = readValue(tail)
+  }
+  return key
+}
+
 export function readTombstone(bytes: Buffer): { readonly seq: number; readonly born: number } {
   return { seq: readU56(bytes, 0), born: readU56(bytes, 7) }
 }
@@ -59,7 +100,7 @@ export class DeletedRow implements Tuple {
   /** `bytes` is the value stored at `storageKey`. */
   set(table: TableDefinition, storageKey: ByteString, bytes: Buffer): this {
     this.#table = table
-    this.#key = decodeKey(keyTypesOf(table), keySuffix(storageKey))
+    this.#key = writtenKey(table, storageKey, bytes)
     this.#seq = readTombstone(bytes).seq
     return this
   }
