@@ -37,7 +37,7 @@ import {
   nextVersion,
   replaced,
 } from './change-schema.ts'
-import { confirmUnchanged } from './objects.ts'
+import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
@@ -199,7 +199,7 @@ export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, stat
     return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists, done)
   }
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
-    return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
+    return skipRelation(host, call, table.namespace, name, done)
   const ddl = ddlContext(host, call, table)
   const plan = (context = ddl): TableDefinition => withIndex(nextVersion(table), statement, context, 'idx')
   const after = mayHaveShardedRows(host, table)

@@ -45,6 +45,20 @@ test('F22: a service creates an extension, but can neither drop it nor overload 
   )
 })
 
+test('F22: IF NOT EXISTS does not mistake an extension or a type for a relation', async () => {
+  const root = connect(new SqlNode())
+  await root(
+    'CREATE EXTENSION unaccent; CREATE EXTENSION citext; CREATE DOMAIN d int; CREATE TABLE t (a int)',
+  )
+  for (const form of [
+    'TABLE IF NOT EXISTS ? (a int)',
+    'SEQUENCE IF NOT EXISTS ?',
+    'INDEX IF NOT EXISTS ? ON t (a)',
+  ])
+    for (const [name, state] of Object.entries({ unaccent: '0A000', citext: '42710', d: '42710', t: '' }))
+      assert.equal((await root(`CREATE ${form.replace('?', name)}`)).slice(0, 5), state, form)
+})
+
 test('F22: a call that would take too long is refused', async () => {
   const root = connect(new SqlNode())
   await root('CREATE EXTENSION pgcrypto; CREATE EXTENSION pg_trgm')

@@ -7,6 +7,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
@@ -82,4 +83,26 @@ export function dropObjects(
     done,
     isCascade,
   )
+}
+
+/**
+ * Answers IF NOT EXISTS for a relation whose name is taken. Types and extensions share the names of relations, but do
+ * not make the statement unnecessary. Throws SqlFailure.
+ */
+export function skipRelation(
+  host: QueryHost,
+  call: StatementCall,
+  namespace: string,
+  name: string,
+  done: StatementCallback,
+): void {
+  const member = call.definitions.member(namespace, name, call.environment.dialect)
+  if (member?.kind === 'extension' && typeOfExtension(member) === null)
+    throw new SqlFailure('NOT_SUPPORTED', [
+      `a relation with the name of the extension ${name}`,
+      'move the extension with ALTER EXTENSION … SET SCHEMA',
+    ])
+  if (member?.kind === 'extension' || member?.kind === 'enum' || member?.kind === 'domain')
+    throw new SqlFailure('OBJECT_EXISTS', ['type', name])
+  confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
 }

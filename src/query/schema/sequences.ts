@@ -9,7 +9,7 @@ import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
-import { changeObjects, checkNotIdentity, confirmUnchanged } from './objects.ts'
+import { changeObjects, checkNotIdentity, confirmUnchanged, skipRelation } from './objects.ts'
 
 export const createSequence: RunnerOf<'create sequence'> = (
   host,
@@ -21,7 +21,7 @@ export const createSequence: RunnerOf<'create sequence'> = (
   const namespace = creationNamespace(call, name).name
   if (isRelationName(definitions, namespace, name.name)) {
     if (!ifNotExists) throw new SqlFailure('NAME_TAKEN', [name.name], name.at)
-    return confirmUnchanged(host, call, `Relation ${name.name} already exists (skipped)`, done)
+    return skipRelation(host, call, namespace, name.name, done)
   }
   const made = newSequence(
     { oid: definitions.nextOid, namespace, name: name.name },

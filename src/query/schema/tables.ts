@@ -28,7 +28,7 @@ import {
   nextVersion,
   replaced,
 } from './change-schema.ts'
-import { confirmUnchanged } from './objects.ts'
+import { skipRelation } from './objects.ts'
 import { referencedTables } from './validation.ts'
 
 export const createTable: RunnerOf<'create table'> = (host, call, statement, done) => {
@@ -44,7 +44,7 @@ export const createTable: RunnerOf<'create table'> = (host, call, statement, don
       : known === null && definitions.isTaken(namespaceName, table)
   ) {
     if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
-    return confirmUnchanged(host, call, `Relation ${table.name} already exists (skipped)`, done)
+    return skipRelation(host, call, namespaceName, table.name, done)
   }
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
