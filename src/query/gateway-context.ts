@@ -112,6 +112,10 @@ export class GatewayContext implements StatementContext {
     return this.#routines
   }
 
+  get longConstants(): StatementContext['longConstants'] {
+    return this.gateway?.control.longConstants
+  }
+
   get crypto(): CryptoAccess | undefined {
     return this.gateway && this.#host.crypto.accessOf(this.gateway.options.principal)
   }

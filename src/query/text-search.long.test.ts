@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CostLimitExceeded, CostMeter } from '../protocol/cost-meter.ts'
 import { SEARCH_TYPES_LEVEL } from '../sql/environment.ts'
+import { atOnce } from '../sql/expression/long-calls.ts'
 import { vectorOf } from '../sql/functions/postgres/text-search/documents.ts'
 import { searchObject } from '../sql/functions/postgres/text-search/search-objects.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
@@ -15,11 +16,11 @@ async function run(session: LocalSession, text: string): Promise<string | undefi
   return 'error' in answer ? answer.error.C : answer.rows.join()
 }
 
-test('the parser charges for failed lookahead, and reads a chain of labels only once', () => {
+test('F22: the parser charges for failed lookahead, and reads a chain of labels only once', () => {
   const parse = (text: string): void => {
     const meter = new CostMeter()
     meter.begin(true, 10_000_000)
-    vectorOf(searchObject('configuration', 'simple'), text, meter)
+    atOnce(vectorOf(searchObject('configuration', 'simple'), text, meter))
   }
   // One blank token of this length is within the limit, but not if it is first read as an unfinished tag.
   const blank = ' '.repeat(300_000)
@@ -32,6 +33,12 @@ test('documents and headlines have limited lengths', async () => {
   const session = new LocalSession()
   assert.equal(await run(session, "SELECT to_tsvector(repeat(' ', 4194304))"), '')
   assert.equal(await run(session, "SELECT to_tsvector(repeat(' ', 4194305))"), '54000')
+  assert.equal(await run(session, "SELECT plainto_tsquery(repeat(' ', 100001))"), '54000')
+  const words = Array.from({ length: 20 }, (_, at) => `w${at} `).join('')
+  assert.equal(
+    await run(session, `SELECT ts_rank(to_tsvector(repeat('${words}', 300)), plainto_tsquery('${words}'))`),
+    '54000',
+  )
   const options = "'HighlightAll=1, StartSel=' || repeat('<', 30000)"
   assert.equal(
     await run(session, `SELECT ts_headline(repeat('x ', 20000), 'x'::tsquery, ${options})`),

@@ -1,5 +1,5 @@
 /**
- * `npm run postgres:search -- [count] [seed]`: compares text search and trigrams with PostgreSQL on that many
+ * `npm run postgres:search -- [count] [seed]` (F22): compares text search and trigrams with PostgreSQL on that many
  * paragraphs of installed documentation, words of each language, and generated texts.
  */
 

@@ -1,4 +1,4 @@
-/** SQL queries: one request, which takes effect once however often it is retried. */
+/** SQL queries (F3): one request, which takes effect once however often it is retried. */
 import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { RequestKind } from '../link/failover.ts'

@@ -1,7 +1,7 @@
 /**
- * Index backfill and constraint validation at apply. The leader names a batch of existing rows; the command adds them
- * to a new index, tests them against a new constraint, or removes entries of a dropped index. Writes maintain the rows
- * that they change meanwhile. A batch that would read too much is refused, and the leader names fewer rows.
+ * Index backfill and constraint validation at apply (F18). The leader names a batch of existing rows; the command adds
+ * them to a new index, tests them against a new constraint, or removes entries of a dropped index. Writes maintain the
+ * rows that they change meanwhile. A batch that would read too much is refused, and the leader names fewer rows.
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'

@@ -92,6 +92,10 @@ export class SelectRun {
     return this.#answer?.count ?? 0
   }
 
+  get hasLongCalls(): boolean {
+    return this.#compiled.hasLongCalls
+  }
+
   /** The most memory that has counted toward the limit queryBytes at one time. */
   get peakBytes(): number {
     return this.#memory.peakBytes

@@ -288,7 +288,8 @@ function readOneTable(
     if (outcome.kind !== 'rows') return end(outcome)
     for (const { key, value } of outcome.rows)
       run.storedBytes += FETCHED_ROW_BYTES + key.length + value.length
-    if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))
+    if (outcome.rows.length > 1 || run.counts !== null || run.hasLongCalls)
+      answer(fetchedSource(table, outcome.rows))
     else {
       // For a single row, starting the tree of generators would take longer than running it.
       const found = outcome.rows.map(({ key, value }) =>

@@ -10,6 +10,7 @@ import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { RelationUse } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { KnownCalls } from '../../sql/expression/expression.ts'
 import type { RowType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryMemory } from './query-memory.ts'
@@ -74,6 +75,8 @@ export class RunControl {
   sleepMs = 0
   /** The receiver of the rows that the current statement streams, if it does. */
   output: Pick<RunOutput, 'isFull' | 'isSuspended'> | null = null
+  /** F22: they outlast the attempts of one statement. */
+  longConstants: KnownCalls | undefined
   /** Resumes the task that is paused, if there is one. */
   wake: (() => void) | null = null
   /** Set while the statement waits for a lock. */
@@ -149,6 +152,7 @@ export class RunControl {
 
   /** Forgets what belongs to one statement of a transaction that shares this control. */
   endQuery(): void {
+    this.longConstants = undefined
     this.relations = NO_RELATIONS
     this.isFresh = false
     this.wasEvicted = false

@@ -44,7 +44,7 @@ class Database extends LocalSession {
   }
 }
 
-test('F19: entries follow their rows, with and without a transaction', async () => {
+test('F18, F19: entries follow their rows, with and without a transaction', async () => {
   const changes = [
     ["INSERT INTO t VALUES (1, '{1,2,2,NULL}', '{1}'), (2, '{2,3}', NULL), (3, '{}', '{7}')", 6],
     ['UPDATE t SET id = 3 - id WHERE id < 3', 6],
@@ -61,6 +61,16 @@ test('F19: entries follow their rows, with and without a transaction', async () 
       assert.equal(db.entries.length, count, text)
     }
   }
+})
+
+test('F21: BRIN on a scalar builds a B-tree, and GiST on a tsvector builds a GIN index', async () => {
+  const db = await Database.with(
+    'ALTER TABLE t ADD v tsvector',
+    'CREATE INDEX ON t USING brin (n)',
+    'CREATE INDEX ON t USING gist (v)',
+    "INSERT INTO t (id, n, v) VALUES (1, 1, 'a b c')",
+  )
+  assert.equal(db.entries.length, 1 + 3)
 })
 
 test('F19: an update writes only the difference', async (t) => {

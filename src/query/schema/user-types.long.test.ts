@@ -90,7 +90,7 @@ test('keys and indexes serve the columns of a domain', async () => {
   assert.match(await root('EXPLAIN SELECT id FROM item WHERE id + 1 = 3'), /following/)
 })
 
-test('ALTER DOMAIN sees the rows and columns of the transactions that it waits for', async () => {
+test('F10: ALTER DOMAIN sees the rows and columns of the transactions that it waits for', async () => {
   for (const change of ['INSERT INTO item VALUES (1, 7)', 'CREATE TABLE late AS SELECT 7::digit']) {
     const { node, root } = await withSchema()
     const other = connect(node)

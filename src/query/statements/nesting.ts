@@ -1,4 +1,4 @@
-/** The statements that a routine may run. */
+/** The statements that a routine may run (F5). */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'

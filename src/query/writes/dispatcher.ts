@@ -40,6 +40,7 @@ import { BatchedWrite } from './batched-write.ts'
 import { sendCommand, sendTransaction } from './command.ts'
 import { runExplain } from './explain.ts'
 import { runPartLocally } from './local-write.ts'
+import { computeLongConstants, hasLongConstants } from './long-constants.ts'
 import { runQueryWrite, withQueryPlan } from './query-write.ts'
 import { selectPart } from './select-part.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
@@ -67,6 +68,8 @@ export class SqlDispatcher {
     const planned = this.#writePlan(given, context, true)
     if (planned === null) return this.query(given, done)
     const { plan } = planned
+    if (hasLongConstants(this.#deps, given, plan.uses, planned.inputs.values))
+      return computeLongConstants(this.#deps, given, plan.uses, planned.inputs.values, done)
     if (plan.uses.triggers) {
       if (given.session.allowsBatches && given.transaction === null)
         return this.#batchWithTriggers(given, planned, context, done)
@@ -89,6 +92,8 @@ export class SqlDispatcher {
     const context = new GatewayContext(host, given, reads.ids)
     const bound = selects.get(given, context.meter)
     const { plan } = bound.plan
+    if (hasLongConstants(this.#deps, given, plan.uses, bound.inputs.values))
+      return computeLongConstants(this.#deps, given, plan.uses, bound.inputs.values, done)
     const deps = this.#enter(given, plan.uses, context, done)
     if (deps === null) return
     const { call = given } = deps
@@ -231,6 +236,7 @@ export class SqlDispatcher {
     if (statement.kind === 'select') {
       if (queryEffectsOf(call.parsed) !== null) return noWritePlan(statement.kind)
       const { plan, inputs } = deps.selects.get(call, context.meter)
+      if (hasLongConstants(deps, call, plan.plan.uses, inputs.values)) return noWritePlan(statement.kind)
       return (
         fit.addQuery(plan.plan, statement) ?? selectPart(deps, plan, call, { values: inputs.values, context })
       )
@@ -239,6 +245,8 @@ export class SqlDispatcher {
       return new SqlFailure('NOT_IN_TRANSACTION', [statement.kind.toUpperCase()])
     const planned = this.#writePlan(call, context)
     if (planned === null || foreignUseOf(deps, planned.plan) !== null) return noWritePlan(statement.kind)
+    if (hasLongConstants(deps, call, planned.plan.uses, planned.inputs.values))
+      return noWritePlan(statement.kind)
     return fit.addWrite(planned.plan) ?? writePart(deps, planned, call, context)
   }
 

@@ -1,6 +1,6 @@
 /**
- * Hidden columns (F15): each stores one key or predicate of an index that replicas cannot evaluate. Its name is the
- * text of the expression, for violations and EXPLAIN.
+ * Hidden columns (F15, F16): each stores one key or predicate of an index that replicas cannot evaluate. Its name is
+ * the text of the expression, for violations and EXPLAIN.
  */
 
 import { columnAt } from '../binder/column-numbers.ts'

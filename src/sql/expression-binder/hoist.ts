@@ -5,7 +5,7 @@
  */
 
 import { evaluateOnce } from '../expression/compile.ts'
-import type { CallExpression, EvalFrame, Expression } from '../expression/expression.ts'
+import { type CallExpression, columnsOf, type EvalFrame, type Expression } from '../expression/expression.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
@@ -166,6 +166,21 @@ export function isVolatile(expression: Expression): boolean {
 /** F4: whether it has a subquery or another call that may wait, which only some operators can evaluate. */
 export function maySuspend(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).waits)
+}
+
+/** F22: whether it should be evaluated where its row can be suspended, although it does not have to be. */
+export function hasLongCall(expression: Expression): boolean {
+  return hasCall(expression, ({ function: number }) => functionOf(number).isLong)
+}
+
+/** F22: adds the long calls of a hoisted expression to `uses`, each after those in its arguments. */
+export function noteLongConstants(expression: Expression, uses: { longConstants?: CallExpression[] }): void {
+  if (expression.kind !== 'call') return
+  for (const arg of expression.args) noteLongConstants(arg, uses)
+  if (!functionOf(expression.function).isLong || isVolatile(expression) || columnsOf(expression).size > 0)
+    return
+  uses.longConstants ??= []
+  uses.longConstants.push(expression)
 }
 
 export function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {

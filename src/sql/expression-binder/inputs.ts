@@ -5,7 +5,7 @@ import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
@@ -95,6 +95,8 @@ export interface ExpressionUses {
   /** It is empty if only a built-in function waits as a routine does, which needs the same kind of plan (F4). */
   routines?: Set<RoutineDefinition>
   volatileRoutines?: true
+  /** F22: the long calls among its hoisted expressions. */
+  longConstants?: CallExpression[]
 }
 
 interface Assumption {

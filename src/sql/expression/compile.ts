@@ -230,8 +230,8 @@ function needsPosition(error: unknown): error is SqlFailure {
 
 function isRepeatable(expression: Expression): boolean {
   if (expression.kind !== 'call') return true
-  const { stability, waits } = functionOf(expression.function)
-  return stability !== 'never' && !waits && expression.args.every(isRepeatable)
+  const { stability, waits, isLong } = functionOf(expression.function)
+  return stability !== 'never' && !waits && !isLong && expression.args.every(isRepeatable)
 }
 
 function hasPosition(expression: Expression): boolean {

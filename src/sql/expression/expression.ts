@@ -111,6 +111,7 @@ export interface StatementContext {
   beginRow?(): void
   /** Sets the time slice in which rows are now processed, so that it is charged for function calls. */
   beginSlice?(slice: Slice): void
+  readonly longConstants?: KnownCalls | undefined
 }
 
 /** What pgcrypto needs of its node. */
@@ -140,6 +141,12 @@ export interface Waiter {
   readonly batchMemory: { take(bytes: number, operator: string): void }
   /** The results that hold for a whole execution of a plan. */
   readonly state?: Map<unknown, unknown>
+}
+
+/** F22: the long calls that were computed before their statement began. */
+export interface KnownCalls {
+  /** Returns undefined for any other call, and throws the SqlFailure of one that has failed. */
+  resultOf(call: CallExpression, args: readonly Value[]): Value | undefined
 }
 
 /** The work of one call site. Its identity is the key of the site's results, so each site needs its own function. */

@@ -37,6 +37,8 @@ const UNFINISHED_ROW = 'A row with subqueries or function calls'
 
 /** The calls of the row that is being evaluated. Expressions find it in `Tuple.calls`. */
 export class RowCalls {
+  /** Every expression of the row may be suspended, and not only those that were planned to wait. */
+  readonly isRepeatable: boolean
   readonly #waiter: Waiter
   /** The calls of this evaluation that have ended, in order. */
   readonly #sites: Site[] = []
@@ -45,7 +47,8 @@ export class RowCalls {
   /** The results of the previous evaluation that are still to be repeated. Those of one site are in reverse order. */
   #earlier: Map<Site, (Value | Thrown)[]> | null = null
 
-  constructor(waiter: Waiter) {
+  constructor(waiter: Waiter, isRepeatable = true) {
+    this.isRepeatable = isRepeatable
     this.#waiter = waiter
   }
 

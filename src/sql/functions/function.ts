@@ -68,6 +68,8 @@ export interface SqlFunction {
   readonly stability: Stability
   /** F4: in a query, it may suspend its expression. */
   readonly waits: boolean
+  /** F22: it works in time slices where it can (long-calls.ts). */
+  readonly isLong: boolean
   readonly compile: CompileCall
   /** Its cost in steps, if it is slower than most functions (costs.ts). */
   readonly steps?: FunctionSteps | undefined
@@ -168,6 +170,7 @@ interface Traits {
   readonly isFrozen?: boolean
   readonly stability?: Stability
   readonly waits?: boolean
+  readonly isLong?: boolean
   readonly steps?: FunctionSteps
 }
 
@@ -177,7 +180,14 @@ export function define(
   called: string,
   signatures: string | readonly FunctionSignature[],
   compile: CompileCall,
-  { isSpecialForm = false, isFrozen = true, stability = 'always', waits = false, steps }: Traits = {},
+  {
+    isSpecialForm = false,
+    isFrozen = true,
+    stability = 'always',
+    waits = false,
+    isLong = false,
+    steps,
+  }: Traits = {},
 ): SqlFunction {
   const all =
     typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
@@ -190,6 +200,7 @@ export function define(
     isFrozen,
     stability,
     waits,
+    isLong,
     compile,
     steps,
   }

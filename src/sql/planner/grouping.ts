@@ -4,7 +4,7 @@ import { type BoundQuery, type Grouping, mapAggregate, type NamedExpression } fr
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
 import { usesOuterValue } from '../expression-binder/conditions.ts'
-import { isVolatile, maySuspend } from '../expression-binder/hoist.ts'
+import { hasLongCall, isVolatile, maySuspend } from '../expression-binder/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { isOwned } from '../schema/definition.ts'
@@ -53,11 +53,11 @@ function aggregated(
   let relation = -1
   const { sets } = grouping
   /**
-   * Moves a subquery below the node, and a volatile expression that all grouping sets must agree on. With FILTER, it
-   * runs only for the rows that pass.
+   * Moves a subquery or long call below the node, and a volatile expression that all grouping sets must agree on.
+   * With FILTER, it runs only for the rows that pass.
    */
   const isMoved = (expression: Expression): boolean =>
-    maySuspend(expression) || (sets !== null && isVolatile(expression))
+    maySuspend(expression) || hasLongCall(expression) || (sets !== null && isVolatile(expression))
   const columnFor = (expression: Expression, items = computed): Expression => {
     if (relation === -1) relation = planning.statement.newRelation()
     const column = columnNumber(relation, computed.length + guarded.length)

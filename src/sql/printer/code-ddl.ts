@@ -1,4 +1,4 @@
-/** DDL generation for routines and triggers. The statements are valid under any search path. */
+/** DDL generation for routines and triggers (F25). The statements are valid under any search path. */
 
 import { must } from '../../lib/assert.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'

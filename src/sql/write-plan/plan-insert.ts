@@ -12,8 +12,8 @@ import { compile, compileOutput } from '../expression/compile.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { isSameExpression } from '../expression-binder/conditions.ts'
-import { isFrozen, rewriteExpression } from '../expression-binder/hoist.ts'
-import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { isFrozen, noteLongConstants, rewriteExpression } from '../expression-binder/hoist.ts'
+import type { ExpressionUses, StatementInputs } from '../expression-binder/inputs.ts'
 import type { TableQuery } from '../planner/plan.ts'
 import { planBound } from '../planner/plan-statement.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
@@ -70,12 +70,19 @@ export function planCopy(
 }
 
 /** Rows that differ only in their values share one form. */
-export function planListedRows(listed: ListedRows, defaults: readonly InsertedCell[]): InsertSource {
+export function planListedRows(
+  listed: ListedRows,
+  defaults: readonly InsertedCell[],
+  uses: ExpressionUses,
+): InsertSource {
   const forms: (readonly ColumnAssignment[])[] = []
   const types = new Map(listed.columns.map(({ id, type }) => [id, type]))
   const casts = new Map<Expression, Evaluate>()
   const planCell = ({ column, value, at, input }: InsertedCell, values: Evaluate[]): Expression => {
-    if (input === undefined) return hoistedCell(value, values, at)
+    if (input === undefined) {
+      noteLongConstants(value, uses)
+      return hoistedCell(value, values, at)
+    }
     let cast = casts.get(value)
     if (cast === undefined) {
       cast = compileOutput(value)

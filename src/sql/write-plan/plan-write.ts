@@ -89,10 +89,11 @@ function writePlanOf(
   return {
     verb,
     table,
-    uses: statement.uses,
     afterEvent,
     taken,
     values: compileAll(taken, inputs),
+    // This copy must include the long constants that compileAll() has found.
+    uses: statement.uses,
     returning,
     ...parts,
   }
@@ -124,7 +125,7 @@ function planInsert(
 ): PlannedParts | null {
   const planned =
     source.kind === 'values'
-      ? planListedRows(source, defaults)
+      ? planListedRows(source, defaults, statement.context.inputs.uses)
       : planSelectedRows(source, defaults, statement, taken)
   if (planned === null) return null
   const { forms, target, basis, rows, access, computed } = planned

@@ -10,6 +10,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { chargeKey, pointValues } from '../executor/key-ranges.ts'
 import { compileOutput, evaluateOnce, NO_ROW } from '../expression/compile.ts'
 import { type EvalFrame, type Evaluate, type Expression, nodesOf } from '../expression/expression.ts'
+import { noteLongConstants } from '../expression-binder/hoist.ts'
 import type { StatementInputs as PlanInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../parser/syntax.ts'
@@ -69,6 +70,7 @@ export function compileAll(expressions: readonly Expression[], inputs: PlanInput
   return expressions.map((expression) => {
     // Each may repeat the conditions that guard it (hoist.ts).
     if (expression.kind === 'call') chargeNodes(inputs, nodesOf(expression))
+    noteLongConstants(expression, inputs.uses)
     return compileOutput(expression)
   })
 }

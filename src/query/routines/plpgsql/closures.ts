@@ -6,7 +6,7 @@ import { type Evaluate, type Expression, nodesOf } from '../../../sql/expression
 import { bind } from '../../../sql/expression-binder/bind.ts'
 import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
 import { domainRoutines } from '../../../sql/expression-binder/domain-check.ts'
-import { isVolatile } from '../../../sql/expression-binder/hoist.ts'
+import { hasLongCall, isVolatile } from '../../../sql/expression-binder/hoist.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
 import { emptyScope } from '../../../sql/expression-binder/scope.ts'
@@ -40,7 +40,7 @@ export interface CompiledExpression {
   readonly isVolatile: boolean
   /** It does not use the cost meter, which would take longer than the expression itself. */
   readonly isCheap: boolean
-  readonly callsRoutines: boolean
+  readonly mayPause: boolean
   readonly bytes: number
 }
 
@@ -93,7 +93,7 @@ export function compileExpression(
       type: expression.type,
       literals: inputs.values,
       isVolatile: isVolatile(expression),
-      callsRoutines: routines !== undefined,
+      mayPause: routines !== undefined || hasLongCall(expression),
       bytes: bytesOfBound(inputs) + inputs.meter.heldBytes,
     }
   } catch (error) {

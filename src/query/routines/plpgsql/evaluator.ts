@@ -57,7 +57,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
   compute(sql: EmbeddedSql): Value | undefined {
     const site = this.#siteOf(sql)
     const { code } = site
-    if (code === null || code.callsRoutines || !this.#hasIds(code)) return undefined
+    if (code === null || code.mayPause || !this.#hasIds(code)) return undefined
     return this.#evaluate(code, site)
   }
 
@@ -136,7 +136,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     const site = this.#siteOf(sql)
     const { code } = site
     if (code !== null && this.#hasIds(code))
-      return code.callsRoutines ? yield* this.#callRoutines(code, site) : this.#evaluate(code, site)
+      return code.mayPause ? yield* this.#callRoutines(code, site) : this.#evaluate(code, site)
     const { columns, rows, count } = yield* this.#static(sql, 1, false)
     const column = columns?.length === 1 ? columns[0] : undefined
     if (column === undefined)

@@ -71,7 +71,7 @@ function threadMs(): number {
   return Number.parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1'), 10) / 1e6
 }
 
-test('runaway code ends, and delays a GET by less than 50 ms', {
+test('F5: runaway code ends, and delays a GET by less than 50 ms', {
   skip: process.platform !== 'linux',
 }, async (t) => {
   const { root, raw, executor, frontends } = await postgresFixtureFor(t)

@@ -1,8 +1,9 @@
-/** The code of the built-in trigger functions. Their arguments name columns, and do not follow renames. */
+/** The code of the built-in trigger functions (F22). Their arguments name columns, and do not follow renames. */
 
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { isBeforeRow } from '../../../sql/binder/fired-triggers.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { LongWork } from '../../../sql/expression/long-calls.ts'
 import { checkArgumentLength } from '../../../sql/functions/costs.ts'
 import { FUNCTION } from '../../../sql/functions/function-numbers.ts'
 import type { TextSearchConfig } from '../../../sql/functions/postgres/text-search/configurations.ts'
@@ -23,16 +24,16 @@ const TYPES = {
 }
 
 /** Returns the row to store, or null to skip it. Throws SqlFailure. */
-export function fireBuiltIn(
+export function* fireBuiltIn(
   trigger: TriggerDefinition,
   event: EventTriggers,
   oldRow: RowFields | null,
   newRow: RowFields | null,
   meter: Meter | undefined,
-): RowFields | null {
+): LongWork<RowFields | null> {
   if (newRow === null || !isBeforeRow(trigger)) throw misused(trigger, 'must fire before a row is stored')
   if (trigger.routine !== BUILT_IN_TRIGGERS.suppress_redundant_updates_trigger)
-    return withSearchVector(trigger, event, newRow, meter)
+    return yield* withSearchVector(trigger, event, newRow, meter)
   if (oldRow === null) throw misused(trigger, 'must fire only on UPDATE')
   const isRedundant = event.columns.every(
     ({ generated }, at) => generated !== undefined || isIdentical(oldRow[at] ?? null, newRow[at] ?? null),
@@ -45,12 +46,12 @@ function misused({ routine }: TriggerDefinition, rule: string): SqlFailure {
 }
 
 /** An update that assigns none of the text columns keeps its vector. */
-function withSearchVector(
+function* withSearchVector(
   trigger: TriggerDefinition,
   event: EventTriggers,
   row: RowFields,
   meter: Meter | undefined,
-): RowFields {
+): LongWork<RowFields> {
   const [vectorName = '', configName = '', ...textNames] = trigger.args
   if (textNames.length === 0)
     throw misused(trigger, 'requires a tsvector column, a configuration and at least one text column')
@@ -67,7 +68,7 @@ function withSearchVector(
     texts.reduce((sum, { length }) => sum + length, 0),
     FUNCTION.toTsvector,
   )
-  return row.with(target, vectorOfParts(config, texts, meter, 0))
+  return row.with(target, yield* vectorOfParts(config, texts, meter, 0))
 }
 
 function columnIndex(columns: readonly ColumnDefinition[], name: string, type: keyof typeof TYPES): number {

@@ -2,6 +2,7 @@
 
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { sizeOfValues } from '../../../sql/executor/pipeline/retained-values.ts'
+import { inSlices } from '../../../sql/expression/long-calls.ts'
 import { routinesOf } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/suspension.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
@@ -144,7 +145,7 @@ export class TriggerRun {
     if (routine === null) {
       context.beginSlice?.(this.#waiter.slice)
       context.beginRow?.()
-      return fireBuiltIn(definition, event, oldRow, newRow, context.meter)
+      return yield* inSlices(this.#waiter, (meter) => fireBuiltIn(definition, event, oldRow, newRow, meter))
     }
     const { operation, table, rowType } = event
     const { name, args, author } = definition

@@ -5,11 +5,9 @@ import { NestedError } from '../../../api/command-error.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { awaited, type Pauses, type Waiter } from '../../../sql/expression/suspension.ts'
 import { limitedByAuthor } from '../../authorization.ts'
-import type { TransactionCall } from '../../call.ts'
+import type { StatementCall, TransactionCall } from '../../call.ts'
 import { GatewayContext } from '../../gateway-context.ts'
-
-/** Only the row of a WHEN condition can be unfinished, and the writer has counted its values. */
-const COUNTED = { take: () => {} }
+import type { WriteDeps } from '../statement-part.ts'
 
 /** F2: it passes a read barrier, so that the triggers call the newest functions. */
 export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?: number): Pauses<Waiter> {
@@ -24,6 +22,17 @@ export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?:
   if (error !== null) throw new NestedError(error)
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs
+  return statementWaiter(call.transaction, call, context, ready)
+}
+
+/** The most memory that its calls have held counts until the statement ends. */
+export function statementWaiter(
+  { host, reads }: Pick<WriteDeps, 'host' | 'reads'>,
+  call: StatementCall,
+  context: GatewayContext,
+  ready: () => void,
+): Waiter {
+  let heldBytes = 0
   return {
     frame: { values: [], context },
     get slice() {
@@ -31,7 +40,12 @@ export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?:
       return host.scheduler.currentSlice
     },
     ready,
-    batchMemory: COUNTED,
+    batchMemory: {
+      take(bytes) {
+        reads.hold(call, heldBytes + bytes)
+        heldBytes += bytes
+      },
+    },
   }
 }
 

@@ -18,8 +18,9 @@ export const extensionErrors = {
   CALL_TOO_SLOW: {
     number: 3143,
     state: '54000',
-    text: '{0}() would take too long for this text (sqlCallSteps)',
-    hint: 'pass a shorter text',
+    text: '{0}() would take too long for these arguments',
+    hint: 'pass a shorter text or a simpler query',
+    isStatementLevel: true,
   },
   OVERLOAD_OF_EXTENSION: {
     number: 3144,

@@ -2,7 +2,7 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
-import { maySuspend } from '../../expression-binder/hoist.ts'
+import { hasLongCall, maySuspend, noteLongConstants } from '../../expression-binder/hoist.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { bytesOfBound, withPlanningLimit } from '../../expression-binder/plan-size.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan } from '../../planner/plan.ts'
@@ -41,6 +41,7 @@ export class CompiledPlan {
   readonly plan: QueryPlan
   /** The estimated memory of the plan. */
   readonly bytes: number
+  hasLongCalls = false
   readonly #root: CompiledNode
   readonly #subqueries: Execution['subqueries']
 
@@ -50,6 +51,7 @@ export class CompiledPlan {
     const rowByRow = new Set<PlanNode>()
     const compile: CompileNode = (node, needed) => {
       meter.charge(COLUMN_COST * needed.size)
+      this.hasLongCalls ||= expressionsOf(node).some(hasLongCall)
       const compiled = compileNode(node, needed, compile)
       meter.hold(COLUMN_BYTES * compiled.columns.length)
       if (!plan.hasEffects || !hasEffects(node, rowByRow)) return compiled
@@ -58,6 +60,7 @@ export class CompiledPlan {
     }
     const columns = plan.columns.map(({ type }, i) => columnAt(type, columnNumber(plan.relation, i)))
     this.plan = plan
+    for (const constant of plan.taken) noteLongConstants(constant, plan.uses)
     this.#root = compileExactly(plan.root, columns, compile)
     this.#subqueries = new Map(
       [...plan.subqueries].map(([index, subquery]) => [index, compileSubquery(subquery, compile)]),

@@ -112,6 +112,16 @@ export function stateOf<State>({ state }: Execution, key: unknown, create: () =>
 }
 
 const NO_FILTERS: readonly KeyFilter[] = []
+/** These operators change nothing until they have evaluated all expressions of a row. */
+const REPEATABLE = new Set<PlanNode['kind'] | undefined>([
+  'values',
+  'scan',
+  'filter',
+  'project',
+  'expand',
+  'join',
+  'write',
+])
 const CELL_BYTES = 8
 const AGAIN = { done: false, value: 'again' } as const
 
@@ -154,7 +164,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
 
   /** The calls of the current step. */
   get calls(): RowCalls {
-    this.#calls ??= new RowCalls(this.execution)
+    this.#calls ??= new RowCalls(this.execution, REPEATABLE.has(this.#node?.kind))
     return this.#calls
   }
 

@@ -9,6 +9,7 @@ import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { comparisonOf, conjunctsOf } from '../../expression-binder/conditions.ts'
+import { hasLongCall } from '../../expression-binder/hoist.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import { ENTRY_COST, GET_COST, LOOKUP_COST } from '../../planner/costs.ts'
 import type { NodeOf, ScanNode } from '../../planner/plan.ts'
@@ -21,29 +22,70 @@ import { BatchBuilder } from './batch.ts'
 import type { DistanceFilter } from './distance-filter.ts'
 import { type EntryPlan, EntryScan, planEntries, type ScanConjunct } from './entry-scan.ts'
 import { type KeyFilter, narrowedAccess } from './key-filter.ts'
-import type { Needed } from './layout.ts'
+import { Layout, type Needed, withColumnsOf } from './layout.ts'
 import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
 import { compileRowList } from './row-lists.ts'
 import type { ReadRequest, RowReader } from './row-source.ts'
 import { type SpanFilter, spanFilterOf } from './span-filters.ts'
+import { rowsWhere } from './streaming.ts'
 
 /** Larger spans have a long row, which must be charged to the cost meter. */
 export const MAX_SPAN_BYTES = 32 * 1024
 /** Span filters run without a look at the time slice, so their number is limited. */
 export const MAX_SPAN_FILTERS = 16
 
+/** A reader cannot be suspended within a row, so conditions with long calls (F22) are applied to its batches. */
 export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
-  const { table, access, isDeleted, filter } = node
+  const all = node.filter === null ? [] : conjunctsOf(node.filter)
+  const long = all.filter(hasLongCall)
+  if (long.length === 0) return compileReader(node, needed, all, true)
+  const reader = compileReader(
+    node,
+    withColumnsOf(long, needed),
+    all.filter((one) => !hasLongCall(one)),
+    false,
+  )
+  const layout = new Layout(reader.columns)
+  const tests = long.map(layout.compile)
+  const { columns, positions } = layout.keep(needed)
+  const run = (operator: OperatorRun): Steps =>
+    rowsWhere(operator, counted(operator, reader.run(operator)), positions, (row) =>
+      tests.every((test) => test(row, operator.frame) === true),
+    )
+  return { node, columns, run }
+}
+
+/** Counts the memory of batches that stay within their operator. */
+function* counted({ execution: { batchMemory } }: OperatorRun, batches: Steps): Steps {
+  for (const batch of batches) {
+    const bytes = typeof batch === 'string' ? 0 : batch.bytes
+    batchMemory.take(bytes, 'A batch of rows')
+    try {
+      yield batch
+    } finally {
+      batchMemory.take(-bytes, '')
+    }
+  }
+}
+
+/** Index entries can stand for their rows only if `conditions` are the whole filter. */
+function compileReader(
+  node: ScanNode,
+  needed: Needed,
+  conditions: readonly Expression[],
+  isWhole: boolean,
+): CompiledNode {
+  const { table, access, isDeleted } = node
   const columns = [...needed].filter((column) => relationOf(column) === node.relation)
   const ids = columns.map(indexOf)
-  const conjuncts = (filter === null ? [] : conjunctsOf(filter)).map((expression) => ({
+  const conjuncts = conditions.map((expression) => ({
     expression,
     holds: compileRowList(expression) ?? compileOutput(expression),
   }))
   // A lookup join has two paths for one scan.
   const entryPlans = new Map<AccessPath, EntryPlan | null>()
   const entryPlanOf = (path: AccessPath): EntryPlan | null => {
-    if (path.enforced !== null && !entryPlans.has(path))
+    if (isWhole && path.enforced !== null && !entryPlans.has(path))
       entryPlans.set(path, planEntries(table, path, ids, conjuncts))
     return entryPlans.get(path) ?? null
   }

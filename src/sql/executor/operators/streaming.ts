@@ -3,7 +3,7 @@
 import { columnNumber } from '../../binder/column-numbers.ts'
 import { evaluateOnce } from '../../expression/compile.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
-import { isVolatile, maySuspend } from '../../expression-binder/hoist.ts'
+import { hasLongCall, isVolatile, maySuspend } from '../../expression-binder/hoist.ts'
 import type { LimitNode, NodeOf, RowLimit } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { sizeOfKey } from '../pipeline/distinct.ts'
@@ -31,7 +31,7 @@ export function compileValues(node: NodeOf<'values'>): CompiledNode {
   const closures = new Map(
     node.values
       .flat()
-      .filter((item) => maySuspend(item) || isVolatile(item))
+      .filter((item) => maySuspend(item) || isVolatile(item) || hasLongCall(item))
       .map((item) => [item, NO_COLUMNS.compile(item)]),
   )
   return {

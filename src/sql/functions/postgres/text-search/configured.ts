@@ -1,7 +1,9 @@
 /** Definitions of the functions whose first argument is an optional text search configuration. */
 
-import type { CallExpression, StatementContext } from '../../../expression/expression.ts'
+import type { Meter } from '../../../../protocol/cost-meter.ts'
+import type { StatementContext } from '../../../expression/expression.ts'
 import type { GatewayState } from '../../../expression/gateway-state.ts'
+import { type LongWork, longCall } from '../../../expression/long-calls.ts'
 import type { Value } from '../../../types/value.ts'
 import { type CompileCall, define, type SqlFunction } from '../../function.ts'
 import { CONFIG_SETTING, DEFAULT_CONFIG, type TextSearchConfig } from './configurations.ts'
@@ -13,31 +15,59 @@ export function defaultConfig({ gateway }: StatementContext): TextSearchConfig {
   return searchObject('configuration', name ?? DEFAULT_CONFIG)
 }
 
-/** A call cannot pause. The steps for each character limit its text to 4 Mi characters (checkArgumentLength). */
+/** The steps for each character limit a text to 4 Mi characters (checkArgumentLength). */
 export const PARSING = { isFrozen: false, steps: { call: 2000, character: 16 } } as const
+
+type Arguments = readonly (Value | undefined)[]
+type Configured<Args, Result> = (config: TextSearchConfig, args: Args, meter: Meter | undefined) => Result
 
 /**
  * Defines two strict functions. `number` takes a regconfig before the parameters of `signatures`, and is immutable. The
  * next number uses default_text_search_config.
  */
-export function defineConfigured<Args extends readonly (Value | undefined)[]>(
+export function defineConfigured<Args extends Arguments>(
   number: number,
   name: string,
   signatures: string,
-  evaluate: (config: TextSearchConfig, args: Args, context: StatementContext, call: CallExpression) => Value,
+  evaluate: Configured<Args, Value>,
 ): SqlFunction[] {
-  const compile: CompileCall = (call, args) => (row, frame) => {
-    const values = args.map((arg) => arg(row, frame))
-    if (values.includes(null)) return null
-    const { context } = frame
-    const config =
-      call.function === number
-        ? searchObject('configuration', values.shift() as number)
-        : defaultConfig(context)
-    return evaluate(config, values as readonly Value[] as Args, context, call)
+  return definePair(number, name, signatures, false, (call, args) => {
+    const run = withConfig(call.function === number, evaluate)
+    return (row, frame) => {
+      const values = args.map((arg) => arg(row, frame))
+      return values.includes(null) ? null : run(values, frame.context.meter, frame.context)
+    }
+  })
+}
+
+/** Like defineConfigured(), for a function that reads a document and so may take long. */
+export function defineOnDocument<Args extends Arguments>(
+  number: number,
+  name: string,
+  signatures: string,
+  start: Configured<Args, LongWork<Value>>,
+): SqlFunction[] {
+  return definePair(number, name, signatures, true, (call, args) =>
+    longCall(call, args, withConfig(call.function === number, start)),
+  )
+}
+
+function withConfig<Args extends Arguments, Result>(isGiven: boolean, evaluate: Configured<Args, Result>) {
+  return (values: Arguments, meter: Meter | undefined, context: StatementContext): Result => {
+    const config = isGiven ? searchObject('configuration', values[0] as number) : defaultConfig(context)
+    return evaluate(config, (isGiven ? values.slice(1) : values) as Args, meter)
   }
+}
+
+function definePair(
+  number: number,
+  name: string,
+  signatures: string,
+  isLong: boolean,
+  compile: CompileCall,
+): SqlFunction[] {
   return [
-    define(number, name, signatures.replace(/^|,/g, '$&regconfig '), compile, PARSING),
-    define(number + 1, name, signatures, compile, { ...PARSING, stability: 'statement' }),
+    define(number, name, signatures.replace(/^|,/g, '$&regconfig '), compile, { ...PARSING, isLong }),
+    define(number + 1, name, signatures, compile, { ...PARSING, isLong, stability: 'statement' }),
   ]
 }

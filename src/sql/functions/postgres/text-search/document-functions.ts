@@ -1,6 +1,7 @@
 /** The text search functions that read documents or name configurations. None of them is frozen (F22). */
 
-import type { StatementContext } from '../../../expression/expression.ts'
+import type { Meter } from '../../../../protocol/cost-meter.ts'
+import type { LongWork } from '../../../expression/long-calls.ts'
 import type { TsQuery } from '../../../types/text-search/tsquery.ts'
 import type { Value } from '../../../types/value.ts'
 import { type CompileCall, define, type SqlFunction, strict } from '../../function.ts'
@@ -9,7 +10,7 @@ import type { FunctionSet } from '../function-set.ts'
 import type { JsonValue } from '../json-values.ts'
 import { UNACCENT_DICTIONARY, unaccentLexemes } from '../unaccent.ts'
 import type { TextSearchConfig } from './configurations.ts'
-import { defaultConfig, defineConfigured } from './configured.ts'
+import { defaultConfig, defineOnDocument } from './configured.ts'
 import { lexize } from './dictionaries.ts'
 import { vectorOf, vectorOfParts } from './documents.ts'
 import { Headline } from './headline.ts'
@@ -27,8 +28,8 @@ const STABLE = { isFrozen: false, stability: 'statement', steps: { call: 1000 } 
 function jsonVector(
   config: TextSearchConfig,
   [document, filter = '"string"']: [JsonValue, JsonValue?],
-  { meter }: StatementContext,
-): Value {
+  meter: Meter | undefined,
+): LongWork<Value> {
   meter?.charge(OPTION_COST * `${filter}`.length)
   return vectorOfParts(config, jsonTexts(document, readScalarKinds(filter), meter), meter, 1)
 }
@@ -36,13 +37,15 @@ function jsonVector(
 function highlighter(
   config: TextSearchConfig,
   [, query, list = '']: [unknown, TsQuery, string?],
-  { meter }: StatementContext,
-): (text: string) => string {
+  meter: Meter | undefined,
+): (text: string) => LongWork<string> {
   meter?.charge(OPTION_COST * list.length)
   const options = readHeadlineOptions(list)
-  return (text) => {
+  return function* (text) {
     meter?.charge(HEADLINE_COST)
-    return new Headline(new MatchedText(config, text, query, meter), options).toString()
+    const matched = new MatchedText(query, meter)
+    yield* matched.read(config, text)
+    return yield* new Headline(matched, options).build()
   }
 }
 
@@ -70,26 +73,26 @@ export const documentSet: FunctionSet = {
       () => (_row, frame) => defaultConfig(frame.context).oid,
       STABLE,
     ),
-    ...defineConfigured<[string]>(
+    ...defineOnDocument<[string]>(
       FUNCTION.toTsvector,
       'to_tsvector',
       'text -> tsvector',
-      (config, [text], { meter }) => vectorOf(config, text, meter),
+      (config, [text], meter) => vectorOf(config, text, meter),
     ),
-    ...defineConfigured(4304, 'to_tsvector', 'json -> tsvector, jsonb -> tsvector', jsonVector),
-    ...defineConfigured(4306, 'json_to_tsvector', 'json jsonb -> tsvector', jsonVector),
-    ...defineConfigured(4308, 'jsonb_to_tsvector', 'jsonb jsonb -> tsvector', jsonVector),
-    ...defineConfigured<[string, TsQuery, string?]>(
+    ...defineOnDocument(4304, 'to_tsvector', 'json -> tsvector, jsonb -> tsvector', jsonVector),
+    ...defineOnDocument(4306, 'json_to_tsvector', 'json jsonb -> tsvector', jsonVector),
+    ...defineOnDocument(4308, 'jsonb_to_tsvector', 'jsonb jsonb -> tsvector', jsonVector),
+    ...defineOnDocument<[string, TsQuery, string?]>(
       4310,
       'ts_headline',
       'text tsquery [text] -> text',
-      (config, args, context) => highlighter(config, args, context)(args[0]),
+      (config, args, meter) => highlighter(config, args, meter)(args[0]),
     ),
-    ...defineConfigured<[JsonValue, TsQuery, string?]>(
+    ...defineOnDocument<[JsonValue, TsQuery, string?]>(
       4312,
       'ts_headline',
       'json tsquery [text] -> json, jsonb tsquery [text] -> jsonb',
-      (config, args, context) => withStrings(args[0], highlighter(config, args, context), context.meter),
+      (config, args, meter) => withStrings(args[0], highlighter(config, args, meter), meter),
     ),
     define(4314, 'ts_lexize', 'regdictionary text -> text[]', tokenLexemes, { isFrozen: false }),
     isVisible(4315, 'pg_ts_config', 'configuration'),

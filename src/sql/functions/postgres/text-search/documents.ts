@@ -1,6 +1,7 @@
 /** Conversion of documents to tsvector. */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import type { LongWork } from '../../../expression/long-calls.ts'
 import {
   checkContentLength,
   contentAfter,
@@ -15,18 +16,23 @@ import { visitLexemes } from './lexemes.ts'
 const LEXEME_COST = 4000
 const CHARACTER_COST = 40
 const LEXEME_BYTES = 400
+const STEP_PARTS = 8
 
-export function vectorOf(config: TextSearchConfig, text: string, meter: Meter | undefined): TsVector {
+export function vectorOf(
+  config: TextSearchConfig,
+  text: string,
+  meter: Meter | undefined,
+): LongWork<TsVector> {
   return vectorOfParts(config, [text], meter, 0)
 }
 
 /** `gap` positions stay unused after each part that has a lexeme, so that no phrase spans two parts. */
-export function vectorOfParts(
+export function* vectorOfParts(
   config: TextSearchConfig,
   parts: Iterable<string>,
   meter: Meter | undefined,
   gap: number,
-): TsVector {
+): LongWork<TsVector> {
   const found = new Map<string, number[]>()
   let leastContent = 0
   let hasLexeme = false
@@ -42,9 +48,11 @@ export function vectorOfParts(
     } else if (positions.length < MAX_POSITIONS - 1 && positions.at(-1) !== position) positions.push(position)
   }
   let last = 0
+  let count = 0
   for (const part of parts) {
+    if (++count % STEP_PARTS === 0) yield
     hasLexeme = false
-    last = visitLexemes(config, part, meter, add, last)
+    last = yield* visitLexemes(config, part, meter, add, last)
     if (hasLexeme) last += gap
   }
   meter?.release(LEXEME_BYTES * found.size)

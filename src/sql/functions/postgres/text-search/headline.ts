@@ -3,6 +3,7 @@
  * shortest ranges that satisfy the query. The rules for their ends and for ties give PostgreSQL 15's results.
  */
 
+import type { LongWork } from '../../../expression/long-calls.ts'
 import { checkLength } from '../../characters.ts'
 import type { HeadlineOptions } from './headline-options.ts'
 import type { MatchedText, TokenRange } from './matched-text.ts'
@@ -38,15 +39,19 @@ export class Headline {
     this.#options = options
     this.#shown = new Uint8Array(text.tokens.length)
     this.#lastToken = text.tokens.length - 1
-    const { minWords, maxWords, maxFragments, highlightAll } = options
-    const covers = text.covers(Math.max(10 * maxWords, 100) * Math.max(maxFragments, 1))
-    if (maxFragments !== 0) this.#showFragments(covers)
-    else if (highlightAll) this.#shown.fill(1)
-    else this.#showExcerpt(covers)
-    if (!this.#shown.includes(1)) this.#show(this.#cut({ first: 0, last: this.#lastToken }, minWords))
   }
 
-  toString(): string {
+  *build(): LongWork<string> {
+    const { minWords, maxWords, maxFragments, highlightAll } = this.#options
+    const covers = this.#text.covers(Math.max(10 * maxWords, 100) * Math.max(maxFragments, 1))
+    if (maxFragments !== 0) yield* this.#showFragments(covers)
+    else if (highlightAll) this.#shown.fill(1)
+    else yield* this.#showExcerpt(covers)
+    if (!this.#shown.includes(1)) this.#show(this.#cut({ first: 0, last: this.#lastToken }, minWords))
+    return this.#print()
+  }
+
+  #print(): string {
     const { startSel, stopSel, fragmentDelimiter, highlightAll } = this.#options
     let result = ''
     let delimiter: string | null = null
@@ -89,10 +94,14 @@ export class Headline {
   }
 
   /** The best excerpt contains its whole cover, has the most hits, and ends well, in this order of importance. */
-  #showExcerpt(covers: Iterable<TokenRange>): void {
+  *#showExcerpt(covers: Iterable<TokenRange | null>): LongWork<void> {
     const { maxWords } = this.#options
     let best = { first: 0, last: -1, score: -1 }
     for (const cover of covers) {
+      if (cover === null) {
+        yield
+        continue
+      }
       const cut = this.#cut(cover, maxWords)
       const isFull = this.#text.words(cut.first, cut.last) === maxWords
       const { first, last } = isFull ? this.#shortened(cut, cover) : this.#extended(cover)
@@ -124,9 +133,13 @@ export class Headline {
   }
 
   /** The best fragments have the most hits in the fewest words, and do not overlap. */
-  #showFragments(covers: Iterable<TokenRange>): void {
+  *#showFragments(covers: Iterable<TokenRange | null>): LongWork<void> {
     const fragments: Fragment[] = []
     for (const cover of covers) {
+      if (cover === null) {
+        yield
+        continue
+      }
       for (let { first } = cover; first <= cover.last; ) {
         this.#text.meter?.charge(FRAGMENT_COST)
         this.#text.meter?.hold(FRAGMENT_BYTES)

@@ -1,6 +1,7 @@
 /** JSON as a document for text search. Its text is scanned, because json keeps repeated keys and their order. */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import type { LongWork } from '../../../expression/long-calls.ts'
 import { endOfString } from '../../../types/json.ts'
 import { parseTree, unquote } from '../../../types/json-tree.ts'
 import { checkLength } from '../../characters.ts'
@@ -51,11 +52,11 @@ export function* jsonTexts(
 }
 
 /** Replaces the strings, but not the keys. As in PostgreSQL, json loses its whitespace. */
-export function withStrings(
+export function* withStrings(
   document: JsonValue,
-  replace: (text: string) => string,
+  replace: (text: string) => LongWork<string>,
   meter: Meter | undefined,
-): JsonValue {
+): LongWork<JsonValue> {
   const text = textOfJson(document)
   const kind = typeof document === 'string' ? 'json' : 'jsonb'
   let result = ''
@@ -65,9 +66,10 @@ export function withStrings(
   for (const scalar of scalarsOf(text, meter)) {
     if (scalar.kind !== 'string' && scalar.kind !== 'key') continue
     const content = sqlTextOf(text, scalar) as string
-    result += upTo(scalar.start) + JSON.stringify(scalar.kind === 'key' ? content : replace(content))
+    result += upTo(scalar.start) + JSON.stringify(scalar.kind === 'key' ? content : yield* replace(content))
     checkLength(result.length)
     copied = scalar.end
+    yield
   }
   return jsonValue(kind, result + upTo(text.length))
 }

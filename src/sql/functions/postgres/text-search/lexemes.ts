@@ -1,6 +1,7 @@
 /** The lexemes of a text: its tokens after they have passed through the dictionaries of a configuration. */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import type { LongWork } from '../../../expression/long-calls.ts'
 import { MAX_LEXEME_BYTES, MAX_POSITION } from '../../../types/text-search/tsvector.ts'
 import { dictionaryFor, type TextSearchConfig } from './configurations.ts'
 import { lexize } from './dictionaries.ts'
@@ -12,15 +13,16 @@ export function isTooLong(token: string): boolean {
 }
 
 /** Visits the lexemes in the order of the text, with positions after `before`. Returns the last position taken. */
-export function visitLexemes(
+export function* visitLexemes(
   config: TextSearchConfig,
   text: string,
   meter: Meter | undefined,
   visit: (word: string, position: number) => void,
   before = 0,
-): number {
+): LongWork<number> {
   let position = before
   for (const parser = new TextParser(text, meter); parser.next(); ) {
+    if (parser.endsStep()) yield
     const dictionary = dictionaryFor(config, parser.type)
     if (dictionary === null) continue
     const { token } = parser

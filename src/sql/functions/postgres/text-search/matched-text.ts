@@ -1,6 +1,7 @@
 /** MatchedText: the tokens of a document, each with the operand of a query that it matches, for ts_headline(). */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import type { LongWork } from '../../../expression/long-calls.ts'
 import { operandsOf, type TsNode, type TsOperand, type TsQuery } from '../../../types/text-search/tsquery.ts'
 import { MAX_POSITION } from '../../../types/text-search/tsvector.ts'
 import { dictionaryFor, type TextSearchConfig } from './configurations.ts'
@@ -34,7 +35,8 @@ const OPERAND_COST = 400
 const COMPARISON_COST = 15
 const LOOKUP_COST = 15
 const NODE_COST = 60
-const TOKEN_BYTES = 200
+const TOKEN_BYTES = 120
+const STEP_RANGES = 64
 
 export class MatchedText {
   readonly tokens: MatchedToken[] = []
@@ -43,13 +45,19 @@ export class MatchedText {
   /** The indexes of the tokens that have an operand. */
   readonly #matches: number[] = []
 
-  constructor(config: TextSearchConfig, text: string, query: TsQuery, meter: Meter | undefined) {
+  constructor(query: TsQuery, meter: Meter | undefined) {
     this.meter = meter
     this.#query = query
+  }
+
+  *read(config: TextSearchConfig, text: string): LongWork<void> {
+    const { meter } = this
+    const query = this.#query
     meter?.charge(OPERAND_COST * query.count + query.bytes.length)
     const operands = operandsOf(query).map((operand) => ({ operand, word: operand.word.toString() }))
     let position = 0
     for (const parser = new TextParser(text, meter); parser.next(); ) {
+      if (parser.endsStep()) yield
       const { token, type } = parser
       if (isTooLong(token)) continue
       const dictionary = dictionaryFor(config, type)
@@ -96,14 +104,19 @@ export class MatchedText {
     return (this.at(last)?.hits ?? 0) - (this.at(first - 1)?.hits ?? 0)
   }
 
-  /** Yields the shortest range from each match that satisfies the query, if it has at most `longest` tokens. */
-  *covers(longest: number): Generator<TokenRange> {
+  /**
+   * Yields the shortest range from each match that satisfies the query, if it has at most `longest` tokens. Null offers
+   * a pause.
+   */
+  *covers(longest: number): Generator<TokenRange | null> {
     const { root, count } = this.#query
     if (root === null) return
+    let tried = 0
     const needed = neededOperands(root)
     for (const [from, first] of this.#matches.entries()) {
       const seen = new Map<TsOperand | null, number[]>()
       for (let next = from; (this.#matches[next] ?? Number.POSITIVE_INFINITY) - first < longest; next++) {
+        if (++tried % STEP_RANGES === 0) yield null
         const last = this.#matches[next] as number
         const { operand, position } = this.tokens[last] as MatchedToken
         const positions = seen.get(operand) ?? []

@@ -1,6 +1,8 @@
 /** The functions that make a tsquery from text with a configuration (F22), and the forms of @@ that take text. */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import { SqlFailure } from '../../../errors/failure.ts'
+import { atOnce, longCall } from '../../../expression/long-calls.ts'
 import {
   joinedParts,
   lexemeNode,
@@ -12,7 +14,7 @@ import {
   SPACE,
 } from '../../../types/text-search/text-input.ts'
 import { checkTreeSize, type TsNode, type TsQuery, tsQueryOf } from '../../../types/text-search/tsquery.ts'
-import { define, type SqlFunction, strictInContext } from '../../function.ts'
+import { type CompileCall, define, type SqlFunction } from '../../function.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { TextSearchConfig } from './configurations.ts'
 import { defaultConfig, defineConfigured, PARSING } from './configured.ts'
@@ -39,14 +41,16 @@ class Normalizer {
     let left: TsNode | null = null
     let previous = 0
     this.#meter?.charge(OPERAND_COST)
-    visitLexemes(this.#config, text, this.#meter, (word, position) => {
-      this.#meter?.charge(OPERAND_COST)
-      checkTreeSize(++this.#count, 1)
-      const right = lexemeNode(word, weights, isPrefix)
-      left =
-        left === null ? right : { kind, left, right, distance: kind === 'phrase' ? position - previous : 0 }
-      previous = position
-    })
+    atOnce(
+      visitLexemes(this.#config, text, this.#meter, (word, position) => {
+        this.#meter?.charge(OPERAND_COST)
+        checkTreeSize(++this.#count, 1)
+        const right = lexemeNode(word, weights, isPrefix)
+        left =
+          left === null ? right : { kind, left, right, distance: kind === 'phrase' ? position - previous : 0 }
+        previous = position
+      }),
+    )
     return left
   }
 }
@@ -92,19 +96,36 @@ const webQuery: QueryParser = (text, words) => {
 /** Units of the cost meter for each character that the grammar scans. */
 const SCAN_COST = 60
 
-function defineParser(number: number, name: string, parse: QueryParser): SqlFunction[] {
-  return defineConfigured(number, name, 'text -> tsquery', (config, [text]: [string], { meter }) => {
-    meter?.charge(SCAN_COST * text.length)
-    return parse(text, new Normalizer(config, meter))
-  })
+/** A query is parsed without a pause. One of this length has many more words than a tsquery can have levels. */
+const QUERY_LENGTH_MAX = 100_000
+
+function parseQuery(
+  name: string,
+  parse: QueryParser,
+  config: TextSearchConfig,
+  text: string,
+  meter: Meter | undefined,
+): TsQuery {
+  if (text.length > QUERY_LENGTH_MAX) throw new SqlFailure('CALL_TOO_SLOW', [name])
+  meter?.charge(SCAN_COST * text.length)
+  return parse(text, new Normalizer(config, meter))
 }
 
-const textMatches = strictInContext((context, text: string, given: string | TsQuery) => {
-  const { meter } = context
-  const config = defaultConfig(context)
-  const query = typeof given === 'string' ? plainQuery(given, new Normalizer(config, meter)) : given
-  return vectorMatches(vectorOf(config, text, meter), query, meter)
-})
+function defineParser(number: number, name: string, parse: QueryParser): SqlFunction[] {
+  return defineConfigured(number, name, 'text -> tsquery', (config, [text]: [string], meter) =>
+    parseQuery(name, parse, config, text, meter),
+  )
+}
+
+const textMatches: CompileCall = (call, args) =>
+  longCall(call, args, function* ([text, given], meter, context) {
+    const config = defaultConfig(context)
+    const query =
+      typeof given === 'string'
+        ? parseQuery('plainto_tsquery', plainQuery, config, given, meter)
+        : (given as TsQuery)
+    return vectorMatches(yield* vectorOf(config, text as string, meter), query, meter)
+  })
 
 export const searchQuerySet: FunctionSet = {
   title: 'Text search query parsers',
@@ -116,6 +137,7 @@ export const searchQuerySet: FunctionSet = {
     ...defineParser(4146, 'websearch_to_tsquery', webQuery),
     define(4148, '@@', 'text text -> boolean, text tsquery -> boolean', textMatches, {
       ...PARSING,
+      isLong: true,
       stability: 'statement',
     }),
   ],

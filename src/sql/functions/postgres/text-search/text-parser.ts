@@ -27,6 +27,7 @@ import {
 import type { TextTokenType } from './token-types.ts'
 
 const NONE = -1
+const STEP_LENGTH = 1024
 /** Units of the cost meter. */
 const TOKEN_COST = 60
 const READ_COST = 20
@@ -46,6 +47,7 @@ export class TextParser {
   readonly #text: string
   readonly #meter: Meter | undefined
   #reads = 0
+  #stepStart = 0
   #isInCompound = false
   /** Between the tags of a script or style sheet, everything is blank. */
   #isInScript = false
@@ -67,6 +69,13 @@ export class TextParser {
 
   get token(): string {
     return this.#text.slice(this.start, this.end)
+  }
+
+  /** Whether enough text has been read, since it last returned true, for long work to offer a pause. */
+  endsStep(): boolean {
+    if (this.end - this.#stepStart < STEP_LENGTH) return false
+    this.#stepStart = this.end
+    return true
   }
 
   /** Moves to the next token, and returns false if there is none. */

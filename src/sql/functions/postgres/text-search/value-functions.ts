@@ -1,5 +1,7 @@
 /** The operators and functions of tsvector and tsquery that need no configuration. */
 
+import type { Meter } from '../../../../protocol/cost-meter.ts'
+import { SqlFailure } from '../../../errors/failure.ts'
 import type { Evaluate } from '../../../expression/expression.ts'
 import { type SqlType, TEXT } from '../../../types/sql-type.ts'
 import {
@@ -49,11 +51,52 @@ function matching(at: number): CompileCall {
   }
 }
 
+/** A ranking cannot pause. These limits, in units of the cost meter, end it well within the election timeout. */
+const RANKING_LIMITS = { ts_rank: 200_000_000, ts_rank_cd: 1_000_000_000 }
+type RankingName = keyof typeof RANKING_LIMITS
+
+/** Passes charges on, and fails at the limit of one call. */
+class RankingMeter implements Meter {
+  readonly #meter: Meter
+  readonly #name: RankingName
+  #left: number
+
+  constructor(meter: Meter, name: RankingName) {
+    this.#meter = meter
+    this.#name = name
+    this.#left = RANKING_LIMITS[name]
+  }
+
+  get heldBytes(): number {
+    return this.#meter.heldBytes
+  }
+
+  charge(units: number): void {
+    this.#meter.charge(units)
+    this.#left -= units
+    if (this.#left < 0) throw new SqlFailure('CALL_TOO_SLOW', [this.#name])
+  }
+
+  hold(bytes: number): void {
+    this.#meter.hold(bytes)
+  }
+
+  release(bytes: number): void {
+    this.#meter.release(bytes)
+  }
+}
+
 /** It is not frozen, because it uses the runtime's logarithm and exponential function. */
-function ranking(number: number, name: string, rankOf: Ranking): SqlFunction {
+function ranking(number: number, name: RankingName, rankOf: Ranking): SqlFunction {
   const compile = strictInContext(({ meter }, ...values: Value[]) => {
     const scores = Array.isArray(values[0]) ? checkedScores(values.shift() as number[]) : DEFAULT_SCORES
-    return rankOf(scores, values[0] as TsVector, values[1] as TsQuery, (values[2] ?? 0) as number, meter)
+    return rankOf(
+      scores,
+      values[0] as TsVector,
+      values[1] as TsQuery,
+      (values[2] ?? 0) as number,
+      meter && new RankingMeter(meter, name),
+    )
   })
   const signatures = 'tsvector tsquery [int] -> real, real[] tsvector tsquery [int] -> real'
   return define(number, name, signatures, compile, { isFrozen: false, steps: { call: 500 } })

@@ -1,0 +1,124 @@
+/**
+ * Long constants (F22): long calls without columns, such as to_tsvector($1). Hoisted expressions cannot pause, so these
+ * are computed in time slices first. The statement then starts again, and finds the results by their arguments.
+ */
+
+import { createHash } from 'node:crypto'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
+import { compile, evaluateOnce } from '../../sql/expression/compile.ts'
+import type { CallExpression, EvalFrame, Expression, KnownCalls } from '../../sql/expression/expression.ts'
+import { type Pauses, RowCalls, type Waiter } from '../../sql/expression/suspension.ts'
+import { hasLongCall } from '../../sql/expression-binder/hoist.ts'
+import { LONG_KINDS } from '../../sql/types/descriptors.ts'
+import { extentOf, type Value } from '../../sql/types/value.ts'
+import { writeValue } from '../../sql/types/value-codec.ts'
+import type { StatementCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { StatementCallback } from '../runtime/outcome.ts'
+import { metered } from '../scans/query-task.ts'
+import type { WriteDeps } from './statement-part.ts'
+import { statementWaiter } from './triggers/trigger-waiter.ts'
+
+/** Documents of this total length take a few milliseconds. */
+const SHORT_LENGTH = 16_384
+
+function isDocument({ type }: Expression): boolean {
+  return type.kind !== 'tsquery' && LONG_KINDS.has(type.kind)
+}
+
+/** An error counts only if the statement reaches its call, which a CASE may prevent. */
+function failureOf(error: unknown): SqlFailure {
+  if (error instanceof SqlFailure && error.form.isStatementLevel !== true) return error
+  throw error
+}
+
+/** Whether the statement needs computeLongConstants(). `values` are its inputs. */
+export function hasLongConstants(
+  { host }: WriteDeps,
+  call: StatementCall,
+  { longConstants }: StatementUses,
+  values: readonly Value[],
+): boolean {
+  if (longConstants === undefined || call.control.longConstants !== undefined) return false
+  const frame = { values, context: new GatewayContext(host, call) }
+  let length = 0
+  for (const { args } of longConstants) {
+    for (const arg of args.filter(isDocument)) {
+      if (hasLongCall(arg)) return true
+      try {
+        length += extentOf(evaluateOnce(arg, frame))
+      } catch (error) {
+        failureOf(error)
+      }
+      if (length > SHORT_LENGTH) return true
+    }
+  }
+  return false
+}
+
+/** Ends with 'again' or an error. */
+export function computeLongConstants(
+  deps: WriteDeps,
+  call: StatementCall,
+  { longConstants = [] }: StatementUses,
+  values: readonly Value[],
+  done: StatementCallback,
+): void {
+  const context = new GatewayContext(deps.host, call)
+  const known = new LongConstants()
+  call.control.longConstants = known
+  deps.reads.run(
+    call,
+    (ready) => {
+      const work = known.compute(
+        longConstants,
+        { values, context },
+        statementWaiter(deps, call, context, ready),
+      )
+      return metered({ step: () => work.next().value ?? 'done' }, context)
+    },
+    (outcome) => done(outcome.kind === 'error' ? outcome : { kind: 'again' }),
+  )
+}
+
+class LongConstants implements KnownCalls {
+  readonly #results = new Map<string, Value | SqlFailure>()
+
+  resultOf(call: CallExpression, args: readonly Value[]): Value | undefined {
+    const result = this.#results.get(keyOf(call, args))
+    if (result instanceof SqlFailure) throw result
+    return result
+  }
+
+  *compute(constants: readonly CallExpression[], frame: EvalFrame, waiter: Waiter): Pauses {
+    const row = { at: () => null, calls: new RowCalls(waiter) }
+    for (const call of constants) {
+      if (!waiter.slice.shouldContinue()) yield 'again'
+      let key = ''
+      let result: Value | SqlFailure
+      try {
+        const values = call.args.map((arg) => evaluateOnce(arg, frame))
+        key = keyOf(call, values)
+        if (this.#results.has(key)) continue
+        const evaluate = compile({
+          ...call,
+          args: call.args.map(({ type }, index) => ({ kind: 'value', type, index })),
+        })
+        result = yield* row.calls.finish(() => evaluate(row, { values, context: frame.context }))
+      } catch (error) {
+        result = failureOf(error)
+      }
+      waiter.batchMemory.take(sizeOfValues([key, result instanceof SqlFailure ? null : result]), 'A constant')
+      this.#results.set(key, result)
+    }
+  }
+}
+
+function keyOf(call: CallExpression, args: readonly Value[]): string {
+  const writer = new ByteWriter()
+  for (const value of [call.function, ...args]) writeValue(writer, value)
+  return createHash('sha256').update(writer.finish()).digest('base64')
+}
