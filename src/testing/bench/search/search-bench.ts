@@ -47,22 +47,27 @@ export function searchBench({ rounds, rows, folder }: SearchBenchOptions, print:
       })
       loads = await withSizes(loads, node, clients[1])
       await rowsOf(clients[0], 'ANALYZE')
-      for (const { name, document, searches: conditions } of SEARCH_TABLES) {
-        for (const [title, condition] of Object.entries(conditions)) {
-          const [stored, random] = [new SeededRandom(1), new SeededRandom(2)]
-          const query = (): string => `SELECT id FROM ${name} WHERE ${condition(random, document(stored))}`
-          searches.push({
-            Search: title,
-            ...(await search(clients, Array.from({ length: QUERIES }, query), rounds)),
-          })
-        }
-      }
+      const kinds = SEARCH_TABLES.flatMap(queriesOf)
+      // All kinds share most of their code, so the first must not be measured while that is still being compiled.
+      for (const { queries } of kinds)
+        for (const client of clients)
+          for (let ms = 0; ms < WARM_UP_MS; ) ms += await elapsedMs(client, queries)
+      for (const { title, queries } of kinds)
+        searches.push({ Search: title, ...(await search(clients, queries, rounds)) })
     } finally {
       for (const client of clients) client.close()
     }
     for (const results of [loads, searches])
       if (results[0] !== undefined) printTable(Object.keys(results[0]), results.map(Object.values), print)
     return [...loads, ...searches]
+  })
+}
+
+function queriesOf({ name, document, searches }: SearchTable): { title: string; queries: string[] }[] {
+  return Object.entries(searches).map(([title, condition]) => {
+    const [stored, random] = [new SeededRandom(1), new SeededRandom(2)]
+    const query = (): string => `SELECT id FROM ${name} WHERE ${condition(random, document(stored))}`
+    return { title, queries: Array.from({ length: QUERIES }, query) }
   })
 }
 
@@ -144,7 +149,6 @@ async function search(clients: Clients, queries: readonly string[], rounds: numb
     const plan = await rowsOf(clients[0], `EXPLAIN ANALYZE ${query}`)
     entries += Number(/index entries: (\d+)/.exec(plan.join())?.[1]) / EXPLAINED_QUERIES
   }
-  for (const client of clients) for (let ms = 0; ms < WARM_UP_MS; ) ms += await elapsedMs(client, queries)
   const times = await interleave(rounds, clients, async (client) => ({
     ms: await elapsedMs(client, queries),
   }))
