@@ -15,6 +15,7 @@ import {
   type CommittedTable,
   readAnswer,
   readCommittedTable,
+  readFinalInsert,
   readPrivateTable,
   readTableReads,
   SECTIONS,
@@ -34,6 +35,7 @@ import { clearBuiltEntries } from './build-index.ts'
 import { checkRow } from './constraints.ts'
 import { checkReads } from './read-validation.ts'
 import type { RowChange } from './returned-rows.ts'
+import { runWritePlans } from './run.ts'
 import { shapeForOldRows } from './table-shape.ts'
 import { WritePlanTables } from './targets.ts'
 
@@ -46,6 +48,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
   const tables = new WritePlanTables(context, head, budget)
   const statement = new ApplyStatementContext(context, head, budget)
   const earlier = context.tables.definitions
+  let finalInsert: readonly Buffer[] | null = null
   try {
     for (const section of sections) {
       context.meter.charge(COST.statement + COST.inputByte * section.length)
@@ -81,6 +84,10 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           context.idempotency.remember(context, idempotency, reply, NOT_KEPT)
           break
         }
+        case SECTIONS.finalInsert:
+          if (context.growthRefused) throw new CommandAborted(DISK_FULL)
+          finalInsert = readFinalInsert(reader)
+          break
         default:
           throw new AssertionError(`Unknown section ${section[0]} in a commit`)
       }
@@ -90,6 +97,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
     const error = asSqlFailure(thrown)
     throw error instanceof SqlFailure ? new CommandAborted(failedReply(error, 0)) : error
   }
+  if (finalInsert !== null) runWritePlans(context, finalInsert)
   return OK_REPLY
 }
 

@@ -22,7 +22,12 @@ import { decodeInner } from '../../protocol/transaction.ts'
 import { type LogPosition, positionText } from '../../replica/apply-trace.ts'
 import { CommandCursor } from '../../replica/command-cursor.ts'
 import { decodeTemplate } from '../../sql/write-format/codec.ts'
-import { readCommittedTable, SECTIONS, sectionReader } from '../../sql/write-format/commit-request.ts'
+import {
+  readCommittedTable,
+  readFinalInsert,
+  SECTIONS,
+  sectionReader,
+} from '../../sql/write-format/commit-request.ts'
 
 const ITEMS_SHOWN = 5
 const KEY_BYTES_SHOWN = 64
@@ -117,6 +122,8 @@ function statementText(bytes: Buffer, engine: Engine): string {
 
 function changesOf(section: Buffer, engine: Engine): string[] {
   if (section[0] === SECTIONS.schema) return ['schema changes']
+  if (section[0] === SECTIONS.finalInsert)
+    return [statementText(readFinalInsert(sectionReader(section))[1] as Buffer, engine)]
   if (section[0] !== SECTIONS.rows) return []
   const { table, rows } = readCommittedTable(sectionReader(section))
   return [`${rows.length} row(s) of ${tableText(table, engine)}`]

@@ -200,6 +200,11 @@ export class Holder implements RegisteredHolder {
     this.#enqueue(done, (finish) => this.#write(call, command, finish, true))
   }
 
+  /** Like write(), but a conflict is its result, and only a success releases the locks. */
+  tryWrite(call: LockCaller, command: Command, done: HeldWriteDone): void {
+    this.#enqueue(done, (finish) => this.#write(call, command, finish, false, false))
+  }
+
   /** The client is gone. */
   close(): void {
     this.#end(sqlError('CANCELED'))
@@ -421,7 +426,7 @@ export class Holder implements RegisteredHolder {
     )
   }
 
-  #write(call: LockCaller, command: Command, done: HeldWriteDone, keepsLocks = false): void {
+  #write(call: LockCaller, command: Command, done: HeldWriteDone, keepsLocks = false, waits = true): void {
     if (this.#isCreated && this.#record === null) this.#onRecordGone()
     if (this.#ended !== null) return done(this.#ended)
     const { group } = this.#registry
@@ -439,7 +444,7 @@ export class Holder implements RegisteredHolder {
           : onResult(ACCOUNT_CHANGED),
       (result) => {
         const conflicts = readConflicts(result.reply)
-        if (conflicts !== null) return this.#resolve(call, command, conflicts, done, keepsLocks)
+        if (conflicts !== null && waits) return this.#resolve(call, command, conflicts, done, keepsLocks)
         if (result.reply.equals(HOLDER_ENDED)) {
           call.control.isWriting = false
           this.#onRecordGone()

@@ -1,8 +1,10 @@
 /** Builds the `commit` command of a transaction, sends it and decodes the reply (P11, P20). */
 
+import type { ExecuteResult } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { lostRows } from '../../engine/write-plans/private-context.ts'
+import type { Command } from '../../protocol/commands.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { encodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
@@ -32,7 +34,26 @@ export function sendCommit(
   stored: CommittedAnswer | null,
   done: (outcome: 'committed' | 'empty' | StatementError) => void,
 ): void {
-  const { actor, control, environment } = caller
+  const { actor, control } = caller
+  const command = commitCommand(caller, content, stored)
+  if (command === null) return done('empty')
+  // The statements did not see what other transactions have added to the schema since.
+  const failure =
+    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
+  if (failure !== null) return done({ kind: 'sql', failure })
+  control.isWriting = true
+  // The schema section has the audit notes.
+  const sender = content.schema === null ? caller : withoutNote(caller)
+  sendWrite(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
+}
+
+/** Null if there is nothing to commit. */
+export function commitCommand(
+  caller: HolderCaller,
+  content: CommitContent,
+  stored: CommittedAnswer | null,
+): Command | null {
+  const { actor, environment } = caller
   const { writeSet } = content.state
   const changes = [
     ...writeSet.privateIds.map((table) => encodePrivateTable({ table, rows: writeSet.addedRows(table) })),
@@ -47,11 +68,7 @@ export function sendCommit(
   // A transaction that only reads is serializable at its snapshot.
   const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)
   const answer = stored === null ? [] : [encodeAnswer(stored)]
-  if (changes.length + answer.length === 0) return done('empty')
-  // The statements did not see what other transactions have added to the schema since.
-  const failure =
-    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
-  if (failure !== null) return done({ kind: 'sql', failure })
+  if (changes.length + answer.length === 0) return null
   const isPostgres = environment.dialect === 'postgres'
   const header = encodeHeader({
     rowsFor: 0,
@@ -62,19 +79,19 @@ export function sendCommit(
     owner: actor.owner,
   })
   const args = [header, ...answer, ...reads, ...changes]
-  control.isWriting = true
-  // The schema section has the audit notes.
-  const sender = content.schema === null ? caller : withoutNote(caller)
-  sendWrite(host, sender, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
-    if ('kind' in result) done(result)
-    else if (result.error !== null) done(clusterError(result.error))
-    else if (result.reply.equals(OK_REPLY)) done('committed')
-    else {
-      const error = errorOfReply(result.reply)
-      if (error.kind === 'sql' && error.failure.code === 'COMMIT_OUTDATED') host.onBug(error.failure)
-      done(error)
-    }
-  })
+  return { spec: writePlanCommands.commit, database: 0, args }
+}
+
+export function outcomeOfCommit(
+  host: QueryHost,
+  result: ExecuteResult | StatementError,
+): 'committed' | StatementError {
+  if ('kind' in result) return result
+  if (result.error !== null) return clusterError(result.error)
+  if (result.reply.equals(OK_REPLY)) return 'committed'
+  const error = errorOfReply(result.reply)
+  if (error.kind === 'sql' && error.failure.code === 'COMMIT_OUTDATED') host.onBug(error.failure)
+  return error
 }
 
 /** The net changes of the tables that are not private: a row that was inserted and deleted again is left out. */

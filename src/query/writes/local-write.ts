@@ -19,6 +19,7 @@ import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
+import { commitWithInsert, triggerEndedBy } from './triggers/final-insert.ts'
 
 /** The memory of a value, apart from its contents. */
 const VALUE_BYTES = 16
@@ -88,7 +89,7 @@ export function runPartLocally(
   done: (outcome: StatementOutcome) => void,
 ): void {
   const lastCommand = call.session.holder?.lastCommand ?? 0
-  const { template, values, inputs, rows } = must(part.step, 'plan step of a write')
+  const { template, values, inputs, rows, output } = must(part.step, 'plan step of a write')
   const answer = (outcome: LocalOutcome<StatementEffect>): void => {
     if (outcome.kind === 'error' && outcome.error.kind === 'sql')
       return done(failed(failureOfRow(outcome.error.failure, rows)))
@@ -120,6 +121,12 @@ export function runPartLocally(
       afterEvent && nowMs,
     )
   }
-  if (isFinder(inputs)) inputs.begin(write)
-  else write({ kind: 'found', inputs })
+  if (isFinder(inputs)) return inputs.begin(write)
+  const plan = { template, inputs: { values, ...inputs } }
+  const isPlain = afterEvent === undefined && output === null
+  const last = isPlain ? triggerEndedBy(call, plan, () => sizeOfInputs(plan.inputs)) : null
+  if (last === null) return write({ kind: 'found', inputs })
+  commitWithInsert(last, call, plan, nowMs, () =>
+    last.outcome === null ? write({ kind: 'found', inputs }) : part.answer({ count: 1, rows: null }, done),
+  )
 }

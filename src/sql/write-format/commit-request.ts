@@ -18,6 +18,7 @@ export const SECTIONS = {
   notifications: 4,
   answer: 5,
   privateTable: 6,
+  finalInsert: 7,
 } as const
 
 export interface CommittedRow {
@@ -131,6 +132,15 @@ export function encodeAnswer({ idempotency, reply }: CommittedAnswer): Buffer {
     writer.bytes(encodeIdempotency(idempotency))
     writer.bytes(reply)
   })
+}
+
+/** F6: `args` are those of a command with one write plan. This section must be the last. */
+export function encodeFinalInsert(args: readonly Buffer[]): Buffer {
+  return encodeSection('finalInsert', (writer) => writer.list(args, (arg) => writer.bytes(arg)))
+}
+
+export function readFinalInsert(reader: ByteReader): readonly Buffer[] {
+  return reader.list(() => reader.bytes())
 }
 
 export function readAnswer(reader: ByteReader): CommittedAnswer {

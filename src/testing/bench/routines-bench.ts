@@ -19,6 +19,8 @@ interface RoutinesOptions extends PgbenchOptions {
 }
 
 const CLIENTS = 16
+/** The JIT compiler needs several seconds of each workload. */
+const WARM_UP_ROUNDS = 4
 const ROWS = 5_000
 const ADDITIONS = 1_000_000
 
@@ -102,9 +104,10 @@ async function compareWrites(
     [...targets, ...(workload.baseline ? [] : others)].map((target) => ({ workload, target })),
   )
   const args = ['-M', 'prepared', '-c', `${CLIENTS}`, '-T', `${seconds}`]
-  const measured = await interleave(rounds, runs, ({ workload, target }) =>
-    runPgbench(target, args, `\\set id random(1, ${ROWS})\n${workload.script}`),
-  )
+  const measure = ({ workload, target }: (typeof runs)[number]) =>
+    runPgbench(target, args, `\\set id random(1, ${ROWS})\n${workload.script}`)
+  await interleave(Math.min(rounds, WARM_UP_ROUNDS), runs, measure)
+  const measured = await interleave(rounds, runs, measure)
   const rateOf = (workload: Workload | undefined, target: PortTarget | undefined): number | undefined =>
     measured.find(([run]) => run.workload === workload && run.target === target)?.[1].perSecond
   const rows = measured.map(([{ workload, target }, { perSecond, serverCpuUs }]) => [

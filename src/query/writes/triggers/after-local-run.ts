@@ -10,6 +10,7 @@ import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TransactionCall } from '../../call.ts'
 import { StepLoop } from '../../runtime/step-loop.ts'
 import type { SqlReadOutcome } from '../../scans/reads.ts'
+import { endLastTrigger, noteLastTrigger } from './final-insert.ts'
 import { TriggerRun } from './trigger-run.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
 
@@ -31,6 +32,7 @@ export function fireAfterLocalRun(
     for (let at = 0; at < returned.length && event.afterRow.length > 0; at++)
       yield* triggers.afterRow(event, rowOf(oldRows?.[at]), rowOf(newRows?.[at]))
     yield* triggers.end(event)
+    if (returned.length === 1) noteLastTrigger(call, event)
     yield* triggers.fireQueued()
   }
   const { host } = call.transaction
@@ -46,7 +48,11 @@ export function fireAfterLocalRun(
     }
     call.control.ready = null
     triggers?.close()
-    done(outcome)
+    const commit = endLastTrigger(call)
+    if (commit === null) return done(outcome)
+    // This leaves the caller nothing to commit.
+    call.transaction.end()
+    done(commit === 'committed' ? { kind: 'done' } : { kind: 'error', error: commit })
   })
   const resume = (): 'done' => {
     if (call.control.ready === resume) steps.next()

@@ -307,3 +307,54 @@ test('F3: in batches, the row triggers of each batch commit with it', async (t) 
   const accounted = 'SELECT count(*) > 0, count(*) + (SELECT count(*) FROM t) FROM log'
   assert.equal(await run(client, accounted), `t,${2 * MANY}`)
 })
+
+const AUDIT = 'INSERT INTO audit (n) VALUES (NEW.n)'
+const BUMP = 'UPDATE t SET n = n + 1 WHERE id = 1'
+const AUDITED = 'SELECT t.n, audit.id, audit.n FROM t LEFT JOIN audit ON true ORDER BY 2'
+const auditing = (body: string): string => trigger('a', 'AFTER UPDATE ON t FOR EACH ROW', body)
+
+function audited(body = AUDIT): Promise<LocalSession> {
+  const table = 'CREATE TABLE audit (id serial PRIMARY KEY, n int UNIQUE)'
+  return sessionWith(table, 'INSERT INTO t VALUES (1, 0)', auditing(body))
+}
+
+test('F6: a final insert travels in the commit, and fails like any other', async () => {
+  const session = await audited(`IF TG_OP = 'UPDATE' THEN ${AUDIT}; END IF`)
+  assert.equal(await commandsOf(session, BUMP), 'lock commit')
+  assert.equal(await run(session, 'SELECT lastval()'), '1')
+  const connection = await session.connection()
+  const output = new RecordedOutput(connection)
+  connection.query('UPDATE t SET n = 1 WHERE id = 1', output)
+  assert.match(JSON.stringify(await output.ended), /23505.*function a\(\)/s)
+  assert.equal(await run(session, BUMP, 'BEGIN', BUMP, 'ROLLBACK', AUDITED), '2,1,1;2,3,2')
+  assert.equal(await run(session, auditing(`${AUDIT}; RETURN NULL`)), '')
+  assert.equal(await commandsOf(session, BUMP), 'lock commit')
+})
+
+test('F6: an insert does not commit if anything can fail after it', async () => {
+  const session = await audited()
+  assert.equal(await run(session, `${BUMP}; SELECT 1 / 0`), '22012')
+  for (const setup of [
+    auditing(`${AUDIT}; RAISE 'no'`),
+    auditing(`${AUDIT}; RETURN 1 / (NEW.n - 1)`),
+    auditing(`FOR i IN 1..2 LOOP ${AUDIT}; END LOOP`),
+    `${auditing(AUDIT)}; CREATE TRIGGER b AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION a()`,
+    trigger('b', 'AFTER UPDATE ON t', "RAISE 'no'"),
+  ]) {
+    assert.equal(await run(session, setup), '')
+    assert.notEqual(await run(session, BUMP), '', setup)
+    assert.equal(await run(session, AUDITED), '0,,', setup)
+  }
+})
+
+test('F6: a final insert that meets a lock waits, and sees what its holder has done', async () => {
+  const session = await audited()
+  const other = new LocalSession(session.node)
+  assert.equal(await run(other, 'BEGIN', 'LOCK TABLE audit'), '')
+  const waiting = run(session, BUMP, AUDITED)
+  while ((await run(other, 'SELECT count(*) FROM pg_locks WHERE NOT granted')) === '0');
+  assert.equal(await run(other, 'SAVEPOINT s', 'SELECT FROM t FOR UPDATE NOWAIT'), '55P03')
+  const seven = trigger('b', 'BEFORE INSERT ON audit FOR EACH ROW', 'NEW.n := 7')
+  assert.equal(await run(other, 'ROLLBACK TO s', seven, 'COMMIT'), '')
+  assert.equal(await waiting, '1,1,7')
+})

@@ -1,0 +1,115 @@
+/**
+ * Final inserts (F6): an INSERT that is the last work of a transaction travels in its commit, as a write plan. It then
+ * needs no commands for its locks and sequence values. Most audit triggers end with one.
+ */
+
+import type { StatementError } from '../../../api/sql.ts'
+import { readConflicts } from '../../../engine/locks/lock-codec.ts'
+import { isErrorReply } from '../../../protocol/reply.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { isFinalStatement } from '../../../sql/plpgsql/final-statements.ts'
+import type { RoutineDefinition } from '../../../sql/schema/objects.ts'
+import { noteDrawn } from '../../../sql/schema/sequence-counter.ts'
+import { encodeHeader, encodeWritePlan } from '../../../sql/write-format/codec.ts'
+import { encodeFinalInsert } from '../../../sql/write-format/commit-request.ts'
+import { readOutcome } from '../../../sql/write-format/outcome.ts'
+import type { WritePlan } from '../../../sql/write-format/write-plan.ts'
+import type { TransactionCall } from '../../call.ts'
+import type { RunControl } from '../../runtime/run-control.ts'
+import { holderOf } from '../../session/session-holder.ts'
+import { commitCommand, outcomeOfCommit } from '../../write-sets/send-commit.ts'
+import type { EventTriggers } from './event-triggers.ts'
+
+/** A larger commit would gain little, and is expensive to send twice. */
+const MAX_BYTES = 64 * 1024
+
+/** The last trigger of a statement that is a transaction by itself. */
+export interface LastTrigger {
+  readonly call: TransactionCall
+  readonly routine: RoutineDefinition
+  /** Null until the commit is decided. From then on, nothing that happens to the trigger may change the answer. */
+  outcome: 'committed' | StatementError | null
+}
+
+const lastTriggers = new WeakMap<RunControl, LastTrigger>()
+
+/** For a statement that has written one row and has only its AFTER triggers left. endLastTrigger() must follow. */
+export function noteLastTrigger(call: TransactionCall, { afterRow, afterStatement }: EventTriggers): void {
+  const { control, executor, transaction } = call
+  if (control.outer !== null || executor.ownTransaction !== transaction) return
+  const routines = [...afterRow, ...afterStatement].map(({ routine }) => routine?.definition)
+  const routine = routines.pop()
+  if (routine !== undefined && !routines.includes(routine))
+    lastTriggers.set(control, { call, routine, outcome: null })
+}
+
+export function endLastTrigger({ control }: TransactionCall): LastTrigger['outcome'] {
+  const outcome = lastTriggers.get(control)?.outcome ?? null
+  lastTriggers.delete(control)
+  return outcome
+}
+
+/** Returns the trigger that this write ends, if it is a final insert. The write must fire no triggers itself. */
+export function triggerEndedBy(
+  { control, executor, parsed, transaction }: TransactionCall,
+  { template, inputs }: WritePlan,
+  inputBytes: () => number,
+): LastTrigger | null {
+  const last = control.outer && lastTriggers.get(control.outer)
+  if (!last || executor.routine?.depth !== 1 || control.sleepMs > 0) return null
+  if (template.kind !== 'insert' || template.conflict !== null || inputs.rows.length !== 1) return null
+  const { host, snapshot, state } = transaction
+  // The replicas of a shard cannot draw sequence values (M16).
+  if (host !== host.hosts.meta || snapshot !== null || !state.draft.isEmpty) return null
+  if (state.writeSet.privateIds.length > 0 || transaction.commitRefusal() !== null) return null
+  if (state.writeSet.total('changedBytes', false) + inputBytes() > MAX_BYTES) return null
+  return isFinalStatement(last.routine, parsed.statement) ? last : null
+}
+
+/**
+ * If replicas refuse the commit, the transaction keeps its write set and locks, and `last` has no outcome. The insert
+ * must then run locally, where it waits or fails like any other.
+ */
+export function commitWithInsert(
+  last: LastTrigger,
+  { transaction, session, actor, definitions }: TransactionCall,
+  plan: WritePlan,
+  nowMs: number,
+  done: () => void,
+): void {
+  const { host, state, tables } = transaction
+  const { returnedRows } = host.group
+  const { call } = last
+  let encoded: readonly Buffer[]
+  try {
+    encoded = encodeWritePlan(plan)
+  } catch (error) {
+    if (error instanceof SqlFailure) return done()
+    throw error
+  }
+  const commit = commitCommand(call, { state, tables, reads: [], schema: null }, null)
+  if (commit === null || call.control.failure !== null) return done()
+  const rowsFor = returnedRows.nextNumber()
+  const { user, owner } = actor
+  const { rulesEpoch } = definitions
+  const header = encodeHeader({ rowsFor, nowMs, isKept: true, isPostgres: true, user, owner, rulesEpoch })
+  const command = { ...commit, args: [...commit.args, encodeFinalInsert([header, ...encoded])] }
+  call.control.isWriting = true
+  holderOf(host, session).tryWrite(call, command, (result) => {
+    if (!('kind' in result) && result.error === null && isRefusal(result.reply)) {
+      call.control.isWriting = false
+      return done()
+    }
+    last.outcome = outcomeOfCommit(host, result)
+    if (last.outcome !== 'committed') return done()
+    const returned = returnedRows.take(rowsFor)
+    // If the drawn values are lost, currval() must fail rather than return an older one.
+    if (returned === null) session.sequenceValues.clear()
+    for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+    done()
+  })
+}
+
+function isRefusal(reply: Buffer): boolean {
+  return readConflicts(reply) !== null || (isErrorReply(reply) && readOutcome(reply) !== null)
+}
