@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Name, WriteSyntax } from '../parser/query-syntax.ts'
 import { isTable, type TableDefinition } from '../schema/definition.ts'
+import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { findRelation } from './find-table.ts'
 import type { PlanContext } from './statement.ts'
 
@@ -20,5 +21,12 @@ export function writableTable(
   if (table.kind !== 'system') return table
   if (command === 'update' && table.name === 'pg_settings')
     throw new SqlFailure('NOT_SUPPORTED', ['UPDATE of pg_settings', 'use SET or set_config()'], name.at)
+  // PostgreSQL lets only a superuser write to its catalogs.
+  if (table.namespace === PG_CATALOG && inputs.environment.isAdministrator)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`writing to the catalog ${table.name}`, 'use CREATE, ALTER or DROP'],
+      name.at,
+    )
   throw new SqlFailure('SYSTEM_TABLE', [command, `${table.namespace}.${table.name}`], name.at)
 }

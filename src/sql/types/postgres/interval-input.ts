@@ -58,8 +58,10 @@ export const UNIT_MONTHS: ReadonlyMap<string, number> = new Map([
 /** The groups are a sign, and then a time, years and months, or a number; or else a word. */
 const FIELD = /([+-]?)\s*(?:(\d+:[\d:.]*)|(\d+-\d+)|(\d+\.?\d*|\.\d+))|([a-z]+)|[\t-\r -*,/:-@[-`{-~]+/y
 const SIGNED_FIELDS = /(?:[+-]\s*)?(?:\d+-\d+|[\d.][\d:.]*)/g
-const ISO_NUMBER = '(-?(?:\\d+(?:\\.\\d*)?|\\.\\d+))'
-const ISO_DESIGNATED = new RegExp(`${ISO_NUMBER}([YMWDHS])|T`, 'y')
+const ISO_DECIMAL = '-?(?:\\d+(?:\\.\\d*)?|\\.\\d+)'
+const ISO_NUMBER = `(${ISO_DECIMAL}(?:[eE][+-]?\\d+)?)`
+const ISO_NUMBERS = new RegExp(ISO_NUMBER, 'g')
+const ISO_DESIGNATED = new RegExp(`(${ISO_DECIMAL})([YMWDHS])|T`, 'y')
 const ISO_ALTERNATIVE = /^P(\d{4})-?(\d\d)-?(\d\d)(?:T(\d\d):?(\d\d):?(\d\d(?:\.\d+)?))?$/
 const separatedBy = (mark: string): RegExp =>
   new RegExp(`^${ISO_NUMBER}(?:${mark}${ISO_NUMBER}(?:${mark}${ISO_NUMBER})?)?$`)
@@ -74,7 +76,8 @@ export function readPostgresInterval(text: string, fields = '', settings?: Input
   const last = fields.split(' ').at(-1) || 'second'
   const sum = new IntervalSum(text)
   if (text.length > LONGEST_SHORT_TEXT || !/^[\t-~]+$/.test(text)) sum.fail()
-  if (text.startsWith('P')) readIso(settings?.isReplicated ? text : withDesignators(text), sum)
+  if (text.startsWith('P'))
+    readIso(settings?.isReplicated ? text : withoutExponents(withDesignators(text), sum), sum)
   else {
     const signed = settings?.intervalStyle === 'sql_standard' ? withStandardSigns(text) : text
     readFields(signed.toLowerCase(), sum, last, fields === 'minute to second')
@@ -114,6 +117,17 @@ function withDesignators(text: string): string {
       return numbers?.map((number, field) => (number ?? '0') + letters[field]).join('') ?? half
     })
   return ISO_ALTERNATIVE.test(text) ? text : `P${halves.join('T')}`
+}
+
+/** Rewrites P1.5e2Y as P150.0Y. As in PostgreSQL, such a number is read as a double of at most 1e15. */
+function withoutExponents(text: string, sum: IntervalSum): string {
+  return text.replace(ISO_NUMBERS, (number) => {
+    const [mantissa, exponent] = number.split(/e/i)
+    if (exponent === undefined) return number
+    const value = Number(number)
+    if (!Number.isFinite(value) || (value === 0 && Number(mantissa) !== 0)) sum.fail()
+    return Math.abs(value) > 1e15 ? sum.overflow() : value.toFixed(20)
+  })
 }
 
 function readIso(text: string, sum: IntervalSum): void {
