@@ -175,7 +175,7 @@ export function outputName({ alias, expression }: SelectItem, dialect: Dialect):
 }
 
 /** Within a cast or CASE, PostgreSQL ignores the names that only say what kind of expression it is. */
-function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = false): string | null {
+export function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = false): string | null {
   const isIgnored = isInner && dialect === 'postgres'
   switch (syntax.kind) {
     case 'column':

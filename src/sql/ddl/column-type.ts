@@ -132,18 +132,12 @@ export function withPostgresType(
   return withClasses({ ...after, checks })
 }
 
-/** The frozen functions whose results depend on the width of an integer, as that of a cast to oid does. */
-const WIDTH_DEPENDENT = ['to_hex', '<<', '>>']
-
 /** Widening keeps the values, so only the checks that can tell the two types apart are validated again. */
 export function withRevalidatedChecks(table: TableDefinition, column: number): TableDefinition {
   const mayDiffer = ({ expression, gateway }: StoredExpression): boolean =>
     columnsOf(expression).has(column) &&
     (gateway !== undefined ||
-      hasCall(
-        expression,
-        (call) => call.type.kind === 'oid' || WIDTH_DEPENDENT.includes(functionOf(call.function).name),
-      ))
+      hasCall(expression, (call) => call.type.kind === 'oid' || functionOf(call.function).dependsOnWidth))
   return {
     ...table,
     checks: table.checks.map((check) =>

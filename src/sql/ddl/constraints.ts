@@ -1,6 +1,7 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
 import { limits } from '../../protocol/limits.ts'
+import { nameOf } from '../binder/select-list.ts'
 import { CONSTRAINT_FORMS_LEVEL, type Dialect, TRANSACTIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
@@ -238,10 +239,7 @@ function postgresFields(
 
 /** What PostgreSQL calls the column of an index that has this key. */
 export function keyName(key: ExpressionSyntax): string {
-  if (key.kind === 'array') return 'array'
-  if (key.kind === 'cast')
-    return key.operand.kind === 'column' || key.operand.kind === 'call' ? keyName(key.operand) : key.type.name
-  return key.kind === 'column' || key.kind === 'call' ? key.name : 'expr'
+  return nameOf(key, 'postgres') ?? 'expr'
 }
 
 /** expr, expr1, expr2 … */

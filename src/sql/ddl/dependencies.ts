@@ -165,16 +165,14 @@ class Cascade {
     }
   }
 
-  /** A view without references finds types, labels and sequences by name. Every view does so for an extension. */
+  /** A view without references finds types, labels and sequences by name. */
   #noteObject(before: SchemaObject | null, after: SchemaObject | null): void {
     if (before === null) return
     if (after === null) this.dropped.push({ oid: before.oid, column: 0 })
     if (before.kind === 'composite' && after?.kind === 'composite') this.#noteAttributes(before, after)
     if (after === null || before.kind === 'view' || before.kind === 'routine' || keepsNames(before, after))
       return
-    const view = viewsUsing(this.#definitions, before.oid).find(
-      ({ references }) => references === undefined || before.kind === 'extension',
-    )
+    const view = viewsUsing(this.#definitions, before.oid).find(({ references }) => references === undefined)
     if (view === undefined) return
     const what = `renaming ${describe(this.#definitions, { oid: before.oid, column: 0 })} while a view uses it`
     throw new SqlFailure('NOT_SUPPORTED', [what, `drop the view ${view.name} first, and create it again`])

@@ -191,12 +191,14 @@ const bitFunctions: readonly SqlFunction[] = [
     '<<',
     FIRST,
     bitwise((a, b, wrap) => a << (b & wrap)),
+    { dependsOnWidth: true },
   ),
   define(
     44,
     '>>',
     FIRST,
     bitwise((a, b, wrap) => a >> (b & wrap)),
+    { dependsOnWidth: true },
   ),
   define(
     45,

@@ -70,6 +70,8 @@ export interface SqlFunction {
   readonly waits: boolean
   /** F22: it works in time slices where it can (long-calls.ts). */
   readonly isLong: boolean
+  /** Equal integers of different widths can give different results. Only frozen functions must declare it. */
+  readonly dependsOnWidth: boolean
   readonly compile: CompileCall
   /** Its cost in steps, if it is slower than most functions (costs.ts). */
   readonly steps?: FunctionSteps | undefined
@@ -171,6 +173,7 @@ interface Traits {
   readonly stability?: Stability
   readonly waits?: boolean
   readonly isLong?: boolean
+  readonly dependsOnWidth?: boolean
   readonly steps?: FunctionSteps
 }
 
@@ -186,6 +189,7 @@ export function define(
     stability = 'always',
     waits = false,
     isLong = false,
+    dependsOnWidth = false,
     steps,
   }: Traits = {},
 ): SqlFunction {
@@ -201,6 +205,7 @@ export function define(
     stability,
     waits,
     isLong,
+    dependsOnWidth,
     compile,
     steps,
   }

@@ -328,7 +328,7 @@ export const textFunctions: readonly SqlFunction[] = [
     strict((text: string) => md5Hex(Buffer.from(text))),
   ),
   define(131, 'md5', 'bytes -> text', strict(md5Hex)),
-  define(132, 'to_hex', 'whole -> text', toHex),
+  define(132, 'to_hex', 'whole -> text', toHex, { dependsOnWidth: true }),
   define(
     133,
     'encode',

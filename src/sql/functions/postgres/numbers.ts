@@ -58,7 +58,7 @@ function shift(number: number, symbol: string): SqlFunction {
     arithmeticFunctions.find(({ name }) => name === symbol),
     'shift',
   )
-  return define(number, symbol, 'whole int -> first', compile, { steps: { call: 300 } })
+  return define(number, symbol, 'whole int -> first', compile, { dependsOnWidth: true, steps: { call: 300 } })
 }
 
 const others: readonly SqlFunction[] = [
