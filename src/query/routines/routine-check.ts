@@ -130,8 +130,7 @@ function checkDefault(
     recorder.expression(part)
     if (part.kind === 'call') part.args.forEach(observe)
   }
-  recorder.record(items, parsed.literals, (hooks) => {
-    const inputs = { ...inputsOf(parsed.literals, [], meter, environment, definitions), ...hooks }
+  recorder.record(items, inputsOf(parsed.literals, [], meter, environment, definitions), (inputs) => {
     const value = bind(must(items[0], 'default').expression, {
       ...emptyScope(inputs),
       hasClock: true,

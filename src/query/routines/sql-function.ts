@@ -3,12 +3,12 @@
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type BoundStatement, bindStatement } from '../../sql/binder/bind-query.ts'
-import type { BindingHooks, NameRecorder } from '../../sql/binder/name-recorder.ts'
+import type { NameRecorder } from '../../sql/binder/name-recorder.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
 import { resultTypeOf } from '../../sql/expression-binder/bind-routine-call.ts'
-import { inputsOf } from '../../sql/expression-binder/inputs.ts'
+import { inputsOf, type StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
 import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
@@ -169,9 +169,9 @@ export function checkSqlBody(call: StatementCall, routine: RoutineDefinition, ob
       isNeverRun: true,
       ...(observer && { observer, onGroupedByKey: observer.onGroupedByKey }),
     }
-    const bind = (hooks?: BindingHooks): BoundStatement =>
-      bindStatement(queryOf(statement), { ...context, inputs: { ...inputs, ...hooks } })
-    const { query } = observer?.record(statement, literals, bind) ?? bind()
+    const bind = (given: StatementInputs): BoundStatement =>
+      bindStatement(queryOf(statement), { ...context, inputs: given })
+    const { query } = observer?.record(statement, inputs, bind) ?? bind(inputs)
     if (observer !== undefined) recordParameters(statement, references, types, observer)
     nodes += 1 + inputs.bound.nodes
     if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns

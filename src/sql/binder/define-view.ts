@@ -101,17 +101,12 @@ function bindText(
 ): Pick<ViewQuery, 'columns' | 'hasSideEffects'> {
   try {
     const { query, literals } = parseViewQuery(text, environment.dialect)
-    const bound = observer.record(query, literals, (hooks) => {
-      const inputs = { ...inputsOf(literals, [], undefined, environment, definitions), ...hooks }
-      return bindStatement(query, {
-        definitions,
-        namespace,
-        inputs,
-        rowsOf: () => 0,
-        isInView: true,
-        observer,
-      })
-    })
+    const bound = observer.record(
+      query,
+      inputsOf(literals, [], undefined, environment, definitions),
+      (inputs) =>
+        bindStatement(query, { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, observer }),
+    )
     return {
       columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
       hasSideEffects: bound.uses.sideEffects === true,

@@ -1,6 +1,6 @@
 /**
- * NameRecorder (P10, F1): watches the binder read the text of a new view, default or unquoted body, and records what
- * each name means and what the text depends on. stored-syntax.ts gives the names those meanings again.
+ * NameRecorder (P10, F1): watches the binder read the text of a new view, unquoted body or stored expression, and records
+ * what each name means and what the text depends on. stored-syntax.ts gives the names those meanings again.
  */
 
 import type { TypedLiteral } from '../ddl/source-text.ts'
@@ -12,7 +12,7 @@ import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { isExpanded, typesNamedIn, walkSyntax } from '../parser/walk.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
@@ -26,8 +26,6 @@ import { type ColumnExpression, indexOf, relationOf } from './column-numbers.ts'
 import type { BindingObserver } from './statement.ts'
 import { objectsInConstant, storedConstant } from './stored-constants.ts'
 import { sourceColumns, type ViewInput } from './view-inputs.ts'
-
-export type BindingHooks = Pick<StatementInputs, 'onBound' | 'onLiteral' | 'onRoutine'>
 
 export class NameRecorder implements BindingObserver {
   readonly hasReferences: boolean
@@ -67,11 +65,14 @@ export class NameRecorder implements BindingObserver {
     return [...this.#dependencies.values()]
   }
 
-  /** `bind` must bind `root` with these hooks in its inputs, and with the recorder as the observer of any query. */
-  record<Result>(root: object, literals: readonly Literal[], bind: (hooks: BindingHooks) => Result): Result {
+  /** `bind` must bind `root` with the inputs that it is given, and with the recorder as the observer of any query. */
+  record<Result>(root: object, inputs: StatementInputs, bind: (inputs: StatementInputs) => Result): Result {
     this.#tables.clear()
     this.#origins.clear()
+    this.#bound.clear()
+    this.#inWholeRows.clear()
     const result = bind({
+      ...inputs,
       onBound: (syntax, expression) => {
         this.#bound.set(syntax, expression)
         this.#noteRecord(expression)
@@ -82,8 +83,8 @@ export class NameRecorder implements BindingObserver {
         this.#routines.set(at, oid)
       },
       onLiteral: ({ index, at = -1 }, type) => {
-        const literal = literals[index]
-        if (literal?.kind === 'text') this.literals.set(at, { literal: literal.text, type })
+        const literal = inputs.values[index]
+        if (index < inputs.literals && typeof literal === 'string') this.literals.set(at, { literal, type })
       },
     })
     if (this.#resolution.environment.dialect === 'classic') return result
@@ -106,9 +107,13 @@ export class NameRecorder implements BindingObserver {
     }
   }
 
-  /** Undefined for what the binder has not read as an expression. */
+  /** Undefined for what the binder has not read as an expression of the last statement. */
   boundOf(syntax: ExpressionSyntax): Expression | undefined {
     return this.#bound.get(syntax)
+  }
+
+  find(kind: NameReference['kind'], at: number): NameReference | undefined {
+    return this.#references.get(`${kind} ${at}`)
   }
 
   reference(reference: NameReference): void {

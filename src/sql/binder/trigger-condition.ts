@@ -4,8 +4,8 @@
  */
 
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { gatewayText, needsSession } from '../ddl/gateway-text.ts'
 import { type DdlContext, rowScope } from '../ddl/stored-expression.ts'
-import { WrittenNames } from '../ddl/written-names.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { bindCondition } from '../expression-binder/bind.ts'
@@ -97,23 +97,26 @@ export function defineTriggerCondition(
   const { expression: syntax } = written
   const found = columnReferences(syntax, table)
   const systemColumns: number[] = []
-  const names = new WrittenNames({
+  const own: StatementInputs = {
     ...given,
+    uses: {},
     onBound: (part, { kind }) => {
       if (part.kind === 'column' && part.name === TABLE_OID_COLUMN.name && kind === 'constant')
         systemColumns.push(SYSTEM_COLUMN + (part.table === 'new' ? EXCLUDED_COLUMNS : 0))
     },
-  })
-  const bound = bindCondition(syntax, triggerScope(table, names.inputs), 'WHEN')
+  }
+  const bindWith = (inputs: StatementInputs): Expression =>
+    bindCondition(syntax, triggerScope(table, inputs), 'WHEN')
+  const bound = bindWith(own)
   const problem = rowProblem(trigger, [...columnsOf(bound), ...systemColumns], table)
   if (problem !== null) throw new SqlFailure('INVALID_DEFINITION', [problem], syntax.at)
-  if (names.needsSession || names.inputs.uses.sequences)
+  if (needsSession(own) || own.uses.sequences)
     throw new SqlFailure(
       'NOT_SUPPORTED',
       ['this function in a trigger WHEN condition', 'call it in the trigger function'],
       syntax.at,
     )
-  const stored = names.stored(written, bound, table, context.clock, found)
+  const stored = gatewayText(written, bindWith, table, own, context.clock, found)
   const columns = [...new Set(found.flatMap(({ column }) => column ?? []))]
   const dependsOn = [...columns.map((column) => ({ oid: table.oid ?? 0, column })), ...stored.dependsOn]
   const condition = { ...stored, dependsOn }

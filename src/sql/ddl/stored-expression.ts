@@ -51,8 +51,8 @@ import { CLOCK_WORDS } from '../types/postgres/time-input.ts'
 import { isTemporal } from '../types/postgres/time-values.ts'
 import { hasKind, hasPart, isComposite, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import { gatewayText, needsSession } from './gateway-text.ts'
 import { sourceOf } from './source-text.ts'
-import { WrittenNames } from './written-names.ts'
 
 /** The context of a DDL statement. `context` is charged for constant folding, which cannot yield and is limited. */
 export interface DdlContext {
@@ -68,14 +68,17 @@ export function storedDefault(
   ddl: DdlContext,
 ): StoredExpression | null {
   const { expression: syntax } = written
-  const names = new WrittenNames(ddl.inputs)
-  const scope = { ...emptyScope(names.inputs), subquery: refuseSubquery('DEFAULT') }
+  const own = { ...ddl.inputs, uses: {} }
   const isPostgres = ddl.inputs.environment.dialect === 'postgres'
-  const bound = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
-  const typed = coerce(bound, type, 'assignment', syntax.at, names.inputs)
-  const stored = keep(typed, written, null, ddl, 'DEFAULT')
+  const bindWith = (inputs: StatementInputs): Expression => {
+    const scope = { ...emptyScope(inputs), subquery: refuseSubquery('DEFAULT') }
+    const value = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
+    return coerce(value, type, 'assignment', syntax.at, inputs)
+  }
+  const bound = bindWith(own)
+  const stored = keep(bound, written, null, ddl, 'DEFAULT')
   if (!isFrozen(stored.expression) || hasPart(type, isComposite))
-    return keepText({ written, bound: typed, names, table: null, what: 'DEFAULT', isMutable: true }, ddl)
+    return keepText({ written, bound, own, bindWith, table: null, what: 'DEFAULT', isMutable: true }, ddl)
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
 
@@ -107,15 +110,15 @@ export function storedCheck(
   const { expression: syntax } = written
   const bindWith = (inputs: StatementInputs): Expression =>
     bindCondition(syntax, rowScope(table, inputs, 'CHECK'), 'CHECK')
-  const names = new WrittenNames(ddl.inputs)
-  const bound = bindWith(names.inputs)
-  const isMutable = isMutableCall(bound, names) || dependsOnZone(bindWith, ddl.inputs)
+  const own = { ...ddl.inputs, uses: {} }
+  const bound = bindWith(own)
+  const isMutable = isMutableCall(bound, own) || dependsOnZone(bindWith, ddl.inputs)
   if (!isMutable || mayKeepText(written, ddl)) {
     const stored = keep(bound, written, table, ddl, 'CHECK')
     // F10: only text can follow the fields of a domain's base type.
     const hasFields = table.columns.some(({ type }) => hasPart(type, isComposite))
     if (!isMutable && !hasFields && isFrozen(stored.expression)) return stored
-    return keepText({ written, bound, names, table, what: 'CHECK', isMutable }, ddl)
+    return keepText({ written, bound, own, bindWith, table, what: 'CHECK', isMutable }, ddl)
   }
   const hint = 'a CHECK constraint must always give the same result for the same row'
   throw new SqlFailure(
@@ -142,17 +145,17 @@ export function storedComputation(
         : bind(syntax, scope)
     return type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, inputs)
   }
-  const names = new WrittenNames(ddl.inputs)
-  const bound = bindWith(names.inputs)
-  const stored = isMutableCall(bound, names) ? null : keep(bound, written, table, ddl, `the ${what}`)
+  const own = { ...ddl.inputs, uses: {} }
+  const bound = bindWith(own)
+  const stored = isMutableCall(bound, own) ? null : keep(bound, written, table, ddl, `the ${what}`)
   if (stored === null || dependsOnZone(bindWith, ddl.inputs) || usesLabels(stored.expression))
     throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
   if (isFrozen(stored.expression)) return stored
   if (what === 'topic filter') throw notFrozen(`the ${what}`, syntax.at)
-  return keepText({ written, bound, names, table, what: `the ${what}`, isMutable: false }, ddl)
+  return keepText({ written, bound, own, bindWith, table, what: `the ${what}`, isMutable: false }, ddl)
 }
 
-function isMutableCall(bound: Expression, { inputs }: WrittenNames): boolean {
+function isMutableCall(bound: Expression, inputs: StatementInputs): boolean {
   return (
     [...(inputs.uses.routines ?? [])].some(({ volatility }) => volatility !== 'immutable') ||
     hasCall(bound, (call) => !['always', 'subquery'].includes(functionOf(call.function).stability))
@@ -175,7 +178,9 @@ function notFrozen(what: string, at: number): SqlFailure {
 interface NewGatewayExpression {
   readonly written: WrittenExpression
   readonly bound: Expression
-  readonly names: WrittenNames
+  /** The inputs that it was bound with. They list only its own uses. */
+  readonly own: StatementInputs
+  readonly bindWith: (inputs: StatementInputs) => Expression
   /** Null for a default. */
   readonly table: TableDefinition | null
   readonly what: string
@@ -184,19 +189,19 @@ interface NewGatewayExpression {
 
 /** F15: the stored form of an expression that replicas cannot evaluate. Throws SqlFailure. */
 function keepText(
-  { written, bound, names, table, what, isMutable }: NewGatewayExpression,
+  { written, bound, own, bindWith, table, what, isMutable }: NewGatewayExpression,
   ddl: DdlContext,
 ): StoredExpression {
   const { at } = written.expression
   if (!mayKeepText(written, ddl)) throw notFrozen(what, at)
   const draws: Expression[] = []
   const rest = table === null ? withoutDraws(bound, draws) : bound
-  if (names.needsSession || hasCall(rest, (call) => Object.values<number>(SEQUENCE).includes(call.function)))
+  if (needsSession(own) || hasCall(rest, (call) => Object.values<number>(SEQUENCE).includes(call.function)))
     throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, 'call it in a stored function'], at)
   // The text would not follow a change of the type's fields.
   if (hasCall(bound, ({ routine, type }) => routine !== undefined && hasPart(type, isComposite)))
     throw new SqlFailure('NOT_SUPPORTED', [`a composite type in ${what}`, ''], at)
-  const text = names.stored(written, bound, table, ddl.context.clock)
+  const text = gatewayText(written, bindWith, table, own, ddl.context.clock)
   const used = new Set(text.references.map(({ column }) => column))
   const args =
     table?.columns.flatMap(({ id, type }) => (used.has(id) ? columnAt(withoutDomain(type), id) : [])) ?? draws
