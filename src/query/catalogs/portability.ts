@@ -7,12 +7,9 @@ import type { RowSink } from '../../api/sql.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/ddl/names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Expression } from '../../sql/expression/expression.ts'
-import { functionOf } from '../../sql/functions/function-table.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import type { StoredExpression } from '../../sql/schema/definition.ts'
-import { isJsonPath } from '../../sql/types/sql-type.ts'
 import type { SessionState } from '../session/session-state.ts'
 import type { CatalogReader } from './objects.ts'
 
@@ -36,18 +33,10 @@ function callsOwnFunction(text: string): boolean {
   return false
 }
 
-/** Whether it passes text where PostgreSQL requires a jsonpath. */
-function hasTextPath(expression: Expression): boolean {
-  if (expression.kind !== 'call') return false
-  const { args } = expression
-  const takesPath = /^(@[?@]$|jsonb_path_)/.test(functionOf(expression.function).name)
-  return (takesPath && !args.some(({ type }) => isJsonPath(type))) || args.some(hasTextPath)
-}
-
 /** Whether PostgreSQL surely accepts it. A call that `classic` has bound may have arguments that only it allows. */
 export function isPortable(stored: StoredExpression): boolean {
   if (stored.source === undefined) return stored.expression.kind !== 'call'
-  return !callsOwnFunction(stored.source) && !hasTextPath(stored.expression)
+  return !callsOwnFunction(stored.source)
 }
 
 export function isDump(session: SessionState): boolean {

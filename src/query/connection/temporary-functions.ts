@@ -5,6 +5,7 @@ import { findRoutine, routineIfExists } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine } from '../../sql/ddl/routines.ts'
 import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { withoutPauses } from '../../sql/expression/pauses.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
 import type { StatementCall, SyntaxOf } from '../call.ts'
@@ -62,7 +63,7 @@ function withCreated(
   const old = known.find((other) => other.name === defined.name && inputKey(other) === inputKey(defined))
   if (old !== undefined && !statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [old.name])
   // A copy does not keep the whole message in memory, as a part of its text would.
-  const routine = structuredClone(checkedRoutine(call, defined, context))
+  const routine = structuredClone(withoutPauses(checkedRoutine(call, defined, context)))
   // Nothing depends on a temporary routine, so its replacement may have another result.
   return [...known.filter((other) => other !== old), routine]
 }

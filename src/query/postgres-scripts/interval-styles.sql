@@ -104,3 +104,12 @@ CREATE VIEW designated AS SELECT interval 'P-1Y2M' YEAR TO MONTH AS span;
 SELECT span::text FROM designated;
 --> span text
 --> -0-10
+SELECT interval 'P2.25e3Y', interval 'P1e-1DT-1E+2S', interval 'P1e7', interval 'P1e1-2e0-3T1e1:2';
+--> interval interval | interval interval | interval interval | interval interval
+--> 2250-0 | 2:22:20 | 10000000-0 | +10-2 +3 +10:02:00
+SELECT interval 'P1e20Y';
+--> error 22015
+SELECT interval 'P1e400Y';
+--> error 22007
+SELECT interval 'P1eY';
+--> error 22007

@@ -156,3 +156,37 @@ SELECT again();
 --> great
 ALTER TABLE shifted DROP d;
 --> error 2BP01
+-- A row that is cast by position follows the fields of its type.
+CREATE TYPE spot AS (x int, y text);
+CREATE TABLE marks (n int, s text, list int[]);
+INSERT INTO marks VALUES (1, 'a');
+--> INSERT 0 1
+CREATE FUNCTION spot_text(spot) RETURNS text RETURN $1::text;
+CREATE VIEW spots AS SELECT ROW(q.*)::spot::text AS listed, q::spot::text, q.*::spot::text AS starred, spot_text(q), ARRAY[q]::spot[]::text AS several FROM (SELECT n, s FROM marks) q;
+CREATE VIEW no_spot AS SELECT q::spot::text, spot_text(q) FROM marks LEFT JOIN (SELECT n, s FROM marks) q ON false;
+CREATE VIEW grouped_spots AS WITH q AS (SELECT n, s FROM marks) SELECT q::spot::text, count(*) FROM q GROUP BY q::spot;
+CREATE FUNCTION first_spot() RETURNS text RETURN (SELECT concat(ROW(q.*)::spot, q::spot, spot_text(q)) FROM (SELECT n, s FROM marks) q);
+CREATE FUNCTION same_spot(p spot) RETURNS text RETURN ROW(p.*)::spot::text;
+CREATE VIEW computed_spot AS SELECT r::spot FROM (SELECT ROW(n, s) AS r FROM marks) q;
+--> error 42846
+ALTER TYPE spot ADD ATTRIBUTE z date;
+SELECT *, first_spot(), same_spot('(1,b,2020-01-01)') FROM spots, no_spot, grouped_spots;
+--> listed text | q text | starred text | spot_text text | several text | q text | spot_text text | q text | count bigint | first_spot text | same_spot text
+--> (1,a,) | (1,a,) | (1,a,) | (1,a,) | {"(1,a,)"} | (,,) | (,,) | (1,a,) | 1 | (1,a,)(1,a,)(1,a,) | (1,b,)
+DROP FUNCTION same_spot;
+ALTER TYPE spot DROP ATTRIBUTE x;
+SELECT *, first_spot() FROM spots, no_spot, grouped_spots;
+--> listed text | q text | starred text | spot_text text | several text | q text | spot_text text | q text | count bigint | first_spot text
+--> (a,) | (a,) | (a,) | (a,) | {"(a,)"} | (,) | (,) | (a,) | 1 | (a,)(a,)(a,)
+CREATE PROCEDURE add_marks() BEGIN ATOMIC INSERT INTO marks (list[1], s, list[2]) SELECT n, s, n + 1 FROM marks; END;
+ALTER TABLE marks RENAME list TO numbers;
+SELECT pg_get_function_sqlbody('add_marks'::regproc);
+--> pg_get_function_sqlbody text
+--> 'BEGIN ATOMIC\n INSERT INTO marks (numbers[1], s, numbers[2])  SELECT marks_1.n,\n             marks_1.s,\n             (marks_1.n + 1)\n            FROM marks marks_1;\nEND'
+-- The key of an index is named like a result column.
+CREATE INDEX ON marks ((numbers[1]), (CASE WHEN n > 0 THEN 1 END), ((n + 1)::bigint), (n::text::int), (n + 1));
+CREATE INDEX ON marks ((CASE WHEN n > 0 THEN 1 ELSE n END), (ARRAY[n]::bigint[]), trim(s), coalesce(n, 0), (s COLLATE "C"));
+SELECT indexname FROM pg_indexes WHERE tablename = 'marks' ORDER BY 1;
+--> indexname name
+--> marks_n_array_btrim_coalesce_s_idx
+--> marks_numbers_case_int8_n_expr_idx

@@ -6,6 +6,7 @@ import { withChange } from '../../sql/ddl/schema-draft.ts'
 import { withFixedLiterals } from '../../sql/ddl/source-text.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { bind, binderOf } from '../../sql/expression-binder/bind.ts'
 import { coerce } from '../../sql/expression-binder/coerce.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
@@ -17,6 +18,7 @@ import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts
 import { invalidRoutine } from '../../sql/parser/routine-statements.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { programOf } from '../../sql/plpgsql/programs.ts'
+import { checkPrintable } from '../../sql/printer/deparse/routine-body.ts'
 import type {
   Dependency,
   RoutineDefinition,
@@ -38,17 +40,20 @@ import { checkSqlBody } from './sql-function.ts'
 const SELECT = 'SELECT '
 
 /** Returns the routine as it is stored. Throws SqlFailure. */
-export function checkedRoutine(
+export function* checkedRoutine(
   call: StatementCall,
   routine: RoutineDefinition,
   context: GatewayContext,
-): RoutineDefinition {
+): Pauses<RoutineDefinition> {
   const { session } = call
   const meter = new QueryMeter()
   const used = new Map<string, Dependency>()
-  const recorded = (text: string, bindText: (recorder: NameRecorder) => void): [string, StoredNames] => {
-    const recorder = new NameRecorder(call)
-    bindText(recorder)
+  const recorded = (text: string, recorder: NameRecorder): [string, StoredNames] => {
+    if (recorder.hasRecordCast)
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'this conversion of a record in a default or unquoted body',
+        'write ROW(…)::type',
+      ])
     recorder.recordConstants(context.catalogs)
     for (const each of recorder.dependencies) used.set(`${each.oid} ${each.column}`, each)
     return [withCheckedLiterals(text, recorder, call, context), recorder.names]
@@ -56,23 +61,24 @@ export function checkedRoutine(
   try {
     const parameters = routine.parameters.map((parameter) => {
       if (parameter.default === undefined) return parameter
-      const [text, defaultNames] = recorded(SELECT + parameter.default, (recorder) =>
-        checkDefault(call, parameter, recorder, meter),
-      )
+      const recorder = new NameRecorder(call)
+      checkDefault(call, parameter, recorder, meter)
+      const [text, defaultNames] = recorded(SELECT + parameter.default, recorder)
       return { ...parameter, default: text.slice(SELECT.length).trim(), defaultNames }
     })
     checkDefaultTypes(call, { ...routine, parameters }, meter)
     const isQuoted = routine.bodyForm === 'string'
-    const [body, bodyNames] = isQuoted
-      ? [routine.body]
-      : recorded(routine.body, (recorder) => checkSqlBody(call, routine, recorder))
+    const recorder = new NameRecorder(call)
+    if (!isQuoted) yield* checkSqlBody(call, routine, recorder)
+    const [body, bodyNames] = isQuoted ? [routine.body] : recorded(routine.body, recorder)
     const namedInText = [...used.values()]
     const dependsOn = [...routine.dependsOn, ...namedInText]
     const after = { ...routine, parameters, body, ...(bodyNames && { bodyNames }), namedInText, dependsOn }
     if (isQuoted && session.setting('check_function_bodies') === 'on') {
       if (after.language === 'plpgsql') checkDeclaredTypes(programOf(after), call)
-      else checkSqlBody(knowing(call, after), after)
+      else yield* checkSqlBody(knowing(call, after), after)
     }
+    if (after.namespace !== 'pg_temp') yield* checkPrintable(after, call.definitions, meter)
     return after
   } catch (error) {
     // A position in one of the texts would be taken for one in the statement.

@@ -71,13 +71,45 @@ test('P21: an uncommitted routine is invisible, and holds its name, schema and t
   assert.deepEqual(await Promise.all(waiting), ['42723', '2BP01', '2BP01'])
 })
 
-test('F1: a body that cannot be printed keeps its spelling, with the current names of objects', async () => {
+test('F1: a printed body restores after the columns that it uses have swapped their names', async () => {
   const run = sessionOn(new SqlNode())
-  await run(`CREATE TYPE pair AS (a int); CREATE TABLE t (n int); INSERT INTO t VALUES (4);
-    CREATE FUNCTION f() RETURNS int RETURN (SELECT TRY_CAST(t.n AS int) + ('(1)'::pair).a FROM t);
-    ALTER TYPE pair RENAME ATTRIBUTE a TO b; ALTER TYPE pair RENAME TO single;
-    ALTER TABLE t RENAME n TO m; ALTER TABLE t RENAME TO u`)
-  assert.equal(await run(`${await run("SELECT pg_get_functiondef('f'::regproc)")}; SELECT f()`), '5')
+  const pairs = Array.from({ length: 600 }, (_, n) => `(${n}, 2)`)
+  await run(`CREATE TABLE t (a int, b int, list int[]); INSERT INTO t VALUES (1, 2);
+    CREATE FUNCTION f(n int) RETURNS text BEGIN ATOMIC
+      INSERT INTO t (list[1], a, list[n]) SELECT b, '7', f.n + 1 FROM t WHERE (a, b) IN (${pairs})
+      RETURNING concat(TRY_CAST(a AS text), TRY_CAST('x' AS int), TRY_CAST(NULL AS int), list);
+    END;
+    ALTER TABLE t RENAME a TO c; ALTER TABLE t RENAME b TO a; ALTER TABLE t RENAME c TO b;
+    ALTER FUNCTION f RENAME TO g`)
+  assert.equal(await run(`${await run("SELECT pg_get_functiondef('g'::regproc)")}; SELECT g(2)`), '7{2,3}')
+  assert.equal(await run('SELECT max(b) FROM t'), '7')
+})
+
+test('F1: a body is refused if its dump would be too long, and restores if it has gained nodes', async () => {
+  const run = sessionOn(new SqlNode())
+  const create = (body: string) => run(`CREATE PROCEDURE p() BEGIN ATOMIC ${body} END`)
+  await run(`CREATE TABLE t (${Array.from({ length: 100 }, (_, n) => `${'c'.repeat(60)}${n} int`)})`)
+  assert.equal(await create('TABLE t;'.repeat(20)), '54000')
+  assert.equal(await create(`SELECT ${Array(100).fill("''")};`.repeat(30)), '')
+  const printed = await run("SELECT pg_get_functiondef('p'::regproc)")
+  assert.equal(await run(`SET check_function_bodies = off; ${printed}`), '')
+})
+
+test('F1: a body that has lost its constraint does not restore with another of that name', async () => {
+  const run = sessionOn(new SqlNode())
+  await run(`CREATE TABLE t (a int CONSTRAINT k UNIQUE, b int UNIQUE);
+    CREATE PROCEDURE p() BEGIN ATOMIC INSERT INTO t VALUES (1) ON CONFLICT ON CONSTRAINT k DO NOTHING; END;
+    ALTER TABLE t DROP CONSTRAINT k; ALTER TABLE t RENAME CONSTRAINT t_b_key TO k`)
+  assert.equal(await run(await run("SELECT pg_get_functiondef('p'::regproc)")), '42883')
+})
+
+test('P26: writing to a catalog is unsupported for an administrator, and forbidden for others', async () => {
+  const node = new SqlNode()
+  const update = 'UPDATE pg_class SET reltuples = 1'
+  assert.deepEqual(
+    [await sessionOn(node)(update), await sessionOn(node, 'service')(update)],
+    ['0A000', '42501'],
+  )
 })
 
 test('F1: a temporary routine cannot read a dropped column', async () => {
@@ -153,15 +185,28 @@ test('Q11: new fields do not make the rows of a stored text grow without a limit
   assert.equal(await run('SELECT made(), written()'), '70,700')
   await run(`ALTER TYPE r ${Array.from({ length: 250 }, (_, n) => `ADD ATTRIBUTE a${n} int`)}`)
   assert.deepEqual([await run('SELECT made()'), await run('SELECT written()')], ['54001', '54001'])
-  assert.match(await run("SELECT pg_get_function_sqlbody('written'::regproc)"), /^RETURN cardinality/)
+  assert.match(
+    await run("SELECT pg_get_function_sqlbody('written'::regproc)"),
+    /^RETURN pg_catalog.outdated_definition/,
+  )
 })
 
-test('F1: a row that is cast by position keeps the fields of its type from being replaced', async () => {
-  for (const row of ['ROW(q.*)', 'q']) {
-    const run = sessionOn(new SqlNode())
-    await run(`CREATE TYPE r AS (a int, b int);
-      CREATE FUNCTION f() RETURNS r RETURN (SELECT ${row}::r FROM (VALUES (1, 2)) q)`)
-    const answer = await run('ALTER TYPE r DROP ATTRIBUTE a, ADD ATTRIBUTE c int')
-    assert.deepEqual([answer, await run('SELECT b FROM f()')], ['2BP01', '2'], row)
-  }
+test('F1: a row that is cast by position follows the fields of its type, or is refused', async () => {
+  const run = sessionOn(new SqlNode())
+  await run('CREATE TYPE r AS (a int, b int); CREATE FUNCTION same(r) RETURNS r RETURN $1')
+  const create = (name: string, row: string) =>
+    run(`CREATE FUNCTION ${name}() RETURNS r RETURN (SELECT ${row} FROM (VALUES (1, 2)) q)`)
+  for (const [n, row] of ['ROW(q.*)::r', 'q::r', 'q.same'].entries()) await create(`f${n}`, row)
+  assert.equal(await create('computed', 'same((SELECT q))'), '0A000')
+  assert.equal(await create('united', 'NULL::r UNION SELECT q'), '0A000')
+  assert.equal(await run('ALTER TYPE r DROP ATTRIBUTE a, ADD ATTRIBUTE c int'), '')
+  assert.equal(await run('SELECT f0(), f1(), f2()'), '(2,),(2,),(2,)')
+})
+
+test('Q11: other statements run while a long body is checked, and the check notices their changes', async () => {
+  const node = new SqlNode()
+  const [first, second] = [sessionOn(node), sessionOn(node)]
+  await first('CREATE TABLE t (n int)')
+  const created = first(`CREATE PROCEDURE p() BEGIN ATOMIC ${'TABLE t;'.repeat(300)} END`)
+  assert.deepEqual([await second('DROP TABLE t'), await created], ['', '42P01'])
 })

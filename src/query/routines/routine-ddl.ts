@@ -1,12 +1,15 @@
 /** CREATE, ALTER and DROP for functions and procedures (F1). */
 
+import { errorOf } from '../../api/command-error.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
 import { ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { withoutPauses } from '../../sql/expression/pauses.ts'
 import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
@@ -40,6 +43,11 @@ const OWNER_IGNORED = {
   message: `the owner is unchanged: only an administrator can change it, and only to root or ${SERVICE_ROLE}`,
 } as const
 
+/** Q11: an unquoted body of this many characters is checked in time slices. */
+const LONG_BODY = 2_000
+/** The statements during whose check the schema has changed. Their next check does not pause, so they cannot starve. */
+const overtaken = new WeakSet<object>()
+
 export const createRoutine: RunnerOf<'create routine'> = (host, call, statement, done) => {
   const { definitions, environment, actor, session } = call
   if (environment.clusterVersion < ROUTINES_LEVEL)
@@ -62,9 +70,30 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
   // A dump turns the setting off. It creates every routine as root, and only then names the owner.
   if (old === undefined && session.setting('check_function_bodies') === 'on')
     refuseServiceOverloads(definitions, after)
-  const objects = [{ oid: after.oid, after: checkedRoutine(call, after, new GatewayContext(host, call)) }]
+  const check = checkedRoutine(call, after, new GatewayContext(host, call))
   const message = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
-  changeObjects(host, call, { objects }, message, done)
+  const store = (checked: RoutineDefinition): void =>
+    changeObjects(host, call, { objects: [{ oid: checked.oid, after: checked }] }, message, done)
+  if (after.bodyForm === 'string' || after.body.length < LONG_BODY || overtaken.has(statement))
+    return store(withoutPauses(check))
+  const { epoch } = host.group.state.tables.definitions
+  const step: Task['step'] = (slice) => {
+    try {
+      if (call.control.failure !== null) throw call.control.failure
+      let next = check.next()
+      while (!next.done && slice.hasTime()) next = check.next()
+      if (!next.done) return 'again'
+      if (host.group.state.tables.definitions.epoch === epoch) store(next.value)
+      else {
+        overtaken.add(statement)
+        done({ kind: 'again' })
+      }
+    } catch (error) {
+      done({ kind: 'error', error: errorOf(host, error) })
+    }
+    return 'done'
+  }
+  host.scheduler.wake({ step }, 'low')
 }
 
 export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }, done) => {

@@ -4,8 +4,10 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type BoundStatement, bindStatement } from '../../sql/binder/bind-query.ts'
 import type { NameRecorder } from '../../sql/binder/name-recorder.ts'
+import type { SourceNames } from '../../sql/binder/source-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
 import { resultTypeOf } from '../../sql/expression-binder/bind-routine-call.ts'
 import { inputsOf, type StatementInputs } from '../../sql/expression-binder/inputs.ts'
@@ -35,6 +37,11 @@ import {
 } from './sql-body.ts'
 
 const MEMORY_OWNER = 'The SQL function'
+/** The work of binding a statement, and a column of one of its sources, in expression nodes. */
+const STATEMENT_NODES = 3
+const COLUMN_NODES = 0.2
+/** In a dump, a body has more nodes than were written: its casts are explicit, and its stars are expanded. */
+const DUMP_GROWTH = 3
 
 interface StatementRows {
   /** Null if the statement returns no rows. */
@@ -123,7 +130,11 @@ function* converted(
 }
 
 /** Binds the queries and writes of a new body. With polymorphic arguments, it can only be parsed. Throws SqlFailure. */
-export function checkSqlBody(call: StatementCall, routine: RoutineDefinition, observer?: NameRecorder): void {
+export function* checkSqlBody(
+  call: StatementCall,
+  routine: RoutineDefinition,
+  observer?: NameRecorder,
+): Pauses {
   const { definitions, namespace, actor, executor } = call
   const signature = signatureOf(definitions, routine)
   const types = signature.inputs.flatMap(({ type }) => (type.kind === 'pseudo' ? [] : type))
@@ -133,17 +144,23 @@ export function checkSqlBody(call: StatementCall, routine: RoutineDefinition, ob
     routine.bodyForm === 'string' ? routine.settings.find(({ name }) => name === 'search_path') : undefined
   const searchPath = path && readNameList(path.value)?.map((name) => (name === '$user' ? actor.user : name))
   const environment = searchPath ? { ...call.environment, searchPath } : call.environment
-  // The statements share one limit, because binding cannot pause.
+  // The statements share one limit, because the caller may not pause between them.
   const meter = new QueryMeter()
   let columns: RowType['fields'] | null = null
+  const mostNodes =
+    limits.sqlRoutineNodes * (call.session.setting('check_function_bodies') === 'on' ? 1 : DUMP_GROWTH)
   let nodes = 0
+  const onSource = (_syntax: unknown, names: SourceNames): void => {
+    nodes += COLUMN_NODES * names.columns().length
+  }
   for (const { parsed, references } of statements) {
-    if (nodes > limits.sqlRoutineNodes) {
+    yield 'again'
+    if (nodes > mostNodes) {
       // Only an unquoted body must be bound before it runs.
       if (routine.bodyForm === 'string') return
       throw new SqlFailure('SCHEMA_LIMIT', [
         'expression nodes in BEGIN ATOMIC',
-        `${limits.sqlRoutineNodes}`,
+        `${mostNodes}`,
         'sqlRoutineNodes',
       ])
     }
@@ -167,13 +184,14 @@ export function checkSqlBody(call: StatementCall, routine: RoutineDefinition, ob
       namespace,
       rowsOf: () => 0,
       isNeverRun: true,
+      onSource,
       ...(observer && { observer, onGroupedByKey: observer.onGroupedByKey }),
     }
     const bind = (given: StatementInputs): BoundStatement =>
       bindStatement(queryOf(statement), { ...context, inputs: given })
     const { query } = observer?.record(statement, inputs, bind) ?? bind(inputs)
     if (observer !== undefined) recordParameters(statement, references, types, observer)
-    nodes += 1 + inputs.bound.nodes
+    nodes += STATEMENT_NODES + inputs.bound.nodes
     if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns
   }
   const result = resultTypeOf(routine, signature, (type) => type as SqlType)

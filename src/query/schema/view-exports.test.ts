@@ -23,6 +23,19 @@ const CASES: Readonly<Record<string, { before?: string; query: string; after?: s
       SET search_path = a, b`,
     query: "SELECT 's'::size, 'red'::color",
   },
+  'TRY_CAST of a row that has gained a column': {
+    query: 'SELECT TRY_CAST(to_json(item) AS text) FROM item',
+    after: ADD_COLUMN,
+  },
+  'a long list of rows': {
+    query: `SELECT to_json(item) FROM item WHERE (id, 1) IN (${Array(101).fill('(1, 1)')})`,
+    after: ADD_COLUMN,
+  },
+  'a time in a text that is too long when printed': {
+    before: "SET TIME ZONE 'Asia/Tokyo'",
+    query: `SELECT timestamptz '2020-01-01', '${'x'.repeat(60_000)}' BETWEEN name AND 'z' FROM item`,
+    after: ADD_COLUMN,
+  },
   'a Unicode escape': { query: "SELECT U&'\\0061' AS letter FROM item" },
   'a row with its original columns, whose table is grouped elsewhere': {
     query: `SELECT to_json(item), (item).* FROM item WHERE name IN (SELECT name FROM item other GROUP BY id)`,

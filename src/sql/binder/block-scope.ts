@@ -88,7 +88,7 @@ function wholeRow(table: SourceNames, { markers, rowTypes, context }: StatementB
   const args = [...relations].flatMap((relation) => markers.get(relation) ?? [])
   const [first = null, second] = args.length < relations.size ? [] : args
   const type = rowTypes.get(table)
-  chargeNodes(context.inputs, type?.fields?.length ?? 0)
+  chargeNodes(context.inputs, type?.currentFields?.().length ?? 0)
   return {
     type,
     fields: columns.map(({ shown, expression, declaredName = shown.name }) => ({

@@ -2,7 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
-import { type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
+import { isReadable, type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
 import { type SqlEnvironment, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { StatementContext } from '../expression/expression.ts'
@@ -60,7 +60,7 @@ export function defineView(
   const { columns, hasSideEffects } = bindText(statement, context, recorder)
   if (recorder.hasReferences) recorder.recordConstants(catalogs)
   const { sources, references, functionRows } = recorder.names
-  const typed = new Map([...recorder.literals].map(([at, each]) => [at, withQualifiedName(each, context)]))
+  const typed = new Map([...recorder.literals].map(([at, each]) => [at, withoutSession(each, context)]))
   // A view may name itself in a constant.
   const isSource = sources.some(({ oid }) => oid === replaced?.oid)
   const dependsOn = recorder.dependencies.filter(({ oid }) => isSource || oid !== replaced?.oid)
@@ -117,9 +117,11 @@ function bindText(
   }
 }
 
-/** A regclass constant without a reference must not depend on the search path of the reader. */
-function withQualifiedName(typed: TypedLiteral, context: ViewContext): TypedLiteral {
+/** A constant must depend neither on the search path of the reader, nor on the time zone of a restore. */
+function withoutSession(typed: TypedLiteral, context: ViewContext): TypedLiteral {
   const { type, literal } = typed
+  if (elementOf(type).kind === 'datetime')
+    return { ...typed, isInstant: context.environment.timeZone !== 'UTC' && isReadable(typed) }
   const named =
     type.kind === 'oid' && type.variant === 'regclass' ? relationInLiteral(context, literal) : null
   return named === null ? typed : { ...typed, qualified: qualifiedRelation(context.definitions, named) }

@@ -230,7 +230,8 @@ class FromBinder {
       return { ...column, shown: { ...column.shown, name } }
     })
     const names = Object.assign(relationNames(alias, renamed(visible, syntax)), { returned: columns })
-    if (named !== undefined) statement.rowTypes.set(names, { name: named.name, named, fields })
+    if (named !== undefined)
+      statement.rowTypes.set(names, { name: named.name, named, currentFields: () => fields })
     return this.#labeled({ kind: 'query', relation, query }, alias, names)
   }
 

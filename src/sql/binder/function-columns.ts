@@ -32,7 +32,7 @@ export function knownColumns(
   if (!(former || observer?.hasReferences) || !type || !isComposite(type)) return columns
   const oid = type.named.owner
   const current = numberedFields(definitions, oid)
-  observer?.functionRow({ at, call, columns: current })
+  observer?.functionRow({ at, call, oid, columns: current })
   const indexes = new Map(current.map(({ id }, i) => [id, columns[i]?.index]))
   const canBeDropped = definitions.objectByOid(oid)?.kind !== 'view'
   return (former ?? current).map(({ id, name }) => ({

@@ -1,26 +1,28 @@
 /**
- * NameRecorder (P10, F1): watches the binder read the text of a new view, unquoted body or stored expression, and records
- * what each name means and what the text depends on. stored-syntax.ts gives the names those meanings again.
+ * NameRecorder (P10, F1): watches the binder read the text of a new view, unquoted body or stored expression, and
+ * records what each name means and what the text depends on. stored-syntax.ts gives the names those meanings again.
  */
 
-import type { TypedLiteral } from '../ddl/source-text.ts'
+import { isReadable, type TypedLiteral } from '../ddl/source-text.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CatalogLookup } from '../expression/catalog-lookup.ts'
 import type { Expression } from '../expression/expression.ts'
 import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
+import { CASTS } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import { isExpanded, typesNamedIn, walkSyntax } from '../parser/walk.ts'
+import { typesNamedIn, walkSyntax } from '../parser/walk.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, FunctionRow, NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { numberedFields } from '../schema/user-types.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { hasPart, isComposite, type SqlType } from '../types/sql-type.ts'
+import { elementOf, hasPart, isComposite, type SqlType } from '../types/sql-type.ts'
 import { PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { type ColumnExpression, indexOf, relationOf } from './column-numbers.ts'
 import type { BindingObserver } from './statement.ts'
@@ -32,6 +34,8 @@ export class NameRecorder implements BindingObserver {
   /** The strings that are read as values of other types, by token number. */
   readonly literals = new Map<number, TypedLiteral>()
   hasRecords = false
+  /** It converts a computed record to a composite type, and so could not follow a change of that type's fields. */
+  hasRecordCast = false
   readonly #resolution: NameResolution
   readonly #sources = new Map<number, ViewSource>()
   readonly #references = new Map<string, NameReference>()
@@ -71,16 +75,20 @@ export class NameRecorder implements BindingObserver {
     this.#origins.clear()
     this.#bound.clear()
     this.#inWholeRows.clear()
+    const implied: ExpressionSyntax[] = []
     const result = bind({
       ...inputs,
       onBound: (syntax, expression) => {
         this.#bound.set(syntax, expression)
         this.#noteRecord(expression)
       },
-      onRoutine: ({ at }, { definition: { namespace, oid } }) => {
+      onRoutine: (call, { definition: { namespace, oid } }) => {
+        const { at } = call
         if (namespace === 'pg_temp')
           throw new SqlFailure('NOT_SUPPORTED', ['a temporary function in a stored definition', ''], at)
         this.#routines.set(at, oid)
+        // In q.f, the row has no syntax of its own.
+        if (call.kind === 'call' && call.args[0]?.at === at) implied.push(call.args[0])
       },
       onLiteral: ({ index, at = -1 }, type) => {
         const literal = inputs.values[index]
@@ -92,6 +100,7 @@ export class NameRecorder implements BindingObserver {
       this.#noteSyntax(node as ExpressionSyntax, isInFrom)
       return 'definitions' in node
     })
+    for (const row of implied) this.#noteRow(row)
     this.#noteTypes(root)
     return result
   }
@@ -180,6 +189,7 @@ export class NameRecorder implements BindingObserver {
   #noteRecord(expression: Expression): void {
     const { type } = expression
     this.hasRecords ||= hasPart(type, ({ kind }) => kind === 'record')
+    this.hasRecordCast ||= isRecordCast(expression)
     if (expression.kind !== 'call' || expression.function !== CONTAINER.row || !isComposite(type)) return
     const { at = -1 } = expression
     if (!this.#rowTypes.has(at)) this.#rowTypes.set(at, type.named.owner)
@@ -194,22 +204,30 @@ export class NameRecorder implements BindingObserver {
     // Where (x).* is bound by itself, it is not expanded.
     else if (kind === 'field' && (syntax.name !== null || !this.#bound.has(syntax)))
       this.fields(at, this.#bound.get(syntax.operand)?.type, syntax.name)
-    else if (kind === 'row') this.#noteRow(syntax, this.#rowTypes.get(at))
-    else if (kind === 'cast' && syntax.operand.kind !== 'row') {
-      const [from, to] = [syntax.operand, syntax].map((each) => this.#bound.get(each)?.type)
-      if (from?.kind === 'record' && from.named === undefined && to && isComposite(to))
-        this.#noteRow(syntax, to.named.owner)
-    }
+    else if (kind === 'row' || kind === 'column' || kind === 'star') this.#noteRow(syntax)
+    else if (kind === 'cast' && syntax.isTry) this.#noteTryCast(syntax.operand)
+    else if (kind === 'cast') this.#checkRowCast(syntax)
   }
 
-  /** Only values that are listed can follow their fields. Others rely on their positions, and so need all fields. */
-  #noteRow(syntax: ExpressionSyntax, oid: number | undefined): void {
-    if (oid === undefined) return
-    const { definitions } = this.#resolution
-    const fields = numberedFields(definitions, oid)
-    if (syntax.kind === 'row' && !syntax.items.some(isExpanded))
-      this.reference({ kind: 'row', at: syntax.at, oid, fields })
-    else if (definitions.objectByOid(oid)?.kind !== 'view') for (const { id } of fields) this.depend(oid, id)
+  /** An invalid string is no error in TRY_CAST, and stays as it is. */
+  #noteTryCast({ at }: ExpressionSyntax): void {
+    const typed = this.literals.get(at)
+    if (typed !== undefined && !isReadable(typed)) this.literals.delete(at)
+  }
+
+  /** Records which fields get the values of ROW(…), or of the whole row of a subquery. */
+  #noteRow(syntax: ExpressionSyntax): void {
+    const { kind, at } = syntax
+    const oid = this.#rowTypes.get(at)
+    if (oid !== undefined && (kind === 'row' || isAnonymous(this.#bound.get(syntax))))
+      this.reference({ kind: 'row', at, oid, fields: numberedFields(this.#resolution.definitions, oid) })
+  }
+
+  /** Any other record could not follow the fields of the type, and PostgreSQL has no such cast. */
+  #checkRowCast(cast: Extract<ExpressionSyntax, { readonly kind: 'cast' }>): void {
+    const bound = this.#bound.get(cast)
+    if (bound !== undefined && isRecordCast(bound))
+      throw new SqlFailure('CANNOT_CAST', ['record', postgresTypeText(bound.type)], cast.at)
   }
 
   /** The binder resolves the name in nextval('s') itself, and f(row) can mean the field f. */
@@ -244,4 +262,18 @@ export class NameRecorder implements BindingObserver {
       this.hasRecords ||= kind !== 'enum' && kind !== 'extension'
     }
   }
+}
+
+function isAnonymous(expression: Expression | undefined): boolean {
+  const type = expression && elementOf(expression.type)
+  return type?.kind === 'record' && type.named === undefined
+}
+
+function isRecordCast(expression: Expression): boolean {
+  return (
+    expression.kind === 'call' &&
+    CASTS.has(expression.function) &&
+    isComposite(elementOf(expression.type)) &&
+    isAnonymous(expression.args[0])
+  )
 }

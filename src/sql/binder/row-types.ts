@@ -39,7 +39,12 @@ export function rowTypeOf(
   if (stored !== undefined && stored().hasCurrentRow !== true) return { name }
   const named = rowIdentityIn(inputs.environment, owner)
   if (stored === undefined && !observer?.hasReferences) return { name, named }
-  const fields = current()
-  observer?.wholeRow(fields)
-  return { name, named, fields }
+  let fields: Fields | undefined
+  const currentFields = (): Fields => {
+    if (fields !== undefined) return fields
+    fields = current()
+    observer?.wholeRow(fields)
+    return fields
+  }
+  return { name, named, currentFields }
 }

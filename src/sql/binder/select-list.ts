@@ -205,6 +205,7 @@ export function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = fal
       return isIgnored ? null : syntax.kind
     case 'array':
     case 'row':
+      return syntax.alias ?? syntax.kind
     case 'exists':
       return syntax.kind
     default:

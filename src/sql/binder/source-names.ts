@@ -118,11 +118,14 @@ export function tableNames(
   reference: TableReference,
   former?: readonly SourceColumn[],
 ): SourceNames {
-  const named = ({ column, ...shown }: VisibleColumn, isCaseless: boolean): NamedColumn => ({
-    shown,
-    expression: columnAt(shown.type, columnNumber(relation, column)),
+  const named = (
+    { column, name, type, isKey, isRequired, isUnique, origin }: VisibleColumn,
+    isCaseless: boolean,
+  ): NamedColumn => ({
+    shown: { name, type, isKey, isRequired, isUnique, origin },
+    expression: columnAt(type, columnNumber(relation, column)),
     isSystem: column >= SEQ_COLUMN,
-    declaredName: shown.name,
+    declaredName: name,
     isCaseless,
   })
   const declared = (former === undefined ? liveColumns(table) : formerColumns(table, former)).map((column) =>
@@ -142,11 +145,10 @@ export function formerColumns(
   former: readonly SourceColumn[],
 ): readonly ColumnDefinition[] {
   const byId = new Map(table.columns.map((column) => [column.id, column]))
-  return former.map(({ id, name, dialect = 'classic' }) => ({
-    ...must(byId.get(id), 'column of a view'),
-    name,
-    dialect,
-  }))
+  return former.map(({ id, name, dialect = 'classic' }) => {
+    const column = must(byId.get(id), 'column of a view')
+    return column.name === name && column.dialect === dialect ? column : { ...column, name, dialect }
+  })
 }
 
 /** Without an alias, the namespace can qualify the name too. */

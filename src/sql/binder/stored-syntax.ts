@@ -7,7 +7,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { Dialect } from '../environment.ts'
 import { plainCall } from '../parser/calls.ts'
 import { parse } from '../parser/parse.ts'
-import type { ExpressionSyntax, Literal, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
 import { mapSyntax } from '../parser/walk.ts'
 import type { Definitions } from '../schema/definition.ts'
@@ -32,11 +32,10 @@ export function parseStored(
 ): readonly ParsedStatement[] {
   const meter = expansionMeter(statementMeter)
   const meanings = new Meanings(names, definitions, meter)
-  return parse(withCurrentConstants(text, names, definitions, meter), dialect).map((parsed) => {
-    const literals = [...parsed.literals]
-    const statement = mapSyntax(parsed.statement, (node) => meanings.apply(node as Node, literals))
-    return { ...parsed, statement, literals }
-  })
+  return parse(withCurrentConstants(text, names, definitions, meter), dialect).map((parsed) => ({
+    ...parsed,
+    statement: mapSyntax(parsed.statement, (node) => meanings.apply(node as Node)),
+  }))
 }
 
 class Meanings {
@@ -54,7 +53,7 @@ class Meanings {
     this.#references = new Map(names.references?.map((each) => [`${each.kind} ${each.at}`, each]))
   }
 
-  apply(node: Node, literals: Literal[]): object {
+  apply(node: Node): object {
     const { at } = node
     switch (node.kind) {
       case 'table':
@@ -73,15 +72,19 @@ class Meanings {
       case 'column': {
         const row = { ...node, kind: 'star' } as const
         return (
-          this.#attributeCall(this.#parameter(row) ?? row, node.name, at) ?? this.#parameter(node) ?? node
+          this.#attributeCall(this.#parameter(row) ?? this.#wholeRow(row), node.name, at) ??
+          this.#parameter(node) ??
+          this.#wholeRow(node)
         )
       }
       case 'star':
-        return this.#parameter(node) ?? node
+        return this.#parameter(node) ?? this.#wholeRow(node)
       case 'field':
         return this.#attributeCall(node.operand, node.name, at) ?? this.#field(node.operand, node.name, at)
+      case 'parameter':
+        return { ...node, isArgument: true }
       case 'row':
-        return { ...node, items: this.#rowItems(node.items, at, literals) }
+        return { ...node, ...this.#positions(at) }
       default: {
         const kind = 'isArray' in node ? 'type' : 'constraint' in node ? 'constraint' : null
         const found = kind && this.#find(kind, at)
@@ -117,7 +120,7 @@ class Meanings {
     const { at } = node
     const number = this.#find('parameter', at)?.number
     if (number === undefined) return null
-    const parameter = { kind: 'parameter', number, at } as const
+    const parameter = { kind: 'parameter', number, isArgument: true, at } as const
     if (node.kind === 'star') return this.#field(parameter, null, at)
     if (this.#find('fields', at)) return this.#field(parameter, node.name, at)
     return { ...parameter, variable: { table: node.table, name: node.name, conflict: 'variable' } }
@@ -133,19 +136,22 @@ class Meanings {
     return { kind: 'field', operand, name, ...(selected && { selected }), at }
   }
 
+  /** Where the row of the subquery q is cast to a composite type, it means ROW(q.*). */
+  #wholeRow(node: Of<'column' | 'star'>): ExpressionSyntax {
+    const { at } = node
+    const positions = this.#positions(at)
+    if (positions === null) return node
+    const alias = node.kind === 'star' ? node.table : node.name
+    return { kind: 'row', items: [{ kind: 'star', table: alias, at }], alias, ...positions, at }
+  }
+
   /** A row of a composite type has NULL in the fields that were added since. */
-  #rowItems(
-    items: readonly ExpressionSyntax[],
-    at: number,
-    literals: Literal[],
-  ): readonly ExpressionSyntax[] {
-    const { oid = 0, fields } = this.#find('row', at) ?? {}
-    if (fields === undefined) return items
-    const byId = new Map(fields.map(({ id }, index) => [id, items[index]]))
-    const current = numberedFields(this.#definitions, oid)
-    this.#meter.charge(ADDED_FIELD_COST * Math.max(0, current.length - fields.length))
-    return current.map(
-      ({ id }) => byId.get(id) ?? { kind: 'literal', index: literals.push({ kind: 'null' }) - 1, at },
-    )
+  #positions(at: number): { readonly positions: readonly number[] } | null {
+    const row = this.#find('row', at)
+    if (row?.fields === undefined) return null
+    const byId = new Map(row.fields.map(({ id }, index) => [id, index]))
+    const current = numberedFields(this.#definitions, row.oid)
+    this.#meter.charge(ADDED_FIELD_COST * Math.max(0, current.length - byId.size))
+    return { positions: current.map(({ id }) => byId.get(id) ?? -1) }
   }
 }

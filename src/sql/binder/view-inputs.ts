@@ -1,22 +1,15 @@
 /** Views (P10): what they read, and their text as it would be written today. */
 
-import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Named, namedIn } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
 import { SqlTokens } from '../parser/lexer.ts'
-import { parse, parseViewQuery } from '../parser/parse.ts'
-import type { NamedTable } from '../parser/query-syntax.ts'
+import { parseViewQuery } from '../parser/parse.ts'
+import type { ExpressionSyntax, NamedTable, SelectSyntax, SourceSyntax } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
-import type {
-  NameReference,
-  SourceColumn,
-  StoredNames,
-  ViewDefinition,
-  ViewSource,
-} from '../schema/objects.ts'
+import type { NameReference, SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { qualifiedRelation } from './relation-literals.ts'
 import { withCurrentConstants } from './stored-constants.ts'
@@ -73,51 +66,38 @@ export const isIntact = foldViews(
   (inputs, { sources }) => inputs.length === sources.length && !inputs.includes(false),
 )
 
-/** The view's query with the current, qualified name of each table. Creating a view from it gives the same view. */
+/** The view's query in its author's spelling, with the current, qualified name of each object. See isTextCurrent(). */
 export function viewText(definitions: Definitions, view: ViewDefinition): string {
-  const { text, queryDialect } = view
-  const stars = recordStars(view, parseViewQuery(text, queryDialect).query)
-  return withCurrentSources(text, view, definitions, queryDialect, stars)
-}
-
-/** Stored text in its author's spelling, with today's names. `stars` are those that must not be expanded. */
-export function withCurrentSources(
-  written: string,
-  names: StoredNames,
-  definitions: Definitions,
-  queryDialect: Dialect = 'postgres',
-  stars: readonly { readonly at: number }[] = [],
-): string {
+  const { text: written, queryDialect } = view
   let text = written
   try {
-    text = withCurrentConstants(written, names, definitions)
+    text = withCurrentConstants(written, view, definitions)
   } catch (error) {
     // A text that has grown too large to be used must not make the catalogs unreadable.
     if (!(error instanceof SqlFailure)) throw error
   }
-  const [aliased, targets] = [new Set<number>(), new Set<number>()]
-  for (const { statement } of parse(text, queryDialect))
-    walkSyntax(statement, null, (node) => {
-      const { table, alias } = node as Partial<NamedTable>
-      if (table && alias) aliased.add(table.at)
-      if (table && 'returning' in node) targets.add(table.at)
-      return null
-    })
+  const { query } = parseViewQuery(text, queryDialect)
+  const aliased = new Set<number>()
+  walkSyntax(query, null, (node) => {
+    const { table, alias } = node as Partial<NamedTable>
+    if (table && alias) aliased.add(table.at)
+    return null
+  })
   const tokens = new SqlTokens()
   tokens.read(text, queryDialect)
-  const edits = stars.map(({ at }) => {
+  const edits = recordStars(view, query).map(({ at }) => {
     let last = at
     while (tokens.slice(last) !== '*') last++
     return { first: last, last, replacement: '*::record' }
   })
-  for (const source of names.sources) {
+  for (const source of view.sources) {
     const input = inputOf(definitions, source)
     if (input === null) continue
     let last = source.at
     while (last + 1 < tokens.count && tokens.slice(last + 1) === '.') last += 2
     const schema = queryDialect === 'postgres' ? schemaName(definitions, input.namespace) : input.namespace
     const name = `${printName(schema)}.${printName(input.name)}`
-    const list = targets.has(source.at) ? null : changedColumns(source, input)
+    const list = changedColumns(source, input)
     const needsAlias = !aliased.has(source.at) && (list !== null || input.name !== source.name)
     const table = list === null ? name : `(SELECT ${list} FROM ${name})`
     edits.push({
@@ -126,7 +106,7 @@ export function withCurrentSources(
       replacement: needsAlias ? `${table} AS ${tokens.slice(last)}` : table,
     })
   }
-  for (const reference of names.references ?? []) {
+  for (const reference of view.references ?? []) {
     const { kind, at } = reference
     const replacement = currentName(reference, definitions)
     if (
@@ -147,12 +127,47 @@ export function withCurrentSources(
   return result + text.slice(from)
 }
 
+/** Whether viewText() surely means what a view with references does. It can replace names, but not reshape rows. */
+export function isTextCurrent(definitions: Definitions, view: ViewDefinition): boolean {
+  const { sources, references = [], functionRows = [] } = view
+  const hasFields = (oid: number, fields: readonly SourceColumn[], isAll: boolean): boolean => {
+    const now = new Map(numberedFields(definitions, oid).map(({ id, name }) => [id, name]))
+    return (!isAll || now.size === fields.length) && fields.every(({ id, name }) => now.get(id) === name)
+  }
+  const listed = new Set<ExpressionSyntax>()
+  const rowNames = new Set<string>()
+  const labels = new Map<number, string>()
+  const singleFields = new Set<number>()
+  walkSyntax(parseViewQuery(view.text, 'postgres').query, null, (node) => {
+    const syntax = node as ExpressionSyntax | SelectSyntax | SourceSyntax
+    if (syntax.kind === 'table') labels.set(syntax.table.at, syntax.alias || syntax.table.name)
+    if (syntax.kind === 'select') for (const { expression } of syntax.items) listed.add(expression)
+    if (syntax.kind === 'star' && !listed.has(syntax)) rowNames.add(syntax.table)
+    if (syntax.kind === 'column' && syntax.table === '') rowNames.add(syntax.name)
+    if (syntax.kind === 'field' && syntax.name !== null) singleFields.add(syntax.at)
+    return null
+  })
+  const keepsRow = (source: ViewSource): boolean =>
+    !source.hasCurrentRow ||
+    !rowNames.has(labels.get(source.at) ?? '') ||
+    hasFields(source.oid, source.columns, true) ||
+    source.oid === 0
+  return (
+    sources.every(keepsRow) &&
+    references.every(
+      ({ kind, at, oid, fields }) =>
+        kind !== 'attribute call' && (!fields || hasFields(oid, fields, !singleFields.has(at))),
+    ) &&
+    functionRows.every(({ oid, columns }) => hasFields(oid, columns, true))
+  )
+}
+
 function currentName({ kind, oid, fields, number }: NameReference, definitions: Definitions): string | null {
   if (kind === 'fields') {
     const field = numberedFields(definitions, oid).find(({ id }) => id === fields?.[0]?.id)
     return field === undefined ? null : `.${printName(field.name)}`
   }
-  if (kind !== 'routine' && kind !== 'sequence' && kind !== 'type') return null
+  if (kind !== 'routine' && kind !== 'type') return null
   const object = definitions.objectByOid(oid) ?? definitions.tableByOid(oid)
   return object && qualifiedRelation(definitions, object) + (number ? '[]' : '')
 }

@@ -4,6 +4,7 @@
  */
 
 import { TRANSACTIONS_LEVEL } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { namedType } from '../expression-binder/named-type.ts'
@@ -29,6 +30,7 @@ import {
 } from '../schema/definition.ts'
 import { extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
+import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { withStandardSigns } from '../types/postgres/interval-input.ts'
 import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
 import type { SessionClock, TextSettings } from '../types/postgres/text-settings.ts'
@@ -71,6 +73,18 @@ export interface TypedLiteral {
   readonly isInstant?: boolean
   /** The name that it holds, with the schema in which the session has found it. */
   readonly qualified?: string | undefined
+}
+
+/** Whether the string is a value of its type. It does not test the names of objects, or words such as 'now'. */
+export function isReadable({ literal, type }: TypedLiteral): boolean {
+  if (elementOf(type).kind === 'oid' || (isTemporal(type) && CLOCK_WORDS.test(literal))) return true
+  try {
+    readPostgresText(literal, withoutModifiers(type), 'UTC')
+    return true
+  } catch (error) {
+    if (error instanceof SqlFailure) return false
+    throw error
+  }
 }
 
 /** Rewrites the literals that depend on the clock or the session, such as 'now'. Tokens keep their numbers. */

@@ -20,12 +20,13 @@ import {
   type SqlType,
   TEXT,
   type TypeIdentity,
+  UNKNOWN,
   withoutDomain,
 } from '../types/sql-type.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import { checkWeight, weightOf } from '../types/type-weight.ts'
 import { unifyTypes } from './call.ts'
-import { asField, coerce, condition } from './coerce.ts'
+import { asField, coerce, condition, nullableRows } from './coerce.ts'
 import type { StatementInputs } from './inputs.ts'
 import { lookUpType } from './named-type.ts'
 import { chargeNodes } from './plan-size.ts'
@@ -36,6 +37,7 @@ type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { rea
 type Fields = WholeRow['fields']
 
 const INT: SqlType = { kind: 'int' }
+const NULL: Expression = { kind: 'constant', type: UNKNOWN, value: null }
 const LAST_SUBSCRIPT = 0x7fff_ffff
 
 function integer(value: number): Expression {
@@ -61,8 +63,9 @@ export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, el
 }
 
 /** ROW(a, t.*) has the fields f1, f2 and so on. */
-export function bindRow(binder: Binder, { items, at }: Of<'array' | 'row'>): Expression {
-  const values = bindList(binder, items).map(asField)
+export function bindRow(binder: Binder, { items, positions, at }: Of<'array' | 'row'>): Expression {
+  const listed = bindList(binder, items)
+  const values = (positions?.map((position) => listed[position] ?? NULL) ?? listed).map(asField)
   return recordOf(
     values.map((expression, i) => ({ name: `f${i + 1}`, expression })),
     at,
@@ -157,7 +160,7 @@ function isOwnSchema({ inputs }: NameScope, type: TypeSyntax, row: WholeRow): bo
 
 /** A whole row as a value. It is NULL where an outer join has no row. */
 export function recordOfRow({ fields, marker, type: own }: WholeRow, at: number): Expression {
-  const record = recordOf(own?.fields ?? fields, at, own?.named)
+  const record = recordOf(own?.currentFields?.() ?? fields, at, own?.named)
   if (marker === null) return record
   const { type } = record
   const args = [
@@ -165,7 +168,9 @@ export function recordOfRow({ fields, marker, type: own }: WholeRow, at: number)
     { kind: 'constant', type, value: null } as const,
     record,
   ]
-  return { kind: 'call', type, function: FUNCTION.case, args }
+  const nullable: Expression = { kind: 'call', type, function: FUNCTION.case, args }
+  if (!isComposite(type)) nullableRows.set(nullable, record)
+  return nullable
 }
 
 export function recordOf(fields: Fields, at: number, named?: TypeIdentity): Expression {

@@ -142,8 +142,9 @@ function coerceToUserType(
     return checked(coerceInPostgres(expression, type, how, at, inputs))
   if (expression.kind === 'call' && expression.function === CONTAINER.array)
     return { ...expression, type, args: expression.args.map((arg) => coerce(arg, to, how, at, inputs)) }
-  if (expression.kind === 'call' && expression.function === CONTAINER.row)
-    return { ...expression, type, args: coerceFields(expression.args, to, how, at, inputs) }
+  const row = nullableRows.get(expression) ?? expression
+  if (row.kind === 'call' && row.function === CONTAINER.row)
+    return { ...row, type, args: coerceFields(row.args, to, how, at, inputs) }
   // This only verifies that each field has a cast.
   coerceFields(
     from.fields.map((field) => ({ kind: 'constant', type: field.type, value: null })),
@@ -181,6 +182,9 @@ function coerceFields(
     )
   })
 }
+
+/** The rows of subqueries in outer joins. As in PostgreSQL, a cast takes their fields even where there is no row. */
+export const nullableRows = new WeakMap<Expression, Expression>()
 
 const untypedFields = new WeakMap<Expression, Expression>()
 

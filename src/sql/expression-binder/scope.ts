@@ -73,8 +73,8 @@ export interface RelationRowType {
   /** The name of the table or view, as the query writes it. */
   readonly name: string
   readonly named?: TypeIdentity | undefined
-  /** Those of the row as one value, if they may differ from what `t.*` expands to in a list. */
-  readonly fields?: WholeRow['fields']
+  /** The fields of the row as one value, if they may differ from what `t.*` expands to in a list. */
+  currentFields?(): WholeRow['fields']
 }
 
 export type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>

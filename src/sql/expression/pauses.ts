@@ -3,3 +3,11 @@
 /** 'again' means that the time slice is over. After 'waiting', the work wakes its task when it can continue. */
 export type PauseReason = 'again' | 'waiting'
 export type Pauses<Result = void> = Generator<PauseReason, Result, void>
+
+/** Runs work that never waits to its end. */
+export function withoutPauses<Result>(work: Pauses<Result>): Result {
+  for (;;) {
+    const step = work.next()
+    if (step.done) return step.value
+  }
+}

@@ -147,7 +147,14 @@ export type ExpressionSyntax = Positioned &
         readonly filter: ExpressionSyntax | null
         readonly window: WindowSyntax | null
       }
-    | { readonly kind: 'array' | 'row'; readonly items: readonly ExpressionSyntax[] }
+    | {
+        readonly kind: 'array' | 'row'
+        readonly items: readonly ExpressionSyntax[]
+        /** In stored syntax: for each field of its type, the index in the expanded items, or -1. */
+        readonly positions?: readonly number[]
+        /** In stored syntax: the name of the subquery whose whole row it stands for. */
+        readonly alias?: string
+      }
     /** a[i] and a[i:j]. In SET a[i] = v, `assigned` is v, and the expression is the changed array. */
     | {
         readonly kind: 'subscript'

@@ -147,6 +147,7 @@ export class TokenReader {
 
   /** Consumes all of the space-separated `words`, or none of them. */
   takeAll(words: string): boolean {
+    if (!words.startsWith(this.word)) return false
     const all = words.split(' ')
     if (!all.every((word, index) => this.peek(index) === word)) return false
     this.moveTo(this.at + all.length)

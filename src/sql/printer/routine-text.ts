@@ -3,9 +3,32 @@
 import { DEFAULT_ROUTINE_COST, DEFAULT_ROUTINE_ROWS } from '../ddl/routines.ts'
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { readNameList } from '../names/object-name.ts'
-import type { RoutineDefinition, RoutineParameter, RoutineSetting } from '../schema/objects.ts'
-import type { RoutineSource } from './deparse/routine-body.ts'
+import type { RoutineDefinition, RoutineParameter, RoutineSetting, StoredNames } from '../schema/objects.ts'
 import { printText } from './expression.ts'
+
+export interface RoutineSource {
+  readonly text: string
+  readonly names: StoredNames
+  /** Set if the text is SELECT and an expression, of which only the latter is wanted: the type that a literal gets. */
+  readonly typeOid?: number
+}
+
+export function defaultSource({
+  default: text,
+  defaultNames: names,
+  typeOid,
+}: RoutineParameter): RoutineSource | null {
+  return names === undefined ? null : { text: `SELECT ${text}`, names, typeOid }
+}
+
+export function bodySource({
+  body: text,
+  bodyNames: names,
+  bodyForm,
+  typeOid,
+}: RoutineDefinition): RoutineSource | null {
+  return names === undefined ? null : { text, names, ...(bodyForm === 'return' && { typeOid }) }
+}
 
 export interface RoutineStyle {
   /** The routine's name, with its schema. */
@@ -50,8 +73,9 @@ export class RoutinePrinter {
       .join(', ')
   }
 
-  default({ default: text, defaultNames: names, typeOid }: RoutineParameter): string | null {
-    return names === undefined ? null : this.#style.source({ text: `SELECT ${text}`, names, typeOid })
+  default(parameter: RoutineParameter): string | null {
+    const source = defaultSource(parameter)
+    return source && this.#style.source(source)
   }
 
   /** Null for a procedure. */
@@ -64,10 +88,10 @@ export class RoutinePrinter {
 
   /** Null if the body is a string. */
   standardBody(): string | null {
-    const { body: text, bodyNames: names, bodyForm, typeOid } = this.#routine
-    if (names === undefined) return null
-    if (bodyForm === 'return') return `RETURN ${this.#style.source({ text, names, typeOid })}`
-    return `BEGIN ATOMIC\n${text && `${this.#style.source({ text, names })};\n`}END`
+    const source = bodySource(this.#routine)
+    if (source === null) return null
+    if (this.#routine.bodyForm === 'return') return `RETURN ${this.#style.source(source)}`
+    return `BEGIN ATOMIC\n${source.text && `${this.#style.source(source)};\n`}END`
   }
 
   #declaration({ name, typeOid }: RoutineParameter): string {

@@ -98,6 +98,7 @@ const FUNCTION_ROW = recordOf<FunctionRow>({
   at: [1, U32],
   call: [2, U32],
   columns: [3, listOf(SOURCE_COLUMN)],
+  oid: [4, U32],
 })
 const NAMES = recordOf<StoredNames>({
   sources: [1, listOf(VIEW_SOURCE)],

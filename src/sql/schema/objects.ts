@@ -106,6 +106,8 @@ export interface FunctionRow {
   /** The token of the FROM item, and the index of the call in it. */
   readonly at: number
   readonly call: number
+  /** The table, view or type that has the fields. */
+  readonly oid: number
   readonly columns: readonly SourceColumn[]
 }
 

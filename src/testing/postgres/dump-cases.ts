@@ -98,7 +98,7 @@ export function scriptSchema(name: string): DumpStep[] {
     ...texts
       .filter((text) => /^(CREATE|ALTER|DROP|INSERT|COMMENT) (?!DATABASE|USER|ROLE)/.test(text))
       // A dump would not see the work of a transaction that stays open.
-      .filter((text) => !/\bBEGIN\b/.test(text))
+      .filter((text) => !/\bBEGIN\b(?! ATOMIC)/.test(text))
       .map((statement) => ({ statement })),
     ...[...new Set(queries)].map((query) => ({ query })),
   ]

@@ -21,6 +21,9 @@ const LENIENT = [
   "CREATE VIEW untyped AS SELECT '[1, 2]' ->> 1, mod('7', '2')",
   "CREATE VIEW text_path AS SELECT '[1]'::jsonb @? path FROM (SELECT '$[0]' AS path)",
   "CREATE TABLE paths (j jsonb, CHECK (j @? '$.k' AND jsonb_path_exists(j, '$.k'::text)))",
+  'CREATE TABLE text_paths (j jsonb, p text, CHECK (j @? p), found bool GENERATED ALWAYS AS (j @? p) STORED)',
+  'CREATE INDEX ON text_paths (jsonb_path_exists(j, p))',
+  "INSERT INTO text_paths VALUES ('[1]', '$[0]')",
 ]
 
 test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL', { skip }, () =>

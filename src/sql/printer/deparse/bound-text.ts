@@ -5,6 +5,7 @@ import type { Expression } from '../../expression/expression.ts'
 import type { StatementInputs, WrittenRoutineCall } from '../../expression-binder/inputs.ts'
 import { SqlTokens } from '../../parser/lexer.ts'
 import type { ExpressionSyntax } from '../../parser/query-syntax.ts'
+import { printText } from '../expression.ts'
 
 /** Units of the cost meter for parsing and printing one character. */
 export const CHARACTER_COST = 600
@@ -75,7 +76,14 @@ export class BoundText {
   }
 }
 
-/** The caller shows the text as it is stored instead. */
 export function unprintable(): never {
   throw new SqlFailure('NOT_SUPPORTED', ["printing this definition in PostgreSQL's style", ''])
+}
+
+/**
+ * Stands for a text whose names may mean something else by now. No such function exists, so restoring that one
+ * definition fails, whereas an error here would let it prevent every dump of its database.
+ */
+export function outdatedCall(text: string): string {
+  return `pg_catalog.outdated_definition(${printText(text)})`
 }

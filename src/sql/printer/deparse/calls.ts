@@ -3,6 +3,7 @@
 import type { CallSyntax } from '../../expression-binder/scope.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowSyntax } from '../../parser/query-syntax.ts'
+import { extensionOfType } from '../../schema/extensions.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
 import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
@@ -42,7 +43,25 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
   if (/^(current_(date|time)|local)/.test(name) || (args.length === 0 && source.word(at + 1) !== '('))
     return capitals(printer.terms(args))
   if (CHOOSING.includes(name)) return capitals(printer.terms(args).map((arg) => build.coerced(arg, type)))
-  if (name === 'nullif') return capitals(build.operands('=', printer.terms(args)))
+  if (name === 'nullif') {
+    const pair = build.operands('=', printer.terms(args))
+    if (!build.hidesEquality(pair)) return capitals(pair)
+    return {
+      kind: 'atom',
+      type,
+      text: [
+        '(array_remove(ARRAY[',
+        separated(
+          pair.map(({ text }) => text),
+          '], ',
+        ),
+        '))[1]',
+      ],
+    }
+  }
+  // The name of an extension's type is also a cast, and may need its schema.
+  if (name === extensionOfType(type) && args.length === 1)
+    return build.cast(printer.term(args[0] as ExpressionSyntax), type)
   if (name === 'grouping') return capitals(printer.terms(args))
   const [first, second] = args
   if (first?.kind === 'symbol' && second !== undefined)

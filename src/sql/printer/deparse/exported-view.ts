@@ -20,7 +20,9 @@ import { printView, type ViewStyle } from './view-text.ts'
 export function exportedQuery(definitions: Definitions, view: ViewDefinition): string {
   const printed = needsPrinting(definitions, view) ? printedQuery(definitions, view) : null
   const text =
-    printed !== null && printed.length <= limits.sqlViewLength ? printed : viewText(definitions, view)
+    printed !== null && (view.references !== undefined || printed.length <= limits.sqlViewLength)
+      ? printed
+      : viewText(definitions, view)
   return view.queryDialect === 'postgres' ? qualifyCallsInStatements(text, definitions, view.namespace) : text
 }
 

@@ -36,6 +36,8 @@ export interface PrintScope {
 }
 
 const PATTERN_OPERATORS: Readonly<Record<string, string>> = { like: '~~', ilike: '~~*', similar: '~' }
+/** PostgreSQL nests the comparisons that it makes of an IN list. A longer list would be too deep to be read back. */
+const NESTED_COMPARISONS = 100
 
 export class ExpressionPrinter implements TermPrinter {
   readonly source: BoundText
@@ -122,7 +124,8 @@ export class ExpressionPrinter implements TermPrinter {
         ])
       }
       case 'distinct': {
-        const [left, right] = build.operands('=', this.terms([syntax.left, syntax.right])) as [
+        const pair = build.operands('=', this.terms([syntax.left, syntax.right]))
+        const [left, right] = (build.hidesEquality(pair) ? pair.map((term) => build.folded(term)) : pair) as [
           PrintedTerm,
           PrintedTerm,
         ]
@@ -150,12 +153,7 @@ export class ExpressionPrinter implements TermPrinter {
         )
       }
       case 'row':
-        return {
-          kind: 'atom',
-          type: this.source.find(syntax)?.type ?? { kind: 'record', fields: [] },
-          text: ['ROW(', list(this.fields(syntax.items)), ')'],
-          isRow: true,
-        }
+        return this.#row(syntax, this.#rowFields(syntax))
       case 'subscript':
       case 'field':
         return this.#part(syntax)
@@ -175,6 +173,16 @@ export class ExpressionPrinter implements TermPrinter {
       default:
         return unprintable()
     }
+  }
+
+  #row(syntax: ExpressionSyntax, fields: readonly PrintedTerm[]): PrintedTerm {
+    const type = this.source.find(syntax)?.type ?? { kind: 'record', fields: [] }
+    return { kind: 'atom', type, text: ['ROW(', list(fields), ')'], isRow: true }
+  }
+
+  #rowFields({ items, positions }: Of<'array' | 'row'>): PrintedTerm[] {
+    const listed = this.fields(items)
+    return positions?.map((position) => listed[position] ?? this.build.untyped(null)) ?? listed
   }
 
   #literal({ index }: Of<'literal'>): PrintedTerm {
@@ -216,7 +224,8 @@ export class ExpressionPrinter implements TermPrinter {
     const { operator, left, right } = syntax
     if (operator === 'and' || operator === 'or')
       return this.build.logic(operator, this.terms(this.#chain(syntax)))
-    if (left.kind === 'row' && right.kind === 'row') return this.#rows(operator, left, right)
+    if (left.kind === 'row' && right.kind === 'row')
+      return this.#rows(operator, this.fields(left.items), right)
     if (left.kind === 'row' && right.kind === 'subquery' && this.source.find(right) === undefined)
       return this.#againstQuery(left, operator, '', right.query)
     return this.build.infix(operator, this.term(left), this.term(right), this.typeOf(syntax))
@@ -235,10 +244,10 @@ export class ExpressionPrinter implements TermPrinter {
     return operands
   }
 
-  #rows(symbol: string, left: Of<'array' | 'row'>, right: Of<'array' | 'row'>): PrintedTerm {
+  #rows(symbol: string, left: readonly PrintedTerm[], right: Of<'array' | 'row'>): PrintedTerm {
     const { build } = this
     const others = this.fields(right.items)
-    const pairs = this.fields(left.items).map((term, at) => [term, others[at] ?? unprintable()] as const)
+    const pairs = left.map((term, at) => [term, others[at] ?? unprintable()] as const)
     if (symbol === '=' || symbol === '<>')
       return build.logic(
         symbol === '=' ? 'and' : 'or',
@@ -268,15 +277,26 @@ export class ExpressionPrinter implements TermPrinter {
       return isNegated ? build.not(test) : test
     }
     const symbol = isNegated ? '<>' : '='
-    const either = (a: PrintedTerm, b: PrintedTerm): PrintedTerm =>
-      build.logic(isNegated ? 'and' : 'or', [a, b])
-    if (operand.kind === 'row')
-      return shortList(items)
-        .map((item) => (item.kind === 'row' ? this.#rows(symbol, operand, item) : unprintable()))
-        .reduce(either)
+    const word = isNegated ? 'and' : 'or'
+    const either = (tests: readonly PrintedTerm[]): PrintedTerm =>
+      tests.length > NESTED_COMPARISONS
+        ? build.logic(word, tests)
+        : tests.reduce((a, b) => build.logic(word, [a, b]))
+    if (operand.kind === 'row') {
+      const fields = this.fields(operand.items)
+      const row = this.#row(operand, fields)
+      return either(
+        items.map((item) => {
+          if (item.kind === 'row') return this.#rows(symbol, fields, item)
+          if (item.kind === 'subquery' && this.source.find(item) === undefined)
+            return this.#againstQuery(operand, symbol, '', item.query)
+          return build.infix(symbol, row, this.term(item))
+        }),
+      )
+    }
     const value = this.term(operand)
     const compared = (some: readonly PrintedTerm[]): PrintedTerm[] =>
-      shortList(some).map((item) => build.infix(symbol, value, item))
+      some.map((item) => build.infix(symbol, value, item))
     const all = this.terms(items)
     const isFixed = items.map((item) => isRowIndependent(this.source.bound(item)))
     const fixed = all.filter((_item, at) => isFixed[at])
@@ -287,13 +307,13 @@ export class ExpressionPrinter implements TermPrinter {
       element.kind === 'array' ||
       !types.every((type) => canCast(type, element, 'implicit'))
     )
-      return compared(all).reduce(either)
+      return either(compared(all))
     const array = build.array(
       fixed.map((item) => build.coerced(item, element)),
       element,
     )
     const test = build.quantified(symbol, isNegated ? 'all' : 'any', value, array)
-    return compared(all.filter((_item, at) => !isFixed[at])).reduce(either, test)
+    return either([test, ...compared(all.filter((_item, at) => !isFixed[at]))])
   }
 
   #quantified({ operator, left, quantifier, right }: Of<'quantified'>): PrintedTerm {
@@ -347,19 +367,23 @@ export class ExpressionPrinter implements TermPrinter {
     const { build } = this
     const type = this.typeOf(syntax)
     const value = syntax.operand && this.typed(syntax.operand)
-    const test = (when: PrintedTerm): PrintedTerm =>
-      build.typed(
-        when,
-        value === null ? BOOLEAN : (build.operands('=', [value, when])[1] as PrintedTerm).type,
+    const tests = syntax.branches.map(({ when }) => {
+      const term = this.term(when)
+      return build.typed(
+        term,
+        value === null ? BOOLEAN : (build.operands('=', [value, term])[1] as PrintedTerm).type,
       )
+    })
+    const isFolded = value !== null && build.hidesEquality([value, ...tests])
+    const compared = (term: PrintedTerm): TextLayout => (isFolded ? build.folded(term) : term).text
     const result = (then: ExpressionSyntax | null): TextLayout =>
       build.coerced(then === null ? build.untyped(null) : this.term(then), type).text
     const text = [
-      [lineBreak(0, HALF_STEP), 'CASE', value === null ? '' : [' ', value.text]],
-      syntax.branches.map(({ when, then }) => [
+      [lineBreak(0, HALF_STEP), 'CASE', value === null ? '' : [' ', compared(value)]],
+      syntax.branches.map(({ then }, at) => [
         lineBreak(),
         'WHEN ',
-        test(this.term(when)).text,
+        compared(tests[at] as PrintedTerm),
         ' THEN ',
         result(then),
       ]),
@@ -369,14 +393,22 @@ export class ExpressionPrinter implements TermPrinter {
     return { kind: 'atom', type, text }
   }
 
-  #cast(syntax: Of<'cast'>): PrintedTerm {
+  #cast(syntax: Of<'cast'>, type = this.typeOf(syntax)): PrintedTerm {
     const { build } = this
     const { operand } = syntax
-    const type = this.typeOf(syntax)
-    if (syntax.isTry) return unprintable()
-    if (type.kind === 'record' && !isComposite(type)) return this.term(operand)
+    if (syntax.isTry) {
+      const value =
+        operand.kind === 'array' && type.kind === 'array'
+          ? this.#cast({ ...syntax, isTry: false }, type)
+          : this.term(operand)
+      return { kind: 'keyword', type, text: ['TRY_CAST(', value.text, ' AS ', build.style.type(type), ')'] }
+    }
+    if (type.kind === 'record' && !isComposite(type)) {
+      const term = this.term(operand)
+      return term.literal === null ? { kind: 'atom', type, text: 'NULL::record' } : term
+    }
     if (type.kind === 'record' && operand.kind === 'row') {
-      const fields = this.fields(operand.items).map((field, at) =>
+      const fields = this.#rowFields(operand).map((field, at) =>
         build.cast(field, type.fields[at]?.type ?? TEXT),
       )
       return { kind: 'atom', type, text: ['ROW(', list(fields), ')::', build.style.type(type)] }
@@ -427,11 +459,4 @@ export class ExpressionPrinter implements TermPrinter {
       text: [isNamed ? whole.text : ['(', whole.text, ')'], part],
     }
   }
-}
-
-/** Comparisons that are printed one by one nest, and each repeats its left side. */
-const COMPARISONS_MAX = 100
-
-function shortList<Item>(items: readonly Item[]): readonly Item[] {
-  return items.length > COMPARISONS_MAX ? unprintable() : items
 }

@@ -13,7 +13,6 @@ import {
   elementOf,
   hasKind,
   isComposite,
-  isJsonPath,
   type SqlType,
   TEXT,
   UNKNOWN,
@@ -115,9 +114,6 @@ export class TermBuilder {
       (isSameType(baseOf(typed.type), baseOf(type)) && typed.type.domain?.oid === type.domain?.oid)
     )
       return typed
-    // Replicas cannot cast text to a path, so a check with that cast could not be restored here.
-    const isInView = this.#inputs.environment.dependsOn !== undefined
-    if (isJsonPath(type) && typed.kind !== 'constant' && !isInView) return typed
     return {
       ...this.cast(typed, type.domain ? type : baseOf(type)),
       isImplicit: canCast(typed.type, type, 'implicit'),
@@ -165,6 +161,17 @@ export class TermBuilder {
   operatorName(symbol: string, types: readonly SqlType[]): string {
     const operands = types.map((type) => ({ type }))
     return this.style.operator(symbol, extensionOfCall(symbol, operands))
+  }
+
+  /** Whether `=` on these needs a schema that CASE, NULLIF and IS DISTINCT FROM cannot name. */
+  hidesEquality(operands: readonly PrintedTerm[]): boolean {
+    const types = operands.map(({ type }) => type)
+    return types.every(({ kind }) => kind === 'citext') && this.operatorName('=', types) !== '='
+  }
+
+  /** The text by which a citext is compared. */
+  folded(term: PrintedTerm): PrintedTerm {
+    return { kind: 'call', type: TEXT, text: ['lower(', this.cast(term, TEXT).text, ')'] }
   }
 
   infix(symbol: string, left: PrintedTerm, right: PrintedTerm, type = BOOLEAN): PrintedTerm {

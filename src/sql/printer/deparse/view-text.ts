@@ -1,11 +1,12 @@
 /** A view or a statement of a routine, as PostgreSQL prints it: with `*` expanded, and each column qualified. */
 
 import type { Meter } from '../../../protocol/cost-meter.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { bindStatement } from '../../binder/bind-query.ts'
 import { outputName } from '../../binder/select-list.ts'
 import type { SourceNames } from '../../binder/source-names.ts'
 import { bindStoredView } from '../../binder/stored-view.ts'
-import { type ViewInput, viewText } from '../../binder/view-inputs.ts'
+import { isTextCurrent, type ViewInput, viewText } from '../../binder/view-inputs.ts'
 import { parseStoredView } from '../../binder/view-stars.ts'
 import { CHARACTER_COST, viewEnvironment } from '../../binder/views.ts'
 import type { SqlEnvironment } from '../../environment.ts'
@@ -27,7 +28,7 @@ import type { Definitions } from '../../schema/definition.ts'
 import type { RoutineDefinition, ViewDefinition } from '../../schema/objects.ts'
 import { isInput } from '../../schema/routines.ts'
 import { BOOLEAN, type SqlType, TEXT } from '../../types/sql-type.ts'
-import { BoundText, unprintable } from './bound-text.ts'
+import { BoundText, outdatedCall, unprintable } from './bound-text.ts'
 import { direction, keyText, windowText } from './calls.ts'
 import { ExpressionPrinter, type PrintedQuery } from './expression-printer.ts'
 import { FromNames } from './from-names.ts'
@@ -64,9 +65,12 @@ export function printView(
       new StatementPrinter(query, new BoundText(view.text, inputs), definitions, view, style).text(),
     )
   } catch (error) {
-    if (!(error instanceof SqlFailure)) throw error
+    if (!(error instanceof SqlFailure) || error.code === 'CPU_LIMIT') throw error
   }
-  return text ?? ` ${writtenText(view, reader, meter)}`
+  if (view.references === undefined) return text ?? ` ${writtenText(view, reader, meter)}`
+  if (text !== null && text.length <= limits.sqlViewLength) return text
+  if (isTextCurrent(reader.definitions, view)) return ` ${writtenText(view, reader, meter)}`
+  return text ?? ` SELECT ${outdatedCall(view.text)}`
 }
 
 /** A dump has no list of a view's columns, so the query itself must give them their names. */

@@ -11,6 +11,7 @@ import type {
   Name,
   QuerySyntax,
   SelectItem,
+  SelectSyntax,
   SourceSyntax,
   WriteSyntax,
 } from '../../parser/query-syntax.ts'
@@ -33,6 +34,13 @@ interface QueryParts {
   /** `types` are those that literals in the select list get. */
   query(query: QuerySyntax, types: readonly SqlType[]): PrintedQuery
   returning(items: readonly SelectItem[], sources: readonly SourceSyntax[]): TextLayout
+}
+
+/** A column, or a part of one, that gets a value. */
+interface Target {
+  readonly text: TextLayout
+  readonly type: SqlType
+  readonly at: number
 }
 
 type Assigned = readonly [target: TextLayout, value: TextLayout]
@@ -87,7 +95,6 @@ export class WritePrinter {
 
   #insert(insert: InsertSyntax, table: string): TextLayout {
     const { source, conflict, isOverriding, targetCount } = insert
-    if (targetCount !== undefined) return unprintable()
     const rest = conflict === null ? '' : this.#conflict(conflict)
     if (source === 'default') return [' INSERT INTO ', table, ' DEFAULT VALUES', rest]
     const columns =
@@ -98,6 +105,18 @@ export class WritePrinter {
       [' INSERT INTO ', table, ' (', separated(targets), ') '],
       isOverriding ? 'OVERRIDING SYSTEM VALUE ' : '',
     ]
+    if (targetCount !== undefined) {
+      // The parser has put the written query below a SELECT that does the assignments.
+      const { items, from } = source.body as SelectSyntax
+      const targets = insert.columns
+        .flatMap((name, i) => this.#targets((items[i] as SelectItem).expression, name))
+        .sort((a, b) => a.at - b.at)
+      const query = this.#parts.query(
+        from?.kind === 'query' ? from.query : unprintable(),
+        targets.map(({ type }) => type),
+      )
+      return [start(targets.map(({ text }) => text)), query.text, rest]
+    }
     const rows = valuesOf(insert)?.map((row) => this.#row(row, columns))
     if (rows === undefined) {
       const { text, types } = this.#parts.query(source, columns.map(typeOf))
@@ -121,6 +140,21 @@ export class WritePrinter {
     ]
   }
 
+  #targets(value: ExpressionSyntax, name: Name): Target[] {
+    if (value.kind === 'assigned column') return []
+    const column = this.#named(name)
+    if (value.kind !== 'subscript') return [{ text: nameOf(column), type: column.type, at: name.at }]
+    return [...this.#targets(value.operand, name), this.#element(value, column)]
+  }
+
+  #element(
+    { subscripts, at }: Extract<ExpressionSyntax, { readonly kind: 'subscript' }>,
+    column: ColumnDefinition,
+  ): Target {
+    const type = subscripts[0]?.isSlice ? column.type : elementOf(column.type)
+    return { text: [nameOf(column), this.#parts.printer.subscripts(subscripts, column.type)], type, at }
+  }
+
   #row(cells: readonly ExpressionSyntax[], columns: readonly ColumnDefinition[]): Assigned[] {
     let position = 0
     return cells.flatMap((cell) => this.#assigned(cell, () => columns[position++] ?? unprintable(), true))
@@ -137,8 +171,7 @@ export class WritePrinter {
         return [nameOf(column), printer.build.typed(term, column.type).text]
       })
     const column = nextColumn()
-    const type = value.subscripts[0]?.isSlice ? column.type : elementOf(column.type)
-    const target = [nameOf(column), printer.subscripts(value.subscripts, column.type)]
+    const { text: target, type } = this.#element(value, column)
     return [
       ...this.#assigned(value.operand, () => column),
       [target, printer.typed(value.assigned, type).text],
