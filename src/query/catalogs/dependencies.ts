@@ -21,6 +21,7 @@ import {
   isUserType,
   type RoutineDefinition,
   type SequenceDefinition,
+  type StoredConstant,
   type StoredNames,
   type ViewDefinition,
 } from '../../sql/schema/objects.ts'
@@ -120,14 +121,23 @@ function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Genera
 /** The keys and indexes that a stored text needs. Without these rows, a dump would create them too late. */
 function* onIndexes(objects: CatalogObjects, from: Address, names?: StoredNames): Generator<SystemRow> {
   for (const { kind, oid, number, constant } of names?.references ?? []) {
-    if (kind !== 'constraint' && constant?.kind !== 'regclass') continue
-    const table = objects.owner(constant?.oid ?? oid)
+    if (constant !== undefined) yield* onNamedIndexes(objects, from, constant)
+    const table = kind === 'constraint' ? objects.owner(oid) : null
     if (table === null) continue
-    for (const index of indexesOf(table))
-      if (index.oid === constant?.oid) yield dependency(from, ['pg_class', index.oid])
     for (const key of objects.constraintsOf(table))
       if ('index' in key && key.index.id === number) yield dependency(from, ['pg_constraint', key.oid])
   }
+}
+
+function* onNamedIndexes(
+  objects: CatalogObjects,
+  from: Address,
+  { kind, oid = 0, items = [] }: StoredConstant,
+): Generator<SystemRow> {
+  for (const item of items) yield* onNamedIndexes(objects, from, item)
+  const table = kind === 'regclass' ? objects.owner(oid) : null
+  if (table === null) return
+  for (const index of indexesOf(table)) if (index.oid === oid) yield dependency(from, ['pg_class', oid])
 }
 
 function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition): Generator<SystemRow> {

@@ -181,7 +181,7 @@ DELETE FROM teams WHERE name = 'blue';
 SELECT * FROM players;
 --> id integer | team text | short text
 --> 1 | other | thr
-CREATE FUNCTION has_room() RETURNS boolean LANGUAGE sql AS 'SELECT count(*) < 3 FROM players';
+CREATE FUNCTION has_room() RETURNS boolean LANGUAGE sql AS 'SELECT count(*) < 3 FROM public.players';
 ALTER TABLE players ADD CHECK (has_room());
 INSERT INTO players VALUES (2), (3), (4);
 --> error 23514

@@ -97,6 +97,8 @@ export function scriptSchema(name: string): DumpStep[] {
   return [
     ...texts
       .filter((text) => /^(CREATE|ALTER|DROP|INSERT|COMMENT) (?!DATABASE|USER|ROLE)/.test(text))
+      // The OIDs in the catalogs differ after a restore.
+      .filter((text) => !/^CREATE VIEW .*\bFROM pg_proc\b/.test(text))
       // A dump would not see the work of a transaction that stays open.
       .filter((text) => !/\bBEGIN\b(?! ATOMIC)/.test(text))
       .map((statement) => ({ statement })),

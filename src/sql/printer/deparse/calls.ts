@@ -4,6 +4,7 @@ import type { CallSyntax } from '../../expression-binder/scope.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowSyntax } from '../../parser/query-syntax.ts'
 import { extensionOfType } from '../../schema/extensions.ts'
+import { typeOfOid } from '../../types/postgres/builtin-types.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
 import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
@@ -34,7 +35,11 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
   const type = printer.typeOf(syntax)
   const call = (...text: TextLayout[]): PrintedTerm => ({ kind: 'call', type, text })
   const routine = routineCallText(printer, syntax)
-  if (routine !== null) return call(routine)
+  if (routine !== null) {
+    // The binder merges the conversion of an untyped record into its call, but the text needs the cast.
+    const declared = typeOfOid(source.routines.get(syntax)?.definition.typeOid ?? 0)
+    return { ...call(routine), type: declared?.kind === 'record' && type.kind !== 'record' ? declared : type }
+  }
   const capitals = (terms: readonly PrintedTerm[]): PrintedTerm => ({
     kind: 'keyword',
     type,
