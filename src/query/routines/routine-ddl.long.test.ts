@@ -198,9 +198,9 @@ test('F1: a row that is cast by position follows the fields of its type, or is r
     run(`CREATE FUNCTION ${name}() RETURNS r RETURN (SELECT ${row} FROM (VALUES (1, 2)) q)`)
   for (const [n, row] of ['ROW(q.*)::r', 'q::r', 'q.same'].entries()) await create(`f${n}`, row)
   assert.equal(await create('computed', 'same((SELECT q))'), '0A000')
-  assert.equal(await create('united', 'NULL::r UNION SELECT q'), '0A000')
+  await create('united', 'NULL::r WHERE false UNION SELECT q')
   assert.equal(await run('ALTER TYPE r DROP ATTRIBUTE a, ADD ATTRIBUTE c int'), '')
-  assert.equal(await run('SELECT f0(), f1(), f2()'), '(2,),(2,),(2,)')
+  assert.equal(await run('SELECT f0(), f1(), f2(), united()'), '(2,),(2,),(2,),(2,)')
 })
 
 test('Q11: other statements run while a long body is checked, and the check notices their changes', async () => {

@@ -93,6 +93,9 @@ export function unifyOperands(
       context.inputs,
     ),
   )
+  // The observer has seen the operands before their rows were cast.
+  if (context.observer?.hasReferences)
+    for (const item of columns.flat()) if (item.kind === 'call') context.observer.expression(item)
   context.onSetOperation?.(
     syntax,
     columns.map(([item]) => (item as Expression).type),
