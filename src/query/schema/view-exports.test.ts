@@ -36,6 +36,10 @@ const CASES: Readonly<Record<string, { before?: string; query: string; after?: s
     query: `SELECT timestamptz '2020-01-01', '${'x'.repeat(60_000)}' BETWEEN name AND 'z' FROM item`,
     after: ADD_COLUMN,
   },
+  'a subquery that is repeated as a key': {
+    query: 'SELECT DISTINCT ON (1) (SELECT max(id) FROM item) FROM item ORDER BY 1',
+    after: ADD_COLUMN,
+  },
   'a Unicode escape': { query: "SELECT U&'\\0061' AS letter FROM item" },
   'a row with its original columns, whose table is grouped elsewhere': {
     query: `SELECT to_json(item), (item).* FROM item WHERE name IN (SELECT name FROM item other GROUP BY id)`,

@@ -111,6 +111,8 @@ export function matchByValue(
 
 /** Whether two syntax trees differ only in their positions. */
 function isSameSyntax(a: unknown, b: unknown, inputs: Partial<StatementInputs>): boolean {
+  // In stored syntax, each table has a function that returns what the text knows of it.
+  if (typeof a === 'function' && typeof b === 'function') return a === b || isSameSyntax(a(), b(), inputs)
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
   const { types, values, meter } = inputs
   meter?.charge(SYNTAX_COMPARISON_COST)
