@@ -8,7 +8,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
-import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
+import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
@@ -107,15 +107,6 @@ export function backfillRows(context: CommandContext, [head, ...args]: readonly 
     if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, 0))
     throw error
   }
-}
-
-/**
- * Reads the reply to a batch of `count` keys, for the leader's job and for a build in a transaction. Returns how many
- * were processed, 0 if the batch must be split, and null if it has failed for another reason.
- */
-export function processedKeys(reply: Buffer, count: number): number | null {
-  if (!isErrorReply(reply)) return reply.equals(OK_REPLY) ? count : Number(reply.toString('latin1', 1))
-  return count > 1 && batchFailureOf(reply)?.isOfBatch ? 0 : null
 }
 
 /** Why a batch failed, and whether a smaller one may succeed; null if the same batch can be retried. */

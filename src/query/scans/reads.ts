@@ -141,7 +141,7 @@ export class SqlReads {
     done: (outcome: SqlReadOutcome) => void,
   ): void {
     new QueryTask(this.#host, this.paused, caller, false, (error) =>
-      done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
+      done(error === null ? { kind: 'done' } : { kind: 'error', error: this.errorOf(error) }),
     ).start(begin)
   }
 
@@ -159,7 +159,7 @@ export class SqlReads {
       outcome = error as Error
     }
     caller.worked(clock.monotonicMs() - beganMs)
-    if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
+    if (outcome instanceof Error) done({ kind: 'error', error: this.errorOf(outcome) })
     else if (outcome !== 'done') this.run(caller, () => work, done)
     else if ((caller.control?.sleepMs ?? 0) > 0) this.run(caller, () => finished(work), done)
     else done({ kind: 'done' })
@@ -174,7 +174,7 @@ export class SqlReads {
       assert(outcome === 'done', 'A query on rows in memory must not wait')
       return { kind: 'done' }
     } catch (error) {
-      return { kind: 'error', error: this.#errorOf(error as Error) }
+      return { kind: 'error', error: this.errorOf(error as Error) }
     } finally {
       worked(clock.monotonicMs() - beganMs)
     }
@@ -259,7 +259,7 @@ export class SqlReads {
     )
   }
 
-  #errorOf(error: Error): StatementError {
+  errorOf(error: Error): StatementError {
     if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
     if (error instanceof NestedError) return error.error
     const code = errorCode(error)
@@ -272,7 +272,7 @@ export class SqlReads {
 
   /** The read would find no rows there, which must never pass for an answer. */
   #wrongGroup(): SqlReadOutcome {
-    return { kind: 'error', error: this.#errorOf(new Error('A table was read outside its group')) }
+    return { kind: 'error', error: this.errorOf(new Error('A table was read outside its group')) }
   }
 
   #attempt(read: PinnedRead, wasEvicted: boolean): void {
@@ -386,7 +386,7 @@ export class SqlReads {
       if (control !== undefined) control.releaseSnapshot = null
       if (failure === null) return done({ kind: 'done' })
       if (errorCode(failure) !== 'GONE' || wasEvicted || control?.wasEvicted)
-        return done({ kind: 'error', error: this.#errorOf(failure) })
+        return done({ kind: 'error', error: this.errorOf(failure) })
       if (control === undefined || (!control.hasCalledRoutine && !shared)) return this.#attempt(read, true)
       // F6: only the statement as a whole can undo what its routines have done.
       control.wasEvicted = true

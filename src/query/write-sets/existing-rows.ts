@@ -3,8 +3,11 @@
  * entries in new indexes, and validate them against new foreign keys. The transaction already sees the new definition.
  */
 
+import { type BackfillDriver, BackfillScan } from '../../api/backfill-scan.ts'
 import { errorOfAnyResult } from '../../api/command-error.ts'
-import { processedKeys } from '../../engine/write-plans/backfill.ts'
+import type { JobSteps } from '../../api/group.ts'
+import type { StatementError } from '../../api/sql.ts'
+import type { Row } from '../../engine/state/store.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
@@ -14,19 +17,11 @@ import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lo
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
-import { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import {
-  keySuffix,
-  kindAt,
-  kinds,
-  ownerAt,
-  stripTablePrefix,
-  TableKeyspace,
-} from '../../sql/rows/storage-keys.ts'
+import { keySuffix, kindAt, kinds, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import {
   type ForeignKeyDefinition,
   type IndexDefinition,
@@ -80,59 +75,86 @@ export function buildIndex(run: TransactionWork, table: TableDefinition, index: 
       inFittingParts(rows, (part) => indexRows(run, table, index, part), stageIfDue(run)),
     )
   const { from, to } = rowRangeOf(table)
-  const written = [...writeSet.range(from, to)].flatMap(({ key: storageKey, value: { bytes } }) =>
-    bytes === null || kindAt(storageKey) !== kinds.row ? [] : { storageKey, bytes },
-  )
+  const changed = [...writeSet.range(from, to)].filter(({ key }) => kindAt(key) === kinds.row)
+  const written = changed.flatMap(({ key, value: { bytes } }) => (bytes ? { storageKey: key, bytes } : []))
   const own = written.length === 0 ? inSequence([]) : indexRows(run, table, index, written)
   if (run.host.group.state.tables.rowsOf(table.id) === 0) return own
   // Rows expire whatever the locks are, and would leave their entries behind.
   if (table.kind === 'stream') return (done) => done(failed(new SqlFailure('STREAM_INDEX_IN_TRANSACTION')))
-  const batches = new TableWalk(run, table, WriteSet.EMPTY).eachBatch((rows) => {
-    const keys = rows
-      .filter(({ storageKey }) => writeSet.get(storageKey) === undefined)
-      .map(({ storageKey }) => (isOwned(table) ? stripTablePrefix : keySuffix)(storageKey))
-    const replaced = isGinIndex(index) ? rows.filter(({ storageKey }) => writeSet.get(storageKey)) : []
-    return inSequence([
-      ...(keys.length > 0 ? [storeEntries(run, table, index, keys)] : []),
-      ...(replaced.length > 0 ? [countTokens(run, table, replaced)] : []),
-    ])
-  })
-  return inSequence([storeEntries(run, table, index, []), batches, own])
+  const replaced = changed.flatMap(({ key, value }) =>
+    isGinIndex(index) && value.replacedSeq > 0 ? key : [],
+  )
+  const recount = replaced.length > 0 ? [countTokens(run, table, replaced)] : []
+  return inSequence([...recount, storeEntries(run, table, index), own])
 }
 
 /** F19: the commit extracts the tokens of the committed rows that it replaces, even those that a build has left out. */
-function countTokens(run: TransactionWork, table: TableDefinition, rows: readonly WalkedRow[]): WorkStep {
+function countTokens(run: TransactionWork, table: TableDefinition, keys: readonly ByteString[]): WorkStep {
   const keyspace = TableKeyspace.visibleTo(run.call.actor.owner, table)
   return locally(run, (context) => {
-    const { meter } = context
-    for (const { storageKey, bytes } of rows) {
-      const row = new StoredRow(meter).set(table, storageKey, bytes)
-      const { count } = storedTokens(keyspace, shapeOf(table).gins, row, keySuffix(storageKey), meter)
+    const { committed, meter } = context
+    const budget = new WriteBudget()
+    committed.need(keys)
+    for (const key of keys) {
+      const bytes = committed.get(key)
+      if (bytes === null) continue
+      const row = new StoredRow(meter).set(table, key, bytes)
+      const { count } = storedTokens(keyspace, shapeOf(table).gins, row, keySuffix(key), meter)
+      budget.takeTokens(count)
       // The new version of the row is counted when it enters the index.
-      context.recountTokens(storageKey, count)
+      context.recountTokens(key, count)
     }
   })
 }
 
-/** A batch that is too large for one command is split. */
+/** The scan needs no read barrier, because this node has applied the command that begins the build. */
 function storeEntries(
-  run: TransactionWork,
+  { host, reads, call }: TransactionWork,
   table: TableDefinition,
   index: IndexDefinition,
-  keys: readonly ByteString[],
 ): WorkStep {
-  const { host, call } = run
-  const part = (from: number, to?: number): WorkStep => storeEntries(run, table, index, keys.slice(from, to))
   return (done) => {
-    const command = { spec: writePlanCommands.buildIndex, database: 0, args: encodeBuild(table, index, keys) }
-    holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
-      const error = 'kind' in result ? result : errorOfAnyResult(result)
-      const count = 'reply' in result ? processedKeys(result.reply, keys.length) : null
-      if (count === null)
-        return done({ kind: 'error', error: { ...must(error, 'error of a build'), effect: 'none' } })
-      if (error === null) return count < keys.length ? part(count)(done) : done(null)
-      inSequence([part(0, keys.length >> 1), part(keys.length >> 1)])(done)
-    })
+    const fail = (error: StatementError): void => done({ kind: 'error', error: { ...error, effect: 'none' } })
+    let refusal: StatementError | null = null
+    const driver: BackfillDriver = {
+      skips: (key) => call.transaction.state.writeSet.get(key) !== undefined,
+      *read(range, limit, valueBytes) {
+        return (yield (resume) =>
+          host.group.readRange(
+            range,
+            limit,
+            (error, rows) => host.clock.defer(() => (error ? fail(reads.errorOf(error)) : resume(rows))),
+            valueBytes,
+          )) as Row[]
+      },
+      *submit(keys) {
+        const command = {
+          spec: writePlanCommands.buildIndex,
+          database: 0,
+          args: encodeBuild(table, index, keys),
+        }
+        return (yield (resume) =>
+          holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
+            refusal = 'kind' in result ? result : errorOfAnyResult(result)
+            if ('reply' in result) resume(result.reply)
+            else fail(must(refusal, 'error of a build'))
+          })) as Buffer
+      },
+    }
+    function* build(): JobSteps {
+      const scan = new BackfillScan(table)
+      yield* driver.submit([])
+      if (refusal === null) while ((yield* scan.step(driver)) === 'more') refusal = null
+    }
+    const steps = build()
+    const resume = (value?: unknown): void => {
+      if (call.control.failure !== null) return done(failed(call.control.failure))
+      const next = steps.next(value)
+      if (!next.done) next.value(resume)
+      else if (refusal === null) done(null)
+      else fail(refusal)
+    }
+    resume()
   }
 }
 

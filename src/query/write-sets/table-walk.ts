@@ -53,16 +53,12 @@ export class TableWalk {
   readonly #writeSet: WriteSet
   #range: StorageKeyRange
 
-  /** `writeSet` takes precedence over the committed rows. */
-  constructor(
-    { reads, call }: TransactionWork,
-    table: TableDefinition,
-    writeSet = call.transaction.state.writeSet,
-  ) {
+  /** The write set, as it is now, takes precedence over the committed rows. */
+  constructor({ reads, call }: TransactionWork, table: TableDefinition) {
     this.#reads = reads
     this.#call = call
     this.#table = table
-    this.#writeSet = writeSet
+    this.#writeSet = call.transaction.state.writeSet
     this.#range = rowRangeOf(table)
   }
 

@@ -7,6 +7,7 @@
  * results have decided it (M12).
  */
 
+import { BackfillScan } from '../../api/backfill-scan.ts'
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
@@ -16,51 +17,19 @@ import { taskResult } from '../../engine/shards/task-messages.ts'
 import { resultCommand } from '../../engine/shards/task-results.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
-import {
-  batchFailureOf,
-  encodeBackfill,
-  processedKeys,
-  type TableWork,
-  workOf,
-} from '../../engine/write-plans/backfill.ts'
+import { batchFailureOf, encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
-import {
-  indexAt,
-  keySuffix,
-  kindAt,
-  kinds,
-  type StorageKeyRange,
-  stripTablePrefix,
-  TableKeyspace,
-  tableRange,
-} from '../../sql/rows/storage-keys.ts'
-import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 
-/** Each row takes a few microseconds on every replica. */
-const BATCH_ROWS = 1_000
-/** A batch that was too large is halved; after each success it grows by this factor. */
-const BATCH_GROWTH = 1.25
 /** The pause after a command that had no effect. */
 const RETRY_MS = 200
 
 interface Backfill {
   readonly table: TableDefinition
   /** The scans that remain, the current one first. */
-  readonly scans: Scan[]
-  batchRows: number
-}
-
-interface Scan {
-  readonly work: TableWork
-  /** What has not been processed yet. */
-  range: StorageKeyRange
-  /** In a table with owners, the range also contains keys that the scan must skip. */
-  readonly includes: (key: ByteString) => boolean
-  /** How the command identifies the row with this storage key. */
-  readonly nameOf: (key: ByteString) => ByteString
+  readonly scans: { readonly work: TableWork; readonly scan: BackfillScan }[]
 }
 
 export class IndexBackfill implements LeaderJob {
@@ -81,17 +50,25 @@ export class IndexBackfill implements LeaderJob {
 
   *run(pass: JobPass): JobSteps {
     for (let backfill = this.#rotate(); backfill !== undefined; backfill = this.#rotate()) {
-      const scan = must(backfill.scans[0], 'scan of a backfill')
-      if (isInShards(this.#state.sharding, backfill.table)) {
-        const { problem, cause } = must(this.#taskOf(backfill.table), 'task of a backfill')
-        yield* this.#end(pass, backfill.table, scan.work, problem, cause)
+      const { table, scans } = backfill
+      const { work, scan } = must(scans[0], 'scan of a backfill')
+      if (isInShards(this.#state.sharding, table)) {
+        const { problem, cause } = must(this.#taskOf(table), 'task of a backfill')
+        yield* this.#end(pass, table, work, problem, cause)
         continue
       }
-      const rows = yield* pass.read(scan.range, backfill.batchRows, 1)
-      const keys = rows.map(({ key }) => key)
-      if (keys.length > 0) yield* this.#submitBatch(pass, backfill, scan, keys)
-      else if (backfill.scans.length > 1) backfill.scans.shift()
-      else yield* this.#end(pass, backfill.table, scan.work, '')
+      const { code } = internalCommands.backfillIndexes
+      const outcome = yield* scan.step({
+        read: (...args) => pass.read(...args),
+        submit: (keys) => pass.submit({ code, args: encodeBackfill(table, work, keys) }),
+      })
+      if (outcome === 'more') continue
+      if (outcome !== 'end') {
+        const failure = batchFailureOf(outcome)
+        if (failure === null) yield* pass.sleep(RETRY_MS)
+        else yield* this.#end(pass, table, work, problemText(table, work, failure.problem), outcome)
+      } else if (scans.length > 1) scans.shift()
+      else yield* this.#end(pass, table, work, '')
     }
   }
 
@@ -129,42 +106,16 @@ export class IndexBackfill implements LeaderJob {
     for (const [id, { table }] of this.#backfills) if (!this.#isCurrent(table)) this.#backfills.delete(id)
     for (const table of definitions.tables) {
       if (this.#backfills.has(table.id)) continue
-      const scans = workOf(table).map((work) => scanOf(table, work))
-      if (scans.length > 0) this.#backfills.set(table.id, { table, scans, batchRows: BATCH_ROWS })
+      const scans = workOf(table).map((work) => {
+        const dropped = work.kind === 'drop' ? must(table.indexes[work.position], 'dropped index') : null
+        return { work, scan: new BackfillScan(table, dropped?.id) }
+      })
+      if (scans.length > 0) this.#backfills.set(table.id, { table, scans })
     }
   }
 
   #isCurrent(table: TableDefinition): boolean {
     return this.#tables.definitions.tableById(table.id) === table
-  }
-
-  *#submitBatch(pass: JobPass, backfill: Backfill, scan: Scan, scanned: readonly ByteString[]): JobSteps {
-    const keys = scanned.filter(scan.includes)
-    const continueAfter = (key: ByteString | undefined): void => {
-      scan.range = { from: `${must(key, 'last key of a batch')}\0`, to: scan.range.to }
-      backfill.batchRows = Math.min(BATCH_ROWS, Math.ceil(backfill.batchRows * BATCH_GROWTH))
-    }
-    if (keys.length === 0) return continueAfter(scanned.at(-1))
-    const args = encodeBackfill(backfill.table, scan.work, keys.map(scan.nameOf))
-    const reply = yield* pass.submit({ code: internalCommands.backfillIndexes.code, args })
-    const count = processedKeys(reply, keys.length)
-    if (count === keys.length) return continueAfter(scanned.at(-1))
-    if (count !== null && count > 0) {
-      const last = keys[count - 1]
-      backfill.batchRows = scanned.indexOf(last as ByteString) + 1
-      return continueAfter(last)
-    }
-    const failure = batchFailureOf(reply)
-    if (count === 0) backfill.batchRows = scanned.length >> 1
-    else if (failure === null) yield* pass.sleep(RETRY_MS)
-    else
-      yield* this.#end(
-        pass,
-        backfill.table,
-        scan.work,
-        problemText(backfill.table, scan.work, failure.problem),
-        reply,
-      )
   }
 
   /** Proposes the outcome of the scans: `problem` is '' if all rows have passed, and `cause` is its reply. */
@@ -189,20 +140,6 @@ export class IndexBackfill implements LeaderJob {
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
-}
-
-function scanOf(table: TableDefinition, work: TableWork): Scan {
-  const index = work.kind === 'drop' ? must(table.indexes[work.position], 'dropped index').id : null
-  if (isOwned(table)) {
-    const includes = (storageKey: ByteString): boolean =>
-      index === null ? kindAt(storageKey) === kinds.row : indexAt(storageKey) === index
-    return { work, range: tableRange(table.id), includes, nameOf: stripTablePrefix }
-  }
-  const keyspace = TableKeyspace.of(table, '')
-  const includes = (): boolean => true
-  if (index === null) return { work, range: keyspace.range(kinds.row), includes, nameOf: keySuffix }
-  const range = { from: keyspace.index(index), to: keyspace.index(index + 1) }
-  return { work, range, includes, nameOf: (storageKey) => storageKey.slice(range.from.length) }
 }
 
 /** The message of a failed job starts with its SQLSTATE. */
