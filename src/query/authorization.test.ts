@@ -319,6 +319,7 @@ test('P6: a user cannot advance the sequence of a table that it may only read', 
   const setup = `CREATE SCHEMA ann; CREATE TABLE plans (id serial PRIMARY KEY) WITH (ACCESS_LEVEL = 'public');
     CREATE TABLE codes (code text DEFAULT 'c' || nextval('plans_id_seq')) WITH (ACCESS_LEVEL = 'public');
     CREATE TABLE items (id int GENERATED ALWAYS AS IDENTITY, n int DEFAULT 1) WITH (ACCESS_LEVEL = 'public');
+    CREATE TABLE tagged (tags int[]) WITH (ACCESS_LEVEL = 'public'); CREATE INDEX ON tagged USING gin (tags);
     CREATE VIEW drawn AS SELECT nextval('plans_id_seq') AS id`
   assert.equal(await postgresError(node, setup), '')
   for (const text of [
@@ -329,6 +330,7 @@ test('P6: a user cannot advance the sequence of a table that it may only read', 
   ])
     assert.equal(await postgresError(node, text, { principal }), '', text)
   for (const text of [
+    'CREATE TABLE ann.d (LIKE tagged INCLUDING INDEXES)',
     'CREATE TABLE ann.d (LIKE plans INCLUDING DEFAULTS)',
     'BEGIN; CREATE TABLE ann.d (LIKE ann.own, LIKE codes INCLUDING ALL); COMMIT',
     "CREATE TABLE ann.d (id int DEFAULT nextval('plans_id_seq'))",

@@ -78,7 +78,6 @@ CREATE TABLE twice (LIKE model, LIKE model);
 CREATE TABLE missing (LIKE nothing);
 --> error 42P01
 CREATE TABLE indexed (LIKE cache INCLUDING INDEXES);
---> refused
 CREATE TABLE filters (id integer, exclude boolean);
 ALTER TABLE filters DROP exclude, ADD exclude integer;
 CREATE INDEX "by_id" ON "filters" USING "btree" ("id");

@@ -85,3 +85,28 @@ SELECT indexname FROM pg_indexes WHERE tablename = 'item' ORDER BY 1;
 --> item_pkey
 --> item_seen_id_idx
 --> item_tags_idx
+
+-- LIKE copies indexes of every method, under new names.
+CREATE EXTENSION pg_trgm;
+CREATE TABLE page (gone int, id int PRIMARY KEY, title text, tags int[]);
+ALTER TABLE page DROP gone;
+CREATE INDEX by_title ON page USING gin (title gin_trgm_ops) WITH (fastupdate = off);
+CREATE INDEX by_words ON page USING gin (to_tsvector('english', title));
+CREATE INDEX by_tags ON page USING gin (tags) WHERE id > 7;
+CREATE UNIQUE INDEX by_name ON page (title DESC);
+CREATE TABLE page_copy (first int DEFAULT 3, LIKE page INCLUDING ALL, last int);
+CREATE TABLE page_bare (LIKE page INCLUDING ALL EXCLUDING INDEXES);
+SELECT indexdef FROM pg_indexes WHERE tablename IN ('page_copy', 'page_bare') ORDER BY indexname;
+--> indexdef text
+--> CREATE UNIQUE INDEX page_copy_pkey ON public.page_copy USING btree (id)
+--> CREATE INDEX page_copy_tags_idx ON public.page_copy USING gin (tags) WHERE (id > 7)
+--> CREATE INDEX page_copy_title_idx ON public.page_copy USING gin (title gin_trgm_ops) WITH (fastupdate=off)
+--> CREATE UNIQUE INDEX page_copy_title_idx1 ON public.page_copy USING btree (title DESC)
+--> CREATE INDEX page_copy_to_tsvector_idx ON public.page_copy USING gin (to_tsvector('english'::regconfig, title))
+INSERT INTO page_copy VALUES (1, 8, 'Ripe lemons', '{4}', 2);
+--> INSERT 0 1
+SELECT * FROM page_copy WHERE to_tsvector('english', title) @@ 'lemon' AND tags @> '{4}' AND id > 7;
+--> first integer | id integer | title text | tags integer[] | last integer
+--> 1 | 8 | Ripe lemons | {4} | 2
+INSERT INTO page_copy (id, title) VALUES (9, 'Ripe lemons');
+--> error 23505

@@ -1,5 +1,6 @@
 /** CREATE TABLE … (LIKE other): each LIKE is replaced by the definitions that it stands for, and the text is parsed. */
 
+import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -22,28 +23,43 @@ export function createTableLike(
   done: StatementCallback,
 ): void {
   let { text } = call.parsed
+  const indexTexts: string[] = []
   for (const like of likes.toReversed()) {
-    text = text.slice(0, like.start) + elementsOf(call, like).join(', ') + text.slice(like.end)
-    if (text.length > limits.sqlBytes) throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
+    const { elements, indexes } = expansionOf(call, like)
+    indexTexts.unshift(...indexes)
+    text = text.slice(0, like.start) + elements.join(', ') + text.slice(like.end)
+    if (text.length + indexTexts.join('').length > limits.sqlBytes)
+      throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
   }
   try {
     const parsed = parse(text, 'postgres')[0] as ParsedStatement
-    createTable(host, { ...call, parsed }, parsed.statement as CreateTableSyntax, done)
+    const indexes = indexTexts.map((each) => parse(each, 'postgres')[0]?.statement)
+    createTable(host, { ...call, parsed }, { ...parsed.statement, indexes } as CreateTableSyntax, done)
   } catch (error) {
     // A position in the expanded text means nothing to the client.
     throw error instanceof SqlFailure ? Object.assign(error, { at: -1 }) : error
   }
 }
 
-function elementsOf(call: StatementCall, like: LikeSyntax): readonly string[] {
+function expansionOf(
+  call: StatementCall,
+  like: LikeSyntax,
+): Record<'elements' | 'indexes', readonly string[]> {
   const { definitions, environment } = call
   const { name, at } = like.table
   const source = findRelation(call, like.table)
   const printer = new DdlPrinter(definitions, 'postgres', environment.database)
-  if (isTable(source))
-    return new TableDdl(printer, source, ownedSequences(definitions, source)).likeElements(like)
+  if (isTable(source)) {
+    const ddl = new TableDdl(printer, source, ownedSequences(definitions, source))
+    const indexes = like.included.includes('indexes') ? ddl.indexes() : []
+    // The role `user` may not run CREATE INDEX either.
+    if (indexes.length > 0 && !isAtLeast(call.actor.role, 'service'))
+      throw new SqlFailure('NOT_PERMITTED', [`copy the indexes of table '${name}'`], at)
+    return { elements: ddl.likeElements(like), indexes }
+  }
   if (source.kind !== 'view') throw new SqlFailure('WRONG_OBJECT_KIND', [name, 'a table or view', ''], at)
   if (like.included.includes('comments') && source.columns.some(({ comment }) => comment !== undefined))
     throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
-  return source.columns.map((column) => `${printName(column.name)} ${printer.type(column.type)}`)
+  const elements = source.columns.map((column) => `${printName(column.name)} ${printer.type(column.type)}`)
+  return { elements, indexes: [] }
 }

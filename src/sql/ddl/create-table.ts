@@ -13,7 +13,7 @@ import { encodeTableShape } from '../schema/definition-codec.ts'
 import { withKeyIndexes } from '../schema/key-indexes.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { newColumn } from './columns.ts'
-import { type TableDdlContext, withConstraint, withPrimaryKey } from './constraints.ts'
+import { type TableDdlContext, withConstraint, withIndex, withPrimaryKey } from './constraints.ts'
 import { withDomainCopies } from './domain-columns.ts'
 import { withGeneration } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
@@ -76,6 +76,8 @@ export function newTable(
     if (constraint !== key && !isRepeated) definition = withConstraint(definition, constraint, ddl)
     indexed.add(columnsText(constraint))
   }
+  for (const index of statement.indexes ?? [])
+    definition = withIndex(definition, { ...index, name: '' }, ddl, 'idx')
   // A foreign key may reference any unique constraint of its own table.
   for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
   return withKeyIndexes(withDomainCopies(definition, ddl.definitions, 'none'), null, false)

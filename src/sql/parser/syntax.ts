@@ -125,6 +125,8 @@ export interface CreateTableSyntax extends Positioned {
   /** For CREATE TABLE AS and SELECT INTO, whose `columns` are empty. */
   readonly contents?: TableContents
   readonly likes?: readonly LikeSyntax[]
+  /** The indexes that LIKE copies, once it is expanded. They get new names. */
+  readonly indexes?: readonly Extract<StatementSyntax, { readonly kind: 'create index' }>[]
 }
 
 /** LIKE table [INCLUDING …] */

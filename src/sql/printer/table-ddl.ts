@@ -72,27 +72,19 @@ export class TableDdl {
 
   /** CREATE TABLE with all constraints comes first. The other indexes follow, as their names may be taken by now. */
   statements(): string[] {
-    const others = liveIndexes(this.#table).filter((index) => !this.#isConstraint(index))
-    return [
-      this.#create(),
-      ...others.map((index) => this.#index(index)),
-      ...this.#owners(),
-      ...this.#metrics(),
-      ...this.comments(),
-    ]
+    return [this.#create(), ...this.indexes(), ...this.#owners(), ...this.#metrics(), ...this.comments()]
+  }
+
+  /** CREATE INDEX for each index that is no constraint. */
+  indexes(): string[] {
+    return liveIndexes(this.#table).flatMap((index) => (this.#isConstraint(index) ? [] : this.#index(index)))
   }
 
   /** The columns and constraints that LIKE copies. Throws SqlFailure for what a CREATE TABLE cannot declare. */
   likeElements({ included, table: { at } }: LikeSyntax): string[] {
     const table = this.#table
     const has = (option: string): boolean => included.includes(option)
-    const indexes = has('indexes') ? liveIndexes(table) : []
-    if (!indexes.every((index) => this.#isConstraint(index)))
-      throw new SqlFailure(
-        'NOT_SUPPORTED',
-        ['LIKE with an index that is no constraint', 'add EXCLUDING INDEXES'],
-        at,
-      )
+    const indexes = liveIndexes(table).filter((index) => has('indexes') && this.#isConstraint(index))
     if (has('comments') && this.comments().length > commentOn('', table.comment).length)
       throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
     const columns = liveColumns(table).map((original) => {
