@@ -363,6 +363,10 @@ export class KvEngine implements Engine {
       effects.emit(this.#onEffects, this.#revision, this.#stampMs)
   }
 
+  onProgress(listener: () => void): void {
+    this.#context.meter.onProgress = listener
+  }
+
   /** P18: no lock outlives the process that held it. No command runs, so the meter must not refuse the work. */
   #endHoldersOfClosedSessions(): void {
     const { lockTable, meter, rows } = this.#context

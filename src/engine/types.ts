@@ -133,4 +133,6 @@ export interface Engine {
 
   /** The number of keys, and of keys with a TTL, per logical database. For DBSIZE and INFO keyspace. */
   keyspace(): readonly { database: number; keys: number; expires: number }[]
+  /** See CostMeter.onProgress. */
+  onProgress(listener: () => void): void
 }

@@ -26,10 +26,16 @@ export class CostLimitExceeded extends Error {
 /** The part of the meter needed by code that only charges. */
 export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'>
 
+/** This many GIN tokens take a few tens of milliseconds at most, in any phase of a write. */
+export const PROGRESS_TOKENS = 8_192
+
 export class CostMeter {
+  /** F19: called in the middle of a long write, so that the node can send heartbeats. It must not use the engine. */
+  onProgress: (() => void) | null = null
   /** The limit that has ended the command, if any. */
   exceeded: Resource | null = null
   #cost = 0
+  #progress = 0
   #heldBytes = 0
   #costLimit = Number.POSITIVE_INFINITY
   #memoryLimit = Number.POSITIVE_INFINITY
@@ -38,6 +44,7 @@ export class CostMeter {
   begin(isEnforced: boolean, costLimit: number = limits.commandCost): void {
     this.exceeded = null
     this.#cost = 0
+    this.#progress = 0
     this.#heldBytes = 0
     this.#costLimit = isEnforced ? costLimit : Number.POSITIVE_INFINITY
     this.#memoryLimit = isEnforced ? limits.commandMemoryBytes : Number.POSITIVE_INFINITY
@@ -71,6 +78,14 @@ export class CostMeter {
 
   release(bytes: number): void {
     this.#heldBytes -= bytes
+  }
+
+  /** Reports work on GIN tokens. It charges nothing and never throws. */
+  progress(tokens: number): void {
+    this.#progress += tokens
+    if (this.#progress < PROGRESS_TOKENS) return
+    this.#progress = 0
+    this.onProgress?.()
   }
 
   #exceed(resource: Resource): never {

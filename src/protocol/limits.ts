@@ -336,7 +336,7 @@ export const limits = {
   /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
   sqlRowTokens: 100_000, // F19
   /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
-  sqlChangedTokens: 200_000, // F19
+  sqlChangedTokens: 400_000, // F19
   /** Size of a file in a FILE column. */
   uploadedFileBytes: 25 * MiB,
   /** Files that one request may upload. */

@@ -3,6 +3,7 @@
  * Ready objects. It has no I/O, clock or randomness of its own. docs/internals/raft.md has the contract, and the role
  * modules have the rules.
  */
+
 import { assert, must } from '../lib/assert.ts'
 import type { Entry } from '../protocol/entry.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -27,6 +28,7 @@ import {
   commitIsBehind,
   commitIsUneven,
   sendDueAppends,
+  takeHeartbeats,
 } from './replication.ts'
 import { type CoreOptions, CoreState } from './state.ts'
 import { type CoreStatus, coreStatus } from './status.ts'
@@ -392,6 +394,11 @@ export class RaftCore {
   /** Leader: sends the commit index to every follower that lacks it, or to those among `only`. */
   broadcastCommit(only: readonly PeerId[] | null = null): void {
     if (this.#state.isLeader && !this.#state.heartbeatsWithheld) broadcastCommitIndex(this.#state, only)
+  }
+
+  /** The messages that show that this node is alive, for a caller that is blocked and cannot process a Ready. */
+  takeHeartbeats(): Message[] {
+    return takeHeartbeats(this.#state)
   }
 
   /** Leader: sends heartbeats immediately, because ticks do not make up for time in which the caller was blocked. */

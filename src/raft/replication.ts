@@ -2,8 +2,10 @@
  * Log replication on the leader: sends appendEntries, snapshot offers and heartbeats. Entries are sent before they are
  * durable locally (Raft thesis 10.2.1); only the leader's own acknowledgement waits for its disk.
  */
+
 import type { Entry } from '../protocol/entry.ts'
 import type { PeerId } from '../protocol/members.ts'
+import type { Heartbeat, Message } from './messages.ts'
 import type { Progress } from './progress.ts'
 import type { CoreState } from './state.ts'
 import { type Index, NO_PEER } from './types.ts'
@@ -118,8 +120,23 @@ export function broadcastHeartbeats(state: CoreState, onTick: boolean): void {
 
 function sendHeartbeat(state: CoreState, progress: Progress, isCommitOnly: boolean): void {
   if (!maySendTo(state, progress)) return
+  state.outbox.send(heartbeatFor(state, progress, isCommitOnly))
+}
+
+/** See RaftCore.takeHeartbeats(). A follower's response has no position, so it confirms no read. */
+export function takeHeartbeats(state: CoreState): Message[] {
+  const { peerId: from, leader: to, term, space } = state
+  if (!state.isLeader)
+    return to === NO_PEER ? [] : [{ kind: 'heartbeatResponse', from, to, term, position: 0, space }]
+  return state.tracker.others.flatMap((progress) =>
+    maySendTo(state, progress) ? heartbeatFor(state, progress, false) : [],
+  )
+}
+
+function heartbeatFor(state: CoreState, progress: Progress, isCommitOnly: boolean): Heartbeat {
   const commitIndex = Math.min(progress.match, state.log.commitIndex)
-  state.outbox.send({
+  noteCommitSent(progress, commitIndex)
+  return {
     kind: 'heartbeat',
     from: state.peerId,
     to: progress.peer,
@@ -127,8 +144,7 @@ function sendHeartbeat(state: CoreState, progress: Progress, isCommitOnly: boole
     commitIndex,
     position: state.reads.position,
     isNews: isCommitOnly,
-  })
-  noteCommitSent(progress, commitIndex)
+  }
 }
 
 /** Whether a follower could be sent a newer commit index than it has. */

@@ -95,6 +95,12 @@ export class ReplicaLoop {
     for (const { replica } of this.#members) replica.afterOverrun(appliedMs)
   }
 
+  /** F19: a command is blocking the event loop, and with it all groups that this node leads. */
+  sendHeartbeats(): void {
+    for (const { replica } of this.#members) replica.sendHeartbeats()
+    this.#options.transport.flush()
+  }
+
   #scheduleDrain(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true

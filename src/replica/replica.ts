@@ -445,6 +445,7 @@ export class Replica {
         this.#options.loop.afterOverrun(ms)
       },
     })
+    engine.onProgress(() => this.#options.loop.sendHeartbeats())
     applier.reset(store.manifestIndex)
     return applier
   }
@@ -454,6 +455,11 @@ export class Replica {
     if (appliedMs > 0) this.reachability.expectSilence(this.#options.clock.monotonicMs(), appliedMs)
     this.core.heartbeatNow()
     this.schedule()
+  }
+
+  /** It takes no Ready, so it is safe in the middle of a command. */
+  sendHeartbeats(): void {
+    if (!this.#stopped) for (const message of this.core.takeHeartbeats()) this.#wire.message(message)
   }
 
   #makeInstaller(): SnapshotInstaller {

@@ -61,6 +61,7 @@ export class Rows {
   #legacyStagedBytes = 0
   #isWritable = false
   #bulk: BulkWrite | null = null
+  #blind: { readonly keys: readonly ByteString[]; readonly value: Buffer | null }[] | null = null
 
   constructor(store: EngineStore, work: Work, meter = new CostMeter()) {
     this.#store = store
@@ -103,7 +104,9 @@ export class Rows {
 
   /** Rows and databases changed so far. */
   get changes(): number {
-    return this.#overlay.size + this.#dropped.length + (this.#bulk === null ? 0 : 1)
+    return (
+      this.#overlay.size + this.#dropped.length + (this.#bulk === null ? 0 : 1) + (this.#blind?.length ?? 0)
+    )
   }
 
   /** The rows with this key prefix that the command has put so far. */
@@ -227,6 +230,14 @@ export class Rows {
     this.#stage(key, value)
   }
 
+  /** F19: blind writes, for the many records that no command reads. They bypass the overlay, and follow it in order. */
+  putBlind(keys: readonly ByteString[], value: Buffer | null): void {
+    if (keys.length === 0) return
+    for (const { length } of keys) this.chargeNew(length, value?.length ?? 0)
+    this.#blind ??= []
+    this.#blind.push({ keys, value })
+  }
+
   /**
    * Runs `write` at the commit, after the other changes. Its records bypass the overlay, so the command cannot read
    * them. It must call chargeNew() for each of them.
@@ -267,6 +278,7 @@ export class Rows {
   commit(): void {
     this.#stored.end()
     this.#overlay.moveTo(this.#committed)
+    if (this.#blind !== null) this.#commitBlind()
     this.#bulk?.(this.#putBytes)
     this.#bulk = null
     this.#entryBytes += this.#stagedBytes
@@ -282,6 +294,7 @@ export class Rows {
   rollBack(): void {
     this.#stored.end()
     this.#overlay.clear()
+    this.#blind = null
     this.#bulk = null
     this.#dropped.length = 0
     this.#stagedBytes = 0
@@ -295,6 +308,16 @@ export class Rows {
 
   get missedRanges(): readonly RowRange[] {
     return this.#stored.ranges
+  }
+
+  #commitBlind(): void {
+    for (const { keys, value } of this.#blind ?? []) {
+      for (const key of keys) {
+        this.#store.put(key, value)
+        this.#meter.progress(1)
+      }
+    }
+    this.#blind = null
   }
 
   #staged(key: ByteString): Buffer | null | undefined {

@@ -1,6 +1,7 @@
 /** GinWriter (F19): maintains the GIN indexes of one table for TableRows. Its methods throw SqlFailure. */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { PROGRESS_TOKENS } from '../../protocol/cost-meter.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -68,31 +69,45 @@ export class GinWriter {
       if (mayStay && hasSameTokens(gins, old, after, meter)) return
       const from = before ? storedTokens(keyspace, filled, old, before.key, meter) : NO_TOKENS
       const to = after ? checkedTokens(keyspace, gins, after, key, meter) : NO_TOKENS
+      const shared = addDifference(from.entries, to.entries, left, entered)
       if (before !== null) this.#count(before.key, from.count, 0)
-      if (after !== null) this.#count(key, 0, to.count)
-      addDifference(left, from, to)
-      addDifference(entered, to, from)
+      if (after !== null) this.#count(key, 0, to.count, hasNewIndex ? 0 : shared)
     })
     // All removals come first, because a row may take the key that another one vacates.
     this.#put(left, false)
     this.#put(entered, true)
   }
 
-  #count(key: ByteString, removed: number, added: number): void {
-    this.#budget.takeTokens(removed + added)
-    this.#context.noteTokens?.(this.#keyspace.row(key), removed, added)
+  #count(key: ByteString, removed: number, added: number, kept = 0): void {
+    this.#budget.takeTokens(removed + added - kept)
+    this.#context.noteTokens?.(this.#keyspace.row(key), removed, added, kept)
+    this.#context.meter.progress(removed + added)
   }
 
   #put(keys: readonly ByteString[], areAdded: boolean): void {
     const { entries, rows, meter } = this.#context
+    if (entries === undefined) return rows.putBlind(keys, areAdded ? NO_VALUE : null)
     for (const { length } of keys) meter.hold(ENTRY_MEMORY + length)
-    if (entries !== undefined) entries.push({ keys, areAdded })
-    else for (const key of keys) rows.putIndex(key, areAdded ? NO_VALUE : null)
+    for (let at = 0; at < keys.length; at += PROGRESS_TOKENS)
+      entries.push({ keys: keys.slice(at, at + PROGRESS_TOKENS), areAdded })
   }
 }
 
-/** Adds the entries that only `own` has. */
-function addDifference(to: ByteString[], own: RowTokens, other: RowTokens): void {
-  const shared = own.count > 0 && other.count > 0 ? new Set(other.entries) : null
-  for (const entry of own.entries) if (shared === null || !shared.has(entry)) to.push(entry)
+/** Merges two sorted lists: adds what only one of them has to `left` or `entered`, and returns how many both have. */
+function addDifference(
+  from: readonly ByteString[],
+  to: readonly ByteString[],
+  left: ByteString[],
+  entered: ByteString[],
+): number {
+  let [at, shared] = [0, 0]
+  for (const entry of to) {
+    while (at < from.length && (from[at] as ByteString) < entry) left.push(from[at++] as ByteString)
+    if (at < from.length && from[at] === entry) {
+      at++
+      shared++
+    } else entered.push(entry)
+  }
+  while (at < from.length) left.push(from[at++] as ByteString)
+  return shared
 }

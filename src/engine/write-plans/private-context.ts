@@ -131,10 +131,14 @@ export class PrivateContext implements WriteContext {
       this.rows.putIndex(keyspace.change(seq) + key, bytes)
   }
 
-  noteTokens(storageKey: ByteString, removed: number, added: number): void {
+  noteTokens(storageKey: ByteString, removed: number, added: number, kept: number): void {
     this.#tokens ??= new Map()
     const known = this.#tokens.get(storageKey)
-    this.#tokens.set(storageKey, { removed: known?.removed || removed, added: added || (known?.added ?? 0) })
+    this.#tokens.set(storageKey, {
+      removed: known?.removed || removed,
+      added: added || (known?.added ?? 0),
+      kept: known?.added ? 0 : kept,
+    })
   }
 
   /** F19: a new index has added to the tokens of a committed row that the transaction replaces. */

@@ -23,7 +23,7 @@ export interface WriteContext
   /** P12: is told each parent row whose loss of a key awaits a deferred check. */
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** F19: is told the GIN tokens of the old and the new version of a row, which the commit will extract again. */
-  noteTokens?(storageKey: ByteString, removed: number, added: number): void
+  noteTokens?(storageKey: ByteString, removed: number, added: number, kept: number): void
   /** P22: whether the transaction has added this index to a committed table. */
   isUncommitted?(table: TableDefinition, index: IndexShape): boolean
   /** F19: if present, GIN entries go here and not to `rows`. No write reads them. */

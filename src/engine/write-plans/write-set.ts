@@ -21,6 +21,8 @@ export interface WrittenRecord {
 export interface ChangedTokens {
   readonly removed: number
   readonly added: number
+  /** A lower bound for the entries that both rows have. They are not written, and count only once. */
+  readonly kept?: number
   /** `removed` is a new count of the committed row, although the transaction has replaced that row already. */
   readonly isRecount?: boolean
 }
@@ -205,7 +207,9 @@ function merged(
 ): WrittenRecord {
   if (tokens === undefined) return { bytes, replacedSeq }
   const removed = replacedSeq === 0 ? 0 : (tokens.isRecount ? tokens : (first ?? tokens)).removed
-  return { bytes, replacedSeq, tokens: { removed, added: tokens.added } }
+  // A second change of the tokens was not compared with the committed row.
+  const kept = replacedSeq > 0 && (first ?? tokens) === tokens ? (tokens.kept ?? 0) : 0
+  return { bytes, replacedSeq, tokens: { removed, added: tokens.added, kept } }
 }
 
 /** Adds a record to the totals, or with a `sign` of -1 subtracts it. */
@@ -225,7 +229,8 @@ function counted(
     changedRows: writes.changedRows + sign * Number(exists || existed),
     changedBytes: writes.changedBytes + sign * (key.length + (isRow ? (record.bytes?.length ?? 0) : 0)),
     changedTokens:
-      writes.changedTokens + sign * (record.tokens ? record.tokens.removed + record.tokens.added : 0),
+      writes.changedTokens +
+      sign * (record.tokens ? record.tokens.removed + record.tokens.added - (record.tokens.kept ?? 0) : 0),
     heldBytes: writes.heldBytes + sign * heldBytesOf(key, record),
     hasReplaced: writes.hasReplaced || existed || kind === kinds.change,
     stagings: writes.stagings,

@@ -1,10 +1,14 @@
 /** GIN indexes (F19): their entries on every write path, and their limits, which are lowered here. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { Wire } from '../../replica/wire.ts'
 import { indexAt, tableRange } from '../../sql/rows/storage-keys.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
+import { intercept, patch } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
@@ -143,6 +147,49 @@ test('F19: a row counts once in a transaction, and not at all if its indexed val
   assert.equal((await db.run('COMMIT')).entries.length, 400)
   assert.equal(db.node.table('t').id, id)
   assert.match(await db.node.message('DELETE FROM t WHERE n = 1'), /sqlChangedTokens/)
+})
+
+test('F19: a token that an update keeps counts once, but only if the committed row has it', async () => {
+  const db = await Database.with(INDEX, load(1, 4))
+  const { id } = db.node.table('t')
+  const shift = (from: number): string => `UPDATE t SET a = ${tags(20, from)}`
+  await db.run(shift(1), 'BEGIN', shift(2), 'COMMIT')
+  assert.equal(db.node.table('t').id, id)
+  await db.run(
+    'BEGIN',
+    `${shift(50)} WHERE id < 4`,
+    `${shift(51)} WHERE id < 4`,
+    `${shift(51)} WHERE id = 4`,
+    'COMMIT',
+  )
+  assert.notEqual(db.node.table('t').id, id)
+  assert.equal(db.entries.length, 80)
+})
+
+test('F19: all nodes send heartbeats in the middle of a write with many tokens', (t) => {
+  for (const name of ['sqlRowTokens', 'sqlChangedTokens'])
+    t.after(patch(limits as Record<string, unknown>, name, () => 100_000))
+  const { nodes, gateway } = new TaskCluster({ names: ['n1', 'n2', 'n3'] })
+  const connection = new SimSqlConnection(nodes, gateway)
+  for (const text of ['CREATE TABLE t (a int[])', INDEX]) connection.run(text)
+  let isWriting = false
+  const sent = new Set<string>()
+  t.after(
+    intercept(GinWriter.prototype, 'change', ({ original }, ...args) => {
+      isWriting = true
+      original(...args)
+      isWriting = false
+    }),
+  )
+  t.after(
+    intercept(Wire.prototype, 'message', ({ original }, message) => {
+      if (isWriting) sent.add(message.kind).add(`from ${message.from}`)
+      return original(message)
+    }),
+  )
+  assert.equal(connection.run(`INSERT INTO t VALUES (${tags(5_000)})`), 'INSERT 0 1')
+  nodes.pass(100)
+  assert.deepEqual([sent.has('heartbeat'), sent.has('heartbeatResponse'), sent.size], [true, true, 5])
 })
 
 test('F19: a version of a row that is never committed does not count', async () => {

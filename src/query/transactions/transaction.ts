@@ -8,6 +8,7 @@ import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/private-context.ts'
 import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { RelationUse } from '../../sql/binder/uses.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
@@ -250,18 +251,30 @@ export class Transaction implements ReadingTransaction {
   }
 
   /** Adds changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
-  keep(records: WrittenRecords, definitions: Definitions, entries: readonly WrittenEntries[] = []): void {
+  keep(
+    records: WrittenRecords,
+    definitions: Definitions,
+    entries: readonly WrittenEntries[],
+    meter: CostMeter,
+  ): void {
     const batched = this.batchedTable
     if (batched !== null && records.some(([key]) => tableAt(key) === batched.id))
       throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits.sqlChangedRows}`])
-    const writeSet = entries.reduce((set, each) => set.withEntries(each), this.#state.writeSet.with(records))
+    let writeSet = this.#state.writeSet.with(records)
+    for (const each of entries) {
+      writeSet = writeSet.withEntries(each)
+      meter.progress(each.keys.length)
+    }
     try {
       this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
     } catch (error) {
-      // F19: the write would make the transaction large anyway. In batches, it needs far less memory.
-      const most = Math.max(limits.sqlChangedTokens, this.#state.writeSet.total('changedTokens', false))
-      if (this.#isEnded || writeSet.total('changedTokens', false) <= most) throw error
-      throw new SqlFailure('TOO_MANY_INDEX_TOKENS', [`${limits.sqlChangedTokens}`])
+      // F19: when memory is short, half of the limit applies. As a large write, this one needs far less memory.
+      const most = limits.sqlChangedTokens / 2
+      const before = this.#state.writeSet.total('changedTokens', false)
+      const isLarge =
+        writeSet.total('changedTokens', false) > Math.max(most, before) ||
+        entries.reduce((sum, { keys }) => sum + keys.length, 0) > most
+      throw isLarge && !this.#isEnded ? new SqlFailure('TOO_MANY_INDEX_TOKENS', [`${most}`]) : error
     }
   }
 

@@ -175,7 +175,7 @@ export class LocalRun<T> {
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
       if (outcome.kind === 'done')
-        call.transaction.keep(context.finish(), context.tables.definitions, context.entries)
+        call.transaction.keep(context.finish(), context.tables.definitions, context.entries, context.meter)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))

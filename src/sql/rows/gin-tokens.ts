@@ -30,7 +30,7 @@ const [TOKEN_MEMORY, BYTE_MEMORY, TRIGRAM_MEMORY] = [64, 10, 20]
 
 type Extract = (value: Value, add: (token: ByteString) => void, type: SqlType, meter: Meter) => void
 
-const EXTRACTORS: Readonly<Record<TokenExtractor, Extract>> = {
+const EXTRACTORS: Readonly<Record<Exclude<TokenExtractor, 'trigram'>, Extract>> = {
   scalar: (value, add, type) => add(encodeUncheckedKey([type], [value])),
   array: (value, add, type, meter) => {
     const types = [elementOf(type)]
@@ -44,11 +44,6 @@ const EXTRACTORS: Readonly<Record<TokenExtractor, Extract>> = {
     const bytes = vector.bytes.toString('latin1')
     for (let at = 0; at < vector.count; at++) add(bytes.slice(vector.start(at), vector.end(at)))
   },
-  trigram: (value, add, _type, meter) => {
-    meter.charge(COST.trigramByte * extentOf(value))
-    meter.hold(TRIGRAM_MEMORY * extentOf(value))
-    for (const trigram of trigramsOf(String(value))) add(trigramToken(trigram))
-  },
 }
 
 /** The distinct tokens of a value, in key order. `type` is that of the index's key. NULL has none. */
@@ -58,6 +53,16 @@ export function tokensOf(extractor: TokenExtractor, value: Value, type: SqlType,
   const extent = extentOf(value)
   meter.charge(COST.value + COST.byte * extent)
   meter.hold(BYTE_MEMORY * extent)
+  if (extractor === 'trigram') {
+    meter.charge(COST.trigramByte * extent)
+    meter.hold(TRIGRAM_MEMORY * extent)
+    // They are distinct and in order already.
+    const trigrams = trigramsOf(String(value))
+    meter.charge(COST.token * trigrams.length)
+    meter.hold(TOKEN_MEMORY * trigrams.length)
+    meter.release(meter.heldBytes - held)
+    return trigrams.map(trigramToken)
+  }
   const tokens = new Set<ByteString>()
   const add = (whole: ByteString): void => {
     const token = whole.slice(0, TOKEN_BYTES)

@@ -101,8 +101,8 @@ export const transactionErrors = {
   TOO_LARGE_TO_COPY: {
     number: 1660,
     state: '54000',
-    text: 'changing so many rows in one transaction copies the table "{0}", which has more than {1} rows (limit sqlCopiedRows)',
-    hint: "run LOCK TABLE first to allow the copy, which blocks the table's other writers, or commit in batches, as SET wide_statements = 'batches' does",
+    text: 'changing so many rows or GIN tokens in one transaction copies the table "{0}", which has more than {1} rows (limit sqlCopiedRows)',
+    hint: "commit fewer rows at a time, as SET wide_statements = 'batches' does outside a transaction, or allow the copy with BEGIN and LOCK TABLE, which blocks the table's other writers",
     isStatementLevel: true,
   },
   SAVEPOINT_STAGED: {
