@@ -15,6 +15,8 @@ import type { WriteContext } from './write-context.ts'
 const NO_TOKENS: RowTokens = { entries: [], count: 0 }
 /** The memory of an entry's key, apart from its bytes. */
 const ENTRY_MEMORY = 64
+/** P18: adding an entry to the write set blocks the node too, so a long local run must announce that cost. */
+const WRITE_SET_COST = 2_000
 
 export class GinWriter {
   readonly #context: WriteContext
@@ -87,6 +89,7 @@ export class GinWriter {
   #put(keys: readonly ByteString[], areAdded: boolean): void {
     const { entries, rows, meter } = this.#context
     if (entries === undefined) return rows.putBlind(keys, areAdded ? NO_VALUE : null)
+    meter.charge(WRITE_SET_COST * keys.length)
     for (const { length } of keys) meter.hold(ENTRY_MEMORY + length)
     for (let at = 0; at < keys.length; at += PROGRESS_TOKENS)
       entries.push({ keys: keys.slice(at, at + PROGRESS_TOKENS), areAdded })
