@@ -24,7 +24,8 @@ export class CostLimitExceeded extends Error {
 }
 
 /** The part of the meter needed by code that only charges. */
-export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'>
+export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'> &
+  Partial<Pick<CostMeter, 'progress'>>
 
 /** This many GIN tokens take a few tens of milliseconds at most, in any phase of a write. */
 export const PROGRESS_TOKENS = 8_192

@@ -67,6 +67,7 @@ export function tokensOf(extractor: TokenExtractor, value: Value, type: SqlType,
   const add = (whole: ByteString): void => {
     const token = whole.slice(0, TOKEN_BYTES)
     meter.charge(COST.token)
+    meter.progress?.(1)
     if (tokens.size < tokens.add(token).size) meter.hold(TOKEN_MEMORY + token.length)
   }
   EXTRACTORS[extractor](value, add, type, meter)
