@@ -123,3 +123,21 @@ ALTER TABLE rounded ALTER a TYPE numeric, ALTER b TYPE float8, ALTER c TYPE floa
 INSERT INTO rounded DEFAULT VALUES RETURNING *;
 --> a numeric | b double precision | c double precision | d numeric(5,3) | e bigint
 --> 1.6 | 0.1 | 0.10000000149011612 | 0.125 | 2
+
+-- Quoted defaults and those of other types are not rounded either, except for an interval.
+CREATE TABLE rounded_text (a numeric(4, 1) DEFAULT '1.26', b timestamp(0) DEFAULT '2020-01-01 00:00:00.6', c timestamptz(0) DEFAULT '2020-01-01 00:00:00.6+00', d date DEFAULT timestamp '2020-01-01 10:00', e date DEFAULT '2020-01-01 10:00', f int[] DEFAULT ARRAY[1.6], g interval(0) DEFAULT '1.6 s', h char(3) DEFAULT 'ab', i bit(2) DEFAULT '10');
+ALTER TABLE rounded_text ALTER a TYPE numeric(6, 3), ALTER b TYPE timestamp(3), ALTER c TYPE timestamptz, ALTER d TYPE timestamp, ALTER e TYPE timestamp, ALTER f TYPE numeric[], ALTER g TYPE interval, ALTER h TYPE char(4), ALTER i TYPE varbit;
+INSERT INTO rounded_text DEFAULT VALUES RETURNING *;
+--> a numeric(6,3) | b timestamp(3) without time zone | c timestamp with time zone | d timestamp without time zone | e timestamp without time zone | f numeric[] | g interval | h character(4) | i bit varying
+--> 1.260 | 2020-01-01 00:00:00.6 | 2020-01-01 00:00:00.6+00 | 2020-01-01 10:00:00 | 2020-01-01 00:00:00 | {1.6} | 00:00:02 | 'ab  ' | 10
+SELECT split_part(pg_get_expr(adbin, adrelid), '::', 1) FROM pg_attrdef WHERE adrelid = 'rounded_text'::regclass ORDER BY adnum;
+--> split_part text
+--> 1.26
+--> ''2020-01-01 00:00:00.6''
+--> ''2020-01-01 00:00:00.6+00''
+--> ''2020-01-01 10:00:00''
+--> ''2020-01-01''
+--> ARRAY[1.6]
+--> ''00:00:02''
+--> ''ab''
+--> ''10''

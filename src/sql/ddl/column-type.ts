@@ -14,7 +14,6 @@ import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { TableChange } from '../parser/syntax.ts'
-import { qualifyCalls } from '../printer/built-in-calls.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import { storedScale } from '../rows/layout.ts'
 import {
@@ -28,13 +27,14 @@ import { gatewayExpressionsOf, isGateway } from '../schema/gateway-expressions.t
 import { indexExpressions } from '../schema/index-keys.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { canCast, isPostgresOnly } from '../types/postgres/cast-rules.ts'
+import { canCast, isPostgresOnly, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
 import { withOperatorClasses } from './index-methods.ts'
+import { currentSource } from './source-text.ts'
 import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
@@ -112,7 +112,7 @@ export function withPostgresType(
   const changed = withColumn(table, id, {
     ...declared,
     earlier: isConverted ? [...column.earlier, { type: from, before: table.version }] : column.earlier,
-    default: column.default && converted(unrounded(column.default, ddl)),
+    default: column.default && converted(unrounded(column.default, table, ddl)),
     ...(column.generated && { generated: converted(column.generated) }),
     ...(!keepsValues && { earlier: [], initial: null }),
   })
@@ -249,21 +249,19 @@ function rebound(
   }
 }
 
-const NUMBERS = ['smallint', 'int', 'bigint', 'real', 'double', 'numeric']
-
-/** A constant default was rounded to the old type when it was stored, but PostgreSQL converts the written number. */
-function unrounded(stored: StoredExpression, ddl: TableDdlContext): StoredExpression {
+/** A constant default was rounded to the old type when it was stored, but PostgreSQL converts the written value. */
+function unrounded(stored: StoredExpression, table: TableDefinition, ddl: TableDdlContext): StoredExpression {
   const { source, expression: folded, dependsOn } = stored
-  // The names in a text with dependencies may have changed.
-  if (source === undefined || dependsOn !== undefined) return stored
-  if (folded.kind !== 'value' || !NUMBERS.includes(folded.type.kind)) return stored
-  const { expression, literals } = parseExpressionText(qualifyCalls(source, ddl.definitions))
+  if (source === undefined || dependsOn !== undefined || folded.kind !== 'value') return stored
+  const { expression, literals } = parseExpressionText(currentSource(stored, table, ddl.definitions))
   const { meter, environment } = ddl.inputs
-  const inputs = inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, ddl.definitions)
+  const neutral = { ...environment, dialect: 'postgres', timeZone: 'UTC', intervalStyle: 'postgres' } as const
+  const inputs = inputsOf(literals, [], meter, neutral, ddl.definitions)
   try {
     const { type } = bind(expression, emptyScope(inputs))
-    if (!NUMBERS.includes(type.kind)) return stored
-    return { ...stored, ...storedDefault({ expression, text: '' }, type, { ...ddl, inputs }) }
+    const written = type.kind === 'unknown' ? withoutModifiers(folded.type) : type
+    const exact = storedDefault({ expression, text: '' }, written, { ...ddl, inputs })
+    return exact?.expression.kind === 'value' ? { ...stored, ...exact } : stored
   } catch (error) {
     // The text may have had parameters.
     if (error instanceof SqlFailure) return stored

@@ -106,8 +106,11 @@ export function withFixedLiterals(
     if (qualified !== undefined) return printText(qualified)
     const varies =
       elementOf(type).kind === 'interval' ? isStandard : isTemporal(type) && CLOCK_WORDS.test(literal)
-    if (!varies && !isInstant) return undefined
-    return printText(postgresText(readPostgresText(literal, type, settings.timeZone, settings), type, 'UTC'))
+    // PostgreSQL rounds an interval as it reads it, and other constants only when it uses them.
+    const isRounded = type.kind === 'interval' && 'modifiers' in type && isReadable(found)
+    if (!varies && !isInstant && !isRounded) return undefined
+    const read = isRounded ? type : withoutModifiers(type)
+    return printText(postgresText(readPostgresText(literal, read, settings.timeZone, settings), read, 'UTC'))
   })
 }
 
