@@ -89,3 +89,13 @@ SELECT jsonb_path_query('{"bb": [[], {}, 1.50], "é\"": {"z": null, "aa": "\n"}}
 --> [[], {}, 1.50]
 --> {"bb": [[], {}, 1.50], "é\"": {"z": null, "aa": "\n"}}
 --> {"z": null, "aa": "\n"}
+
+-- Arguments can have names in FROM too, and a stored function with a similar name has its own.
+SELECT * FROM jsonb_path_query('[1, 2, 3]', '$[*] ? (@ > $least)', vars => '{"least": 1}');
+--> jsonb_path_query jsonb
+--> 2
+--> 3
+CREATE FUNCTION jsonb_path_query_text(doc jsonb) RETURNS text RETURN doc ->> 0;
+SELECT jsonb_path_query_text(doc => '["a"]');
+--> jsonb_path_query_text text
+--> a

@@ -97,7 +97,13 @@ export function parseCallSchema(reader: TokenReader): string {
 /** Parses name(…) after its schema, without aggregate or window clauses. */
 export function parsePlainCall(reader: TokenReader, schema: string): Call {
   const callee = parseCallee(reader, schema)
-  const given = reader.word === ')' ? { args: [] } : parseArgumentList(reader)
+  const parameters = namedParameters(reader, schema, callee.name)
+  const given =
+    parameters !== null
+      ? parseNamedArguments(reader, parameters)
+      : reader.word === ')'
+        ? { args: [] }
+        : parseArgumentList(reader)
   reader.expect(')')
   return { ...callee, ...given }
 }
@@ -125,12 +131,8 @@ export function parseCall(reader: TokenReader, schema = ''): ExpressionSyntax {
   }
   const callee = parseCallee(reader, schema)
   const name = mayBeBuiltIn ? callee.name : ''
-  const given =
-    name === 'make_interval'
-      ? parseNamedArguments(reader, INTERVAL_PARAMETERS)
-      : reader.dialect === 'postgres' && /^jsonb_path_(?:exists|match|query)/.test(name)
-        ? parseNamedArguments(reader, PATH_PARAMETERS)
-        : parseArguments(reader)
+  const parameters = namedParameters(reader, schema, name)
+  const given = parameters === null ? parseArguments(reader) : parseNamedArguments(reader, parameters)
   const { isDistinct } = given
   // PostgreSQL's function "position" takes the operands of POSITION(part IN text) in the other order.
   const args = name === 'position' && reader.dialect === 'postgres' ? given.args.toReversed() : given.args
@@ -218,6 +220,14 @@ const PATH_PARAMETERS: NamedParameters = {
   path: null,
   vars: { kind: 'text', text: '{}' },
   silent: { kind: 'boolean', value: false },
+}
+
+const PATH_FUNCTION = /^jsonb_path_(?:exists|match|query(?:_array|_first)?)(?:_tz)?$/
+
+function namedParameters({ dialect }: TokenReader, schema: string, name: string): NamedParameters | null {
+  if (schema !== '' && schema !== STANDARD_FUNCTIONS) return null
+  if (name === 'make_interval') return INTERVAL_PARAMETERS
+  return dialect === 'postgres' && PATH_FUNCTION.test(name) ? PATH_PARAMETERS : null
 }
 
 /** The arguments of the functions that are often called with names, as in make_interval(days => 10). */
