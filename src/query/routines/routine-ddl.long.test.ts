@@ -210,3 +210,8 @@ test('Q11: other statements run while a long body is checked, and the check noti
   const created = first(`CREATE PROCEDURE p() BEGIN ATOMIC ${'TABLE t;'.repeat(300)} END`)
   assert.deepEqual([await second('DROP TABLE t'), await created], ['', '42P01'])
 })
+
+test('an unsupported statement in an unquoted body is refused by its name', async () => {
+  const answer = await new LocalSession().query('CREATE PROCEDURE p() BEGIN ATOMIC CHECKPOINT; END')
+  assert.equal('error' in answer && answer.error.M, 'CHECKPOINT is not supported')
+})

@@ -168,6 +168,8 @@ export function* checkSqlBody(
     columns = null
     if (!DATA_STATEMENTS.has(statement.kind)) {
       if (routine.bodyForm === 'string') continue
+      if (statement.kind === 'unsupported')
+        throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint])
       throw new SqlFailure('NOT_SUPPORTED', [
         `${statement.kind.toUpperCase()} in an unquoted function body`,
         '',
