@@ -74,7 +74,7 @@ test('P1: equal intervals are one value for DISTINCT in classic too', async () =
   assert.equal(await dialects().classic(text), '1')
 })
 
-test('F17: classic stores a change of case in a citext, and a deleted row has its key in lower case', async () => {
+test('F17: classic stores a change of case in a citext, and a deleted row keeps the case of its key', async () => {
   const { postgres, classic } = dialects()
   await postgres(
     'CREATE EXTENSION citext; CREATE TABLE t (id citext PRIMARY KEY, name citext, tags citext[])',
@@ -82,7 +82,7 @@ test('F17: classic stores a change of case in a citext, and a deleted row has it
   await classic("INSERT INTO t VALUES ('Ärø', 'ann', '{a}')")
   await classic("UPDATE t SET name = 'Ann' WHERE id = 'äRØ'; UPDATE t SET tags = '{A}' WHERE name LIKE 'AN%'")
   assert.equal(await classic('SELECT id, name, tags FROM t'), 'Ärø|Ann|{A}')
-  assert.equal(await classic('DELETE FROM t; SELECT id FROM t WHERE _deleted = true'), 'ärø')
+  assert.equal(await classic('DELETE FROM t; SELECT id FROM t WHERE _deleted = true'), 'Ärø')
 })
 
 test('F17: classic stores a tsquery that differs only in its weights or prefix marks', async () => {
