@@ -55,6 +55,8 @@ for (const [text, expected] of [
   ['SELECT words(t) FROM d', '2,1,1'],
   ['SELECT lexeme FROM d, unnest(to_tsvector(t)) WHERE id = 1', 'cat,dog'],
   ["SELECT a.id FROM d a JOIN d b ON to_tsvector(a.t || b.t) @@ 'dog' WHERE b.id = 2", '1'],
+  ["SELECT b.id FROM d a LEFT JOIN d b ON b.id = a.id AND to_tsvector(b.t) @@ 'dog' WHERE a.id = 1", '1'],
+  ["SELECT id FROM d WHERE id - 1 IN (SELECT id FROM d WHERE to_tsvector(t) @@ 'dog')", '2'],
   ['SELECT max(length(to_tsvector(t))) OVER () FROM d', '2,2,2'],
   ['UPDATE d SET v = to_tsvector(t) RETURNING length(v)', '2,1,1'],
   ['UPDATE d SET v = NULL WHERE id = 1 RETURNING length(to_tsvector(t))', '2'],

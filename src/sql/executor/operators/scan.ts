@@ -5,7 +5,7 @@
 
 import type { RowSpan } from '../../../lib/row-span.ts'
 import type { Slice } from '../../../lib/slice.ts'
-import { indexOf, relationOf } from '../../binder/column-numbers.ts'
+import { columnNumber, indexOf, relationOf, renumbered } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { comparisonOf, conjunctsOf } from '../../expression-binder/conditions.ts'
@@ -37,7 +37,8 @@ export const MAX_SPAN_FILTERS = 16
 /** A reader cannot be suspended within a row, so conditions with long calls (F22) are applied to its batches. */
 export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
   const all = node.filter === null ? [] : conjunctsOf(node.filter)
-  const long = all.filter(hasLongCall)
+  // The filter refers to columns by id, and a batch by number.
+  const long = all.filter(hasLongCall).map((one) => renumbered(one, (id) => columnNumber(node.relation, id)))
   if (long.length === 0) return compileReader(node, needed, all, true)
   const reader = compileReader(
     node,
