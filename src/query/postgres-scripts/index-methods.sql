@@ -110,3 +110,16 @@ SELECT * FROM page_copy WHERE to_tsvector('english', title) @@ 'lemon' AND tags 
 --> 1 | 8 | Ripe lemons | {4} | 2
 INSERT INTO page_copy (id, title) VALUES (9, 'Ripe lemons');
 --> error 23505
+
+-- The constants of a copied index are its own, and not those of the new table's columns.
+CREATE TABLE seat (number int, price int DEFAULT 100);
+CREATE UNIQUE INDEX ON seat (number) WHERE price > 7;
+CREATE TABLE seat_copy (LIKE seat INCLUDING ALL);
+INSERT INTO seat_copy VALUES (1, 8), (1, 9);
+--> error 23505
+CREATE UNIQUE INDEX ON seat ((number / 10));
+CREATE TABLE seat_bare (LIKE seat INCLUDING INDEXES);
+INSERT INTO seat_bare VALUES (11, 0), (19, 0);
+--> error 23505
+INSERT INTO seat_bare VALUES (11, 0), (20, 0);
+--> INSERT 0 2

@@ -4,6 +4,7 @@ import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isLiteral } from '../../sql/expression-binder/inputs.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { CreateTableSyntax, LikeSyntax, ParsedStatement } from '../../sql/parser/syntax.ts'
@@ -33,12 +34,28 @@ export function createTableLike(
   }
   try {
     const parsed = parse(text, 'postgres')[0] as ParsedStatement
-    const indexes = indexTexts.map((each) => parse(each, 'postgres')[0]?.statement)
-    createTable(host, { ...call, parsed }, { ...parsed.statement, indexes } as CreateTableSyntax, done)
+    // The indexes are bound with the table, so their literals follow its own.
+    const literals = [...parsed.literals]
+    const indexes = indexTexts.map((each) => {
+      const index = parse(each, 'postgres')[0] as ParsedStatement
+      const first = literals.length
+      for (const literal of index.literals) literals.push(literal)
+      return withLiteralsFrom(first, index.statement)
+    })
+    const statement = { ...parsed.statement, indexes } as CreateTableSyntax
+    createTable(host, { ...call, parsed: { ...parsed, literals } }, statement, done)
   } catch (error) {
     // A position in the expanded text means nothing to the client.
     throw error instanceof SqlFailure ? Object.assign(error, { at: -1 }) : error
   }
+}
+
+/** Copies a syntax tree, and numbers its literals from `first`. */
+function withLiteralsFrom(first: number, node: unknown): unknown {
+  if (typeof node !== 'object' || node === null) return node
+  if (Array.isArray(node)) return node.map((item) => withLiteralsFrom(first, item))
+  if (isLiteral(node)) return { ...node, index: first + node.index }
+  return Object.fromEntries(Object.entries(node).map(([key, part]) => [key, withLiteralsFrom(first, part)]))
 }
 
 function expansionOf(
