@@ -12,18 +12,28 @@ function list(length: number, item: (at: number) => string, separator = ', '): s
   return Array.from({ length }, (_none, at) => item(at)).join(separator)
 }
 
-/** Two rows that each have nearly the most tokens fill a command. */
+/** Four rows that each have nearly the most tokens fill a command. */
 function ginCase(what: string, type: string, value: string, operatorClass = ''): SqlCase {
   return {
-    name: `UPDATE that adds 2 rows to a GIN index, each with ${what}`,
+    name: `UPDATE that adds 4 rows to a GIN index, each with ${what}`,
     dialect: 'postgres',
     setup: [
       'CREATE EXTENSION pg_trgm',
       `CREATE TABLE searched (id int PRIMARY KEY, value ${type}, is_shown boolean)`,
       `CREATE INDEX ON searched USING gin (value ${operatorClass}) WHERE is_shown`,
-      ...[1, 2].map((id) => `INSERT INTO searched SELECT ${id}, ${value}`),
+      ...[1, 2, 3, 4].map((id) => `INSERT INTO searched SELECT ${id}, ${value}`),
     ],
     request: 'UPDATE searched SET is_shown = true',
+  }
+}
+
+/** One call of a function of text search or pgcrypto. */
+function callCase(what: string, call: string): SqlCase {
+  return {
+    name: `SELECT that ${what}`,
+    dialect: 'postgres',
+    setup: ['CREATE EXTENSION pgcrypto'],
+    request: `SELECT length((${call})::text)`,
   }
 }
 
@@ -41,6 +51,16 @@ export const SQL_CASES: readonly SqlCase[] = [
     'gin_trgm_ops',
   ),
   ginCase('3 million characters', 'text', "repeat('Äb cd', 630000)", 'gin_trgm_ops'),
+  callCase('searches a document of 4 million characters', "to_tsvector('english', repeat('a1 b2 ', 699000))"),
+  callCase(
+    'searches and highlights a document of a million characters',
+    "ts_headline('english', repeat('cat dog ', 131000), 'cat & dog'::tsquery)",
+  ),
+  callCase(
+    'searches for a query of 1 000 words of 96 letters',
+    "websearch_to_tsquery('french', (SELECT string_agg(translate(repeat(md5(n::text), 3), '0123456789', 'ghijklmnop'), ' ') FROM generate_series(1, 1000) n))",
+  ),
+  callCase('hashes with bcrypt at cost 14', "crypt('secret', gen_salt('bf', 14))"),
   {
     name: 'UPDATE that matches 25 LIKE patterns of 200 000 pieces',
     setup: [
