@@ -30,7 +30,10 @@ export interface Connection {
   onDrain(handler: () => void): void
   /** Queues bytes, which are sent in one write at the end of the event-loop iteration. They must not change. */
   write(bytes: Buffer): void
-  /** Sends the queued bytes now instead of at the end of the event-loop iteration. */
+  /**
+   * Sends the queued bytes now instead of at the end of the event-loop iteration. Over TLS, that holds only for the
+   * first flush of an iteration.
+   */
   flush(): void
   /** Bytes accepted by write() and not yet handed to the kernel. */
   readonly bufferedBytes: number
