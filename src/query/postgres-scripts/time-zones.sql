@@ -156,3 +156,16 @@ BEGIN;
 DELETE FROM abbreviated WHERE id = 1 AND written::timestamptz = instant;
 --> DELETE 1
 COMMIT;
+
+-- A default that converts a constant also uses the zone of the session that inserts, and not that of its author.
+SET TIME ZONE 'Asia/Tokyo';
+CREATE TABLE converted (a timestamptz DEFAULT timestamp '2020-01-01', b date DEFAULT timestamptz '2020-01-01 20:00+00', c text DEFAULT to_char(timestamptz '2020-01-01', 'HH24'), d timestamptz DEFAULT '2020-01-01', e timestamptz DEFAULT ('2020-01-01 ' || 'Europe/Berlin')::timestamptz);
+SET TIME ZONE 'UTC';
+INSERT INTO converted DEFAULT VALUES RETURNING *;
+--> a timestamp with time zone | b date | c text | d timestamp with time zone | e timestamp with time zone
+--> 2020-01-01 00:00:00+00 | 2020-01-01 | 15 | 2019-12-31 15:00:00+00 | 2019-12-31 23:00:00+00
+ALTER TABLE converted ADD f timestamptz DEFAULT date '2020-01-01';
+SET TIME ZONE -3;
+INSERT INTO converted DEFAULT VALUES RETURNING *;
+--> a timestamp with time zone | b date | c text | d timestamp with time zone | e timestamp with time zone | f timestamp with time zone
+--> 2020-01-01 00:00:00-03 | 2020-01-01 | 12 | 2019-12-31 12:00:00-03 | 2019-12-31 20:00:00-03 | 2020-01-01 00:00:00-03

@@ -19,6 +19,7 @@ import {
   hasCall,
   hoist,
   isFrozen,
+  isLiteral,
   isVolatile,
   maySuspend,
   rewriteExpression,
@@ -77,7 +78,11 @@ export function storedDefault(
   }
   const bound = bindWith(own)
   const stored = keep(bound, written, null, ddl, 'DEFAULT')
-  if (!isFrozen(stored.expression) || hasPart(type, isComposite))
+  if (
+    !isFrozen(stored.expression) ||
+    hasPart(type, isComposite) ||
+    (mayKeepText(written, ddl) && hasZonedConstant(bindWith, ddl.inputs))
+  )
     return keepText({ written, bound, own, bindWith, table: null, what: 'DEFAULT', isMutable: true }, ddl)
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
@@ -217,11 +222,34 @@ function keepText(
   return stored
 }
 
-/** In UTC the binder leaves some conversions out, so the test binds the expression in another zone. */
 function dependsOnZone(bindWith: (inputs: StatementInputs) => Expression, inputs: StatementInputs): boolean {
-  const given = inputs.environment
-  const environment = given.dialect === 'classic' ? given : { ...given, timeZone: 'UTC+1' }
-  return usesSessionZone(hoist(bindWith({ ...inputs, environment }), []))
+  return usesSessionZone(hoist(bindWith(inOtherZone(inputs)), []))
+}
+
+/** Whether folding would fix a conversion in the author's zone. Only a literal is meant to be read in that zone. */
+function hasZonedConstant(
+  bindWith: (inputs: StatementInputs) => Expression,
+  inputs: StatementInputs,
+): boolean {
+  const constants: Expression[] = []
+  hoist(bindWith(inOtherZone(inputs)), constants)
+  return constants.some((constant) =>
+    usesSessionZone(
+      rewriteExpression(constant, (part) =>
+        part.kind === 'call' && part.args[0]?.type.kind === 'unknown' && isLiteral(part)
+          ? { kind: 'constant', type: part.type, value: null }
+          : null,
+      ),
+    ),
+  )
+}
+
+/** In UTC the binder leaves some conversions out, so the tests for them bind the expression in another zone. */
+function inOtherZone(inputs: StatementInputs): StatementInputs {
+  const { environment } = inputs
+  return environment.dialect === 'classic'
+    ? inputs
+    : { ...inputs, environment: { ...environment, timeZone: 'UTC+1' } }
 }
 
 /** Whether it converts between an enum and its labels. Labels can be renamed and added. */
