@@ -99,3 +99,9 @@ CREATE FUNCTION jsonb_path_query_text(doc jsonb) RETURNS text RETURN doc ->> 0;
 SELECT jsonb_path_query_text(doc => '["a"]');
 --> jsonb_path_query_text text
 --> a
+
+-- No procedure is built in, so one with such a name has its own parameters too.
+CREATE PROCEDURE make_interval(INOUT label text) BEGIN ATOMIC SELECT label || '!'; END;
+CALL make_interval(label => 'a');
+--> label text
+--> a!

@@ -95,9 +95,9 @@ export function parseCallSchema(reader: TokenReader): string {
 }
 
 /** Parses name(…) after its schema, without aggregate or window clauses. */
-export function parsePlainCall(reader: TokenReader, schema: string): Call {
+export function parsePlainCall(reader: TokenReader, schema: string, mayBeBuiltIn = true): Call {
   const callee = parseCallee(reader, schema)
-  const parameters = namedParameters(reader, schema, callee.name)
+  const parameters = mayBeBuiltIn ? namedParameters(reader, schema, callee.name) : null
   const given =
     parameters !== null
       ? parseNamedArguments(reader, parameters)

@@ -403,7 +403,7 @@ function parseWithTies(reader: TokenReader, order: readonly OrderSyntax[]): bool
 /** Parses what follows CALL. It is bound as SELECT * FROM name(…), whose columns are the procedure's outputs. */
 export function parseProcedureCall(reader: TokenReader): QuerySyntax {
   const { at } = reader
-  const call = { ...parsePlainCall(reader, parseCallSchema(reader)), isProcedure: true }
+  const call = { ...parsePlainCall(reader, parseCallSchema(reader), false), isProcedure: true }
   const calls = [{ call, definitions: [] }]
   const from = {
     kind: 'function',
