@@ -190,3 +190,13 @@ SELECT indexname FROM pg_indexes WHERE tablename = 'marks' ORDER BY 1;
 --> indexname name
 --> marks_n_array_btrim_coalesce_s_idx
 --> marks_numbers_case_int8_n_expr_idx
+
+-- A function that returns too few columns since its table gained one must not fail the restore of a dump.
+CREATE TABLE grown (a int, b int);
+CREATE FUNCTION grown_rows() RETURNS SETOF grown BEGIN ATOMIC SELECT a FROM grown; END;
+--> error 42P13
+SET check_function_bodies = off;
+CREATE FUNCTION grown_rows() RETURNS SETOF grown BEGIN ATOMIC SELECT a FROM grown; END;
+RESET check_function_bodies;
+SELECT grown_rows();
+--> error 42P13

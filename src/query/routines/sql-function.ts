@@ -147,8 +147,8 @@ export function* checkSqlBody(
   // The statements share one limit, because the caller may not pause between them.
   const meter = new QueryMeter()
   let columns: RowType['fields'] | null = null
-  const mostNodes =
-    limits.sqlRoutineNodes * (call.session.setting('check_function_bodies') === 'on' ? 1 : DUMP_GROWTH)
+  const isChecked = call.session.setting('check_function_bodies') === 'on'
+  const mostNodes = limits.sqlRoutineNodes * (isChecked ? 1 : DUMP_GROWTH)
   let nodes = 0
   const onSource = (_syntax: unknown, names: SourceNames): void => {
     nodes += COLUMN_NODES * names.columns().length
@@ -197,7 +197,8 @@ export function* checkSqlBody(
     if (statement.kind === 'select' || query.columns.length > 0) columns = query.columns
   }
   const result = resultTypeOf(routine, signature, (type) => type as SqlType)
-  if (result.kind !== 'void') resultForm(columns, result, routine.isProcedure)
+  // A dump can have a body whose result type has gained a field. As in PostgreSQL, only its calls fail.
+  if (isChecked && result.kind !== 'void') resultForm(columns, result, routine.isProcedure)
 }
 
 /** Records the names for which the binder has found no column, and which therefore mean parameters. */
