@@ -169,3 +169,16 @@ SET TIME ZONE -3;
 INSERT INTO converted DEFAULT VALUES RETURNING *;
 --> a timestamp with time zone | b date | c text | d timestamp with time zone | e timestamp with time zone | f timestamp with time zone
 --> 2020-01-01 00:00:00-03 | 2020-01-01 | 12 | 2019-12-31 12:00:00-03 | 2019-12-31 20:00:00-03 | 2020-01-01 00:00:00-03
+
+-- So does a check.
+CREATE DOMAIN recent AS timestamptz CHECK (VALUE >= date '2020-01-01');
+CREATE TABLE bounded (a timestamptz CHECK (a >= date '2020-01-01'), b recent);
+SET TIME ZONE 'Asia/Tokyo';
+INSERT INTO bounded VALUES ('2020-01-01', '2020-01-01');
+--> INSERT 0 1
+SET TIME ZONE 'Pacific/Pago_Pago';
+INSERT INTO bounded (a) VALUES ('2020-01-01 05:00+00');
+--> error 23514
+INSERT INTO bounded (b) VALUES ('2020-01-01 05:00+00');
+--> error 23514
+DROP TABLE bounded;

@@ -117,7 +117,10 @@ export function storedCheck(
     bindCondition(syntax, rowScope(table, inputs, 'CHECK'), 'CHECK')
   const own = { ...ddl.inputs, uses: {} }
   const bound = bindWith(own)
-  const isMutable = isMutableCall(bound, own) || dependsOnZone(bindWith, ddl.inputs)
+  const isMutable =
+    isMutableCall(bound, own) ||
+    dependsOnZone(bindWith, ddl.inputs) ||
+    (mayKeepText(written, ddl) && hasZonedConstant(bindWith, ddl.inputs))
   if (!isMutable || mayKeepText(written, ddl)) {
     const stored = keep(bound, written, table, ddl, 'CHECK')
     // F10: only text can follow the fields of a domain's base type.
