@@ -121,3 +121,21 @@ DELETE FROM ONLY (t) WHERE id < 3;
 TABLE ONLY t;
 --> id integer | s text
 --> 3 | c
+
+-- A constant key stands for the first equal item. Dumps write the key in that way instead of as a position.
+SELECT 'all'::text AS a, 1 AS b, 1 AS c, true AS d, 2::bigint AS e, n + 1 AS f FROM (VALUES (5)) t (n) GROUP BY ROLLUP (n, 'all'::text, 1::integer, true::boolean, 2::bigint) ORDER BY 1, 2, 4, 5, 6;
+--> a text | b integer | c integer | d boolean | e bigint | f integer
+--> all | 1 | 1 | t | 2 | 6
+--> all | 1 | 1 | t | NULL | 6
+--> all | 1 | 1 | NULL | NULL | 6
+--> all | NULL | 1 | NULL | NULL | 6
+--> NULL | NULL | 1 | NULL | NULL | 6
+--> NULL | NULL | 1 | NULL | NULL | NULL
+SELECT 1 AS a FROM (VALUES (5)) t (n) GROUP BY ROLLUP (2::integer) ORDER BY 1;
+--> a integer
+--> 1
+--> 1
+SELECT 1 AS a FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer) ORDER BY 1;
+--> a integer
+--> 1
+--> NULL

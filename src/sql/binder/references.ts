@@ -11,7 +11,7 @@ import { bind } from '../expression-binder/bind.ts'
 import { orderBy } from '../expression-binder/bind-call.ts'
 import { castTo, resolveUnknown } from '../expression-binder/coerce.ts'
 import { isSameExpression, matchByValue } from '../expression-binder/conditions.ts'
-import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
+import { assume, assumeValues, type StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
@@ -43,7 +43,21 @@ export function groupKey(
     : syntax
   const key = isColumn ? bind(meant, scope) : bindOutputReference(syntax, items, scope, 'GROUP BY')
   aggregates.refuseIn(key, syntax.at)
-  return key
+  return scope.hasGroupingSets ? listedConstant(key, items, scope.inputs) : key
+}
+
+/** In PostgreSQL, a constant key stands for the first equal item, which is NULL in the sets that lack the key. */
+function listedConstant(key: Expression, items: readonly PlannedItem[], inputs: StatementInputs): Expression {
+  const isConstant = (part: Expression): boolean =>
+    part.kind === 'constant' ||
+    (part.kind === 'value' && part.isOuter !== true && part.index < inputs.literals)
+  if (inputs.environment.dialect !== 'postgres' || !isConstant(key)) return key
+  inputs.meter.charge(COMPARISON_COST * items.length)
+  const constants = items.map(({ expression }) => expression).filter(isConstant)
+  if (constants.includes(key)) return key
+  // With other literals, another item could be the equal one.
+  for (const constant of [key, ...constants]) assumeValues(constant, inputs)
+  return constants.find((constant) => isSameExpression(constant, key, inputs)) ?? key
 }
 
 /**
