@@ -52,3 +52,11 @@ SELECT viewname, definition FROM pg_views WHERE viewname IN ('v01', 'v04') ORDER
 --> viewname name | definition text
 --> v01 | ' SELECT people.id,\n    people.\"Title\" AS name,\n    people.n,\n    people.tags\n   FROM public.people\n  WHERE (((people.\"Title\")::text <> ''::text) AND (people.n > (0)::numeric))\n  ORDER BY people.\"Title\" DESC, people.id\n OFFSET 2\n LIMIT 10;'
 --> v04 | ' SELECT people.id,\n    ( SELECT max(b.total) AS max\n           FROM public.b\n          WHERE (b.a_id = people.id)) AS most\n   FROM public.people\n  WHERE ((EXISTS ( SELECT 1\n           FROM public.people people_1\n          WHERE (people_1.n > (1)::numeric))) AND (NOT (people.id IN ( SELECT b.a_id\n           FROM public.b))) AND (people.n > ALL ( SELECT b.total\n           FROM public.b)));'
+
+-- With DISTINCT, a sort key must be spelled like its argument, which has an implicit cast here.
+RESET search_path;
+CREATE TABLE labeled (label varchar(10));
+CREATE VIEW label_list AS SELECT string_agg(DISTINCT label, ',' ORDER BY label DESC) FROM labeled;
+SELECT pg_get_viewdef('label_list'), pg_get_viewdef('label_list', true);
+--> pg_get_viewdef text | pg_get_viewdef text
+--> ' SELECT string_agg(DISTINCT (labeled.label)::text, ','::text ORDER BY (labeled.label)::text DESC) AS string_agg\n   FROM labeled;' | ' SELECT string_agg(DISTINCT labeled.label::text, ','::text ORDER BY (labeled.label::text) DESC) AS string_agg\n   FROM labeled;'

@@ -1,5 +1,6 @@
 /** Printing of calls as PostgreSQL does it: functions, their special spellings, aggregates and windows. */
 
+import { isSameExpression } from '../../expression-binder/conditions.ts'
 import type { CallSyntax } from '../../expression-binder/scope.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowSyntax } from '../../parser/query-syntax.ts'
@@ -146,12 +147,30 @@ function argumentList(printer: TermPrinter, syntax: CallSyntax, terms: readonly 
   if (name === 'make_interval') return intervalFields(printer, at, terms)
   const keys = separated(
     order.map((key, i) => [
-      keyText(printer, syntax.isWithinGroup ? (terms[i] as PrintedTerm) : printer.term(key.expression)),
+      keyText(
+        printer,
+        terms[syntax.isWithinGroup ? i : distinctArgument(printer, syntax, key)] ??
+          printer.term(key.expression),
+      ),
       direction(key),
     ]),
   )
   if (syntax.isWithinGroup) return [list(terms.slice(order.length)), ') WITHIN GROUP (ORDER BY ', keys]
   return [syntax.isDistinct ? 'DISTINCT ' : '', list(terms), order.length === 0 ? '' : [' ORDER BY ', keys]]
+}
+
+/** With DISTINCT, PostgreSQL requires a sort key to have the casts of its argument. Returns its position, or -1. */
+function distinctArgument(
+  { source }: TermPrinter,
+  { args, isDistinct }: CallSyntax,
+  key: OrderSyntax,
+): number {
+  const sorted = source.find(key.expression)
+  if (!isDistinct || sorted === undefined) return -1
+  return args.findIndex((arg) => {
+    const bound = source.find(arg)
+    return bound !== undefined && isSameExpression(bound, sorted, source.inputs)
+  })
 }
 
 /** The parser has put the arguments in order, and has added those that were omitted. */
