@@ -48,9 +48,12 @@ export function groupKey(
 
 /** In PostgreSQL, a constant key stands for the first equal item, which is NULL in the sets that lack the key. */
 function listedConstant(key: Expression, items: readonly PlannedItem[], inputs: StatementInputs): Expression {
+  // A view has no parameters, and its literals follow those of the statement that reads it.
+  const isStored = inputs.environment.dependsOn !== undefined
   const isConstant = (part: Expression): boolean =>
-    part.kind === 'constant' ||
-    (part.kind === 'value' && part.isOuter !== true && part.index < inputs.literals)
+    part.kind === 'value'
+      ? part.isOuter !== true && part.isVariable !== true && (isStored || part.index < inputs.literals)
+      : part.kind === 'constant'
   if (inputs.environment.dialect !== 'postgres' || !isConstant(key)) return key
   inputs.meter.charge(COMPARISON_COST * items.length)
   const constants = items.map(({ expression }) => expression).filter(isConstant)
