@@ -90,6 +90,7 @@ const NOT_FROZEN_SQL = [
 /** The parts of query/, from the bottom. A part may import those of earlier lines, but none of its own line. */
 const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['runtime', 'effect.ts', 'parse-message.ts'],
+  ['privileges'],
   ['locks', 'statistics'],
   ['host.ts'],
   ['scans'],
@@ -97,6 +98,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['session'],
   ['call.ts'],
   ['authorization.ts', 'execute-as.ts', 'file-placeholders.ts'],
+  ['authorize-change.ts', 'code-actor.ts'],
   ['plan-cache.ts', 'system'],
   ['catalogs'],
   ['gateway-context.ts', 'results'],

@@ -1,7 +1,8 @@
 /** Actor: the user that a statement runs as. */
 
-import { type AccountRole, ownerOf } from '../engine/accounts/account.ts'
+import { ownerOf, type SqlRole, sqlRoleOf } from '../engine/accounts/account.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
+import type { RolePrivileges } from '../sql/privileges/role-privileges.ts'
 import type { Principal } from './execute.ts'
 
 export interface Actor {
@@ -9,11 +10,23 @@ export interface Actor {
   readonly user: string
   /** The owner name of the user's rows in USER and STREAM tables. */
   readonly owner: string
-  readonly role: AccountRole
+  /** The lowest role among its holders. What this role allows needs no grant. */
+  readonly role: SqlRole
   /** The account's revision, which changes when its privileges do. */
   readonly revision: number
   /** F26: it runs code whose author could not impersonate the account, so what is private to that is out of reach. */
   readonly isConfined?: boolean
+  /**
+   * F24: an access needs the privilege of each. The first is the current role, and the others are the authors of
+   * enclosing code (F26). If there are none, only `role` counts. See query/privileges/holders.ts.
+   */
+  readonly holders?: readonly PrivilegeHolder[] | undefined
+}
+
+export interface PrivilegeHolder {
+  /** Its account role; `none` if it is not the session's account or the built-in role of services. */
+  readonly role: SqlRole
+  readonly privileges: RolePrivileges
 }
 
 const ROOT: Actor = { user: 'root', owner: 'root', role: 'system', revision: 0 }
@@ -23,13 +36,13 @@ export function actorOf({ account }: Principal): Actor | null {
   if (account === null) return ROOT
   const { now } = account
   if (now?.isOn !== true) return null
-  return { user: now.name, owner: ownerOf(now), role: now.role, revision: now.revision }
+  return { user: now.name, owner: ownerOf(now), role: sqlRoleOf(now), revision: now.revision }
 }
 
 /** An account that was dropped or disabled has the lowest role. */
 export function roleOf({ account }: Principal): Actor['role'] {
   if (account === null) return ROOT.role
-  return account.now?.isOn === true ? account.now.role : 'user'
+  return account.now?.isOn === true ? sqlRoleOf(account.now) : 'none'
 }
 
 /** The error for a principal without an actor. If the node has only forgotten the account, a new request succeeds. */

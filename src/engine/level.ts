@@ -33,7 +33,8 @@
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
  *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables;
- *      triggers, DISABLE TRIGGER ALL and the rules epoch; generations of sequence counters
+ *      triggers, DISABLE TRIGGER ALL and the rules epoch; generations of sequence counters;
+ *      roles, owners and grants
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -44,7 +45,7 @@ export const ENGINE_LEVEL = 17
  * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
  * formats or behavior change, because data and nodes of another draft are refused.
  */
-export const ENGINE_DRAFT = 4
+export const ENGINE_DRAFT = 5
 
 /** The only draft of a cluster version that this binary executes. */
 export function draftOf(level: number): number {

@@ -17,7 +17,7 @@ import { clusterError, type StatementError } from '../api/sql.ts'
 import type { Random } from '../lib/random.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { OK_REPLY } from '../protocol/reply.ts'
-import { authorizeTableUse, redactFailure } from '../query/authorization.ts'
+import { redactFailure } from '../query/authorization.ts'
 import {
   denialNoteOf,
   findImpersonatedUsers,
@@ -25,6 +25,8 @@ import {
   impersonation,
 } from '../query/execute-as.ts'
 import type { QueryHost } from '../query/host.ts'
+import { withGrants } from '../query/privileges/holders.ts'
+import { authorizeAccess } from '../query/privileges/object-access.ts'
 import { errorOfReply } from '../query/runtime/write-errors.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
@@ -136,7 +138,7 @@ export class FileStore implements FileService {
         } catch (thrown) {
           const denial = errorOf(
             this.#host,
-            thrown instanceof SqlFailure ? redactFailure(caller.role, thrown) : thrown,
+            thrown instanceof SqlFailure ? redactFailure(caller, thrown) : thrown,
           )
           const note = denialNoteOf(denial, options, address)
           return note === null ? answer(denial) : accounts.audit(note, options, () => answer(denial))
@@ -175,12 +177,12 @@ export class FileStore implements FileService {
   }
 
   /** Throws SqlFailure. */
-  #readableTable(request: FileRequest, { role }: Actor): TableDefinition {
+  #readableTable(request: FileRequest, caller: Actor): TableDefinition {
     const { namespace, table: name, user } = request
     const { tables, engineLevel } = this.#host.group.state
     const environment = requestEnvironment(request, namespace, engineLevel)
     const table = findTable(tables.definitions, namespace, { namespace: '', name, at: -1 }, [], environment)
-    authorizeTableUse(role, table, 'read', -1)
+    authorizeAccess(withGrants(caller, tables.definitions), tables.definitions, table, { use: 'read' }, -1)
     if (user !== undefined && table.kind === 'shared')
       throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`])
     return table

@@ -7,7 +7,7 @@ import { type Actor, actorOf } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { UploadPreview, UsableParts } from '../api/files.ts'
 import { limits } from '../protocol/limits.ts'
-import { authorizeStatement, checkOwned, mayWrite } from '../query/authorization.ts'
+import { authorizeStatement, checkOwned } from '../query/authorization.ts'
 import type { ExecutableStatement } from '../query/call.ts'
 import {
   effectiveStatement,
@@ -17,6 +17,8 @@ import {
 } from '../query/execute-as.ts'
 import { checkFileTargets, withAnyFiles } from '../query/file-placeholders.ts'
 import type { QueryHost } from '../query/host.ts'
+import { withGrants } from '../query/privileges/holders.ts'
+import { mayWrite } from '../query/privileges/object-access.ts'
 import { WritePlans } from '../query/writes/write-plans.ts'
 import { DIALECTS, type Dialect, requestEnvironment } from '../sql/environment.ts'
 import { asSqlFailure } from '../sql/errors/cost-limit.ts'
@@ -25,7 +27,7 @@ import { foldName } from '../sql/names/name-match.ts'
 import { parse } from '../sql/parser/parse.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { walkSyntax } from '../sql/parser/walk.ts'
-import { liveColumns, type TableDefinition } from '../sql/schema/definition.ts'
+import { type Definitions, liveColumns, type TableDefinition } from '../sql/schema/definition.ts'
 import { databaseOf, schemaName } from '../sql/schema/namespace-names.ts'
 import { lookUpRelation } from '../sql/schema/resolver.ts'
 
@@ -64,13 +66,14 @@ export function findUsableParts(
   const readings = readingsOf(preview)
   const names = readings.map(({ parsed }) => impersonatedName(parsed)).filter((name) => name !== '')
   const check = (then: typeof done): void => {
-    const caller = actorOf(options.principal)
-    if (caller === null) return then([])
+    const account = actorOf(options.principal)
+    if (account === null) return then([])
+    const { definitions } = host.group.state.tables
+    const caller = withGrants(account, definitions)
     findImpersonatedUsers(host.accounts, names, caller, options, (users, error) => {
       if (error !== null) return then(error.kind === 'sql' ? [] : null)
-      const { tables } = host.group.state.tables.definitions
       if (preview.text === undefined)
-        return then(tables.some((table) => takesFiles(table, caller)) ? null : [])
+        return then(definitions.tables.some((table) => takesFiles(table, caller, definitions)) ? null : [])
       for (const reading of readings) {
         const home = likelyHome(host, preview, reading, caller, users)
         if (home !== null) return then(reading.parsed.fileTargets?.map(({ part }) => part) ?? [], home)
@@ -98,8 +101,8 @@ function readingsOf({ text, dialect: given, parameters }: UploadPreview): Readin
   )
 }
 
-function takesFiles(table: TableDefinition, { role }: Actor): boolean {
-  return liveColumns(table).some(({ type }) => type.kind === 'file') && mayWrite(role, table)
+function takesFiles(table: TableDefinition, caller: Actor, definitions: Definitions): boolean {
+  return liveColumns(table).some(({ type }) => type.kind === 'file') && mayWrite(caller, definitions, table)
 }
 
 /**
@@ -124,7 +127,7 @@ function likelyHome(
   const { parsed, actor, note } = effective
   const folded = foldName(name.name)
   const resolutions = definitions.tables.flatMap((table) => {
-    if (foldName(table.name) !== folded || !takesFiles(table, actor)) return []
+    if (foldName(table.name) !== folded || !takesFiles(table, actor, definitions)) return []
     const own = dialect === 'classic' ? table.namespace : schemaName(definitions, table.namespace)
     const { namespace = own, database = databaseOf(table.namespace) } = preview
     const environment = requestEnvironment({ dialect, database }, namespace, engineLevel)

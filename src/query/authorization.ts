@@ -1,47 +1,31 @@
-/**
- * SQL authorization: the privileges that each statement requires. Roles are ordered, and each role includes the
- * privileges of the lower ones. Rows of USER and STREAM tables require no privileges, because users can reach only
- * their own.
- */
+/** SQL authorization of a statement: first by the names in its syntax, and then by what the binder has found. */
 
 import type { Actor } from '../api/actor.ts'
-import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
-import { limits } from '../protocol/limits.ts'
+import { isAtLeast } from '../engine/accounts/account.ts'
+import { must } from '../lib/assert.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
-import type { StatementUses } from '../sql/binder/uses.ts'
+import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
-import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
+import { CLASSIC, DEFAULT_DATABASE, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import { columnsOf } from '../sql/expression/expression.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
-import { sequencesIn } from '../sql/expression-binder/bind-sequence-call.ts'
 import { lookUpType } from '../sql/expression-binder/named-type.ts'
 import { foldName } from '../sql/names/name-match.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { WriteSyntax } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax } from '../sql/parser/syntax.ts'
 import { callsFunction, tablesInFrom, typesNamedIn, writesInWith } from '../sql/parser/walk.ts'
+import { maskOf, securableDatabase } from '../sql/privileges/securable.ts'
 import {
-  type AccessLevel,
-  changedTriggers,
   type Definitions,
-  foreignKeysOf,
   isOwned,
   isTable,
-  liveColumns,
-  type NamespaceMember,
   type TableDefinition,
   type TableKind,
 } from '../sql/schema/definition.ts'
-import { gatewayExpressionsOf, routinesUsedBy } from '../sql/schema/gateway-expressions.ts'
-import {
-  ROOT_AUTHOR,
-  type RoutineDefinition,
-  SERVICE_AUTHOR,
-  type SequenceDefinition,
-  type ViewDefinition,
-} from '../sql/schema/objects.ts'
+import { canonicalDatabase, databaseOf, isBuiltInTemplate } from '../sql/schema/namespace-names.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../sql/schema/objects.ts'
 import {
   lookUpIndex,
   lookUpPrimaryKey,
@@ -50,42 +34,57 @@ import {
   searchedName,
   targetNamespace,
 } from '../sql/schema/resolver.ts'
-import { routineOf } from '../sql/schema/routines.ts'
-import type { SchemaChange } from '../sql/schema/schema-change.ts'
-import { copiesNote } from '../sql/schema/schema-change.ts'
-import { typeOwnerOf } from '../sql/schema/user-types.ts'
-import { declaredOid } from '../sql/types/postgres/builtin-types.ts'
 import { builtinNamed, missingType } from '../sql/types/postgres/type-names.ts'
 import type { TypeSyntax } from '../sql/types/type-syntax.ts'
-
-/** The lowest role that may read a shared table. */
-const READERS: Readonly<Record<AccessLevel, AccountRole>> = {
-  public: 'user',
-  private: 'service',
-  restricted: 'service',
-  dba: 'dba',
-}
-/** The lowest role that may create, alter and write to a shared table. */
-const WRITER = 'service'
+import { databaseDenial } from './privileges/denials.ts'
+import { asAuthor, isAdministrator, isService, sharesDatabase } from './privileges/holders.ts'
+import {
+  authorizeAccess,
+  authorOfView,
+  mayDrawFrom,
+  mayUseType,
+  type RelationAccess,
+  roleMayRead,
+} from './privileges/object-access.ts'
+import { schemaQuotaFailure } from './privileges/schema-changes.ts'
 
 /** The use of a relation that a statement names. */
-export interface NamedUse {
+export interface NamedUse extends RelationAccess {
   readonly name: QualifiedName
-  /** 'extend' is a change that cannot harm other users with rows in the table. */
-  readonly use: 'read' | 'write to' | 'extend' | 'alter' | 'reference'
 }
 
 /** Names must resolve exactly as they will for the statement. The default environment is that of `classic`. */
 type Names = Omit<NameResolution, 'environment'> & { readonly environment?: SqlEnvironment }
 
+/**
+ * F27: whether ownership and grants can give the actor statements that its account role lacks. In `classic`, a
+ * statement can name any database, so there they cover only the tables that it reads and writes.
+ */
+export function usesGrantsIn(actor: Actor, { dialect, database }: SqlEnvironment): boolean {
+  if (actor.holders === undefined || dialect !== 'postgres') return false
+  const name = canonicalDatabase(database)
+  return actor.holders.every(({ role, privileges }) => isAdministrator(role) || privileges.mayConnect(name))
+}
+
+/** F27: frameworks create their databases from the default one or from template1. Throws SqlFailure. */
+export function authorizeDatabase(actor: Actor, definitions: Definitions, database: string): void {
+  const [current = actor] = actor.holders ?? []
+  if (current.role !== 'none') return
+  const name = canonicalDatabase(database)
+  if (name === DEFAULT_DATABASE || isBuiltInTemplate(definitions, name)) return
+  if (!('privileges' in current && current.privileges.mayConnect(name)))
+    throw databaseDenial(actor.user, name, maskOf('connect'))
+}
+
 /** The kind of a new table. It defaults to USER if a non-admin creates it in the namespace with their name. */
-export function newTableKind(
-  statement: CreateTableSyntax,
-  { user, role }: Pick<Actor, 'user' | 'role'>,
-  namespace: string,
-): TableKind {
+export function newTableKind(statement: CreateTableSyntax, actor: Actor, namespace: string): TableKind {
+  const { user, role, holders } = actor
   const isHome =
-    !isAtLeast(role, 'dba') && foldName(namespace.slice(namespace.indexOf('.') + 1)) === foldName(user)
+    !isAtLeast(role, 'dba') &&
+    role !== 'none' &&
+    foldName(namespace.slice(namespace.indexOf('.') + 1)) === foldName(user) &&
+    // F27: tables that are created through grants are shared.
+    !holders?.some(({ privileges }) => privileges.mayCreateIn(namespace))
   return requestedKind(statement) || (isHome ? 'user' : 'shared')
 }
 
@@ -109,89 +108,82 @@ export function authorizeStatement(
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
   const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.definitions, statement.at) : null
   if (overQuota !== null) throw overQuota
-  if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
-    const namespace = (): string =>
-      targetNamespace(resolution, statement.table)?.name ?? searchedName(resolution, statement.table)
-    if ((requestedKind(statement) || newTableKind(statement, actor, namespace())) === 'shared')
-      throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
-  }
-  if (!isAtLeast(role, WRITER) && drawsValues(statement))
+  if (statement.kind === 'create table' && !isService(role)) authorizeNewTable(actor, statement, resolution)
+  if (!isService(role) && drawsValues(statement) && !usesGrantsIn(actor, resolution.environment))
     throw new SqlFailure('NOT_PERMITTED', ['use sequences directly'], statement.at)
-  const indexes =
-    statement.kind === 'drop index'
-      ? statement.indexes
-      : statement.kind === 'alter index'
-        ? [statement.name]
-        : []
-  for (const name of indexes) {
-    authorizeIndexChange(role, resolution, name)
-  }
-  if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
-  for (const { name, use } of [...declared, ...queryUses(statement, resolution.environment.dialect)])
-    authorizeRelationUse(role, resolution, name, use, isEarly)
+  if (statement.kind === 'drop index')
+    for (const name of statement.indexes) authorizeIndexChange(actor, resolution, name)
+  if (statement.kind === 'alter index') authorizeIndexChange(actor, resolution, statement.name)
+  if (statement.kind === 'comment') authorizeComment(actor, statement, resolution)
+  for (const use of declared) authorizeNamedUse(actor, resolution, use, isEarly)
+  for (const use of queryUses(statement, resolution.environment.dialect))
+    authorizeNamedUse(actor, resolution, use, isEarly)
   if (resolution.environment.dialect === 'postgres')
-    for (const type of typesNamedIn(statement)) authorizeTypeName(role, resolution, type)
+    for (const type of typesNamedIn(statement)) authorizeTypeName(actor, resolution, type)
 }
 
-/** Throws the SqlFailure for a type that does not exist, if the role may not use it. */
-export function authorizeTypeName(role: AccountRole, resolution: NameResolution, type: TypeSyntax): void {
+/** For a role below `service`. The privilege to create a shared table is checked on the planned change. */
+function authorizeNewTable(actor: Actor, statement: CreateTableSyntax, resolution: NameResolution): void {
+  const { definitions, environment } = resolution
+  const { table, at } = statement
+  const namespace = (): string => targetNamespace(resolution, table)?.name ?? searchedName(resolution, table)
+  if ((requestedKind(statement) || newTableKind(statement, actor, namespace())) === 'shared') {
+    if (!usesGrantsIn(actor, environment)) throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], at)
+    return
+  }
+  if (actor.role === 'none') throw new SqlFailure('NOT_PERMITTED', ['create USER or STREAM tables'], at)
+  if (!definitions.hasPrivileges) return
+  // F27: the database of another role is not a place for everybody's tables.
+  const database = databaseOf(namespace())
+  const { owner } = securableDatabase(definitions, database)
+  if (
+    owner !== ROOT_AUTHOR &&
+    owner !== SERVICE_AUTHOR &&
+    !actor.holders?.[0]?.privileges.hasPrivilegesOf(owner, database)
+  )
+    throw new SqlFailure('NOT_PERMITTED', [`create tables in the database '${database}' of another role`], at)
+}
+
+/** Throws the SqlFailure for a type that does not exist, if the actor may not use it. */
+export function authorizeTypeName(actor: Actor, resolution: NameResolution, type: TypeSyntax): void {
   const found = builtinNamed({ ...type, parameters: [] }) === null ? lookUpType(type, resolution) : null
-  if (found !== null && !mayUseType(role, resolution.definitions, found.member)) throw missingType(type)
+  if (found !== null && !mayUseType(actor, resolution.definitions, found.member)) throw missingType(type)
 }
-
-/** F10: a row type shows the columns of its table or view, so only their readers may use it or what contains it. */
-export function mayUseType(role: AccountRole, definitions: Definitions, owner: NamespaceMember): boolean {
-  if (isTable(owner)) return mayRead(role, owner)
-  if (owner.kind === 'view') return mayReadView(role, definitions, owner)
-  if (isAtLeast(role, 'dba') || (owner.kind !== 'composite' && owner.kind !== 'domain')) return true
-  const known = usableTypes.get(definitions) ?? new Map<string, boolean>()
-  const key = `${role} ${owner.oid}`
-  const parts = owner.kind === 'domain' ? [owner.base] : owner.columns.map(({ type }) => type)
-  const isUsable =
-    known.get(key) ??
-    parts.every((type) => {
-      const part = typeOwnerOf(definitions, declaredOid(type))
-      return part === null || mayUseType(role, definitions, part)
-    })
-  usableTypes.set(definitions, known.set(key, isUsable))
-  return isUsable
-}
-
-/** The catalogs ask about every type, and types share their parts. */
-const usableTypes = new WeakMap<Definitions, Map<string, boolean>>()
 
 /** Throws SqlFailure. */
-export function authorizeRelationUse(
-  role: AccountRole,
+export function authorizeNamedUse(
+  actor: Actor,
   resolution: NameResolution,
-  name: QualifiedName,
-  use: NamedUse['use'],
+  access: NamedUse,
   isEarly = false,
 ): void {
+  const { name, use } = access
   const found = lookUpRelation(resolution, name)
-  if (found === null) {
-    // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
-    if (role === 'user' && !isEarly && (use === 'read' || use === 'write to')) findRelation(resolution, name)
-  } else if (isTable(found)) authorizeTableUse(role, found, use, name.at)
-  else authorizeObjectUse(role, resolution.definitions, found, use, name.at)
+  if (found !== null) return authorizeAccess(actor, resolution.definitions, found, access, name.at)
+  // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
+  if (!isService(actor.role) && !isEarly && (use === 'read' || use === 'write to'))
+    findRelation(resolution, name)
 }
 
 /** Comments on tables, views and their parts are authorized as changes of those. */
 function authorizeComment(
-  role: AccountRole,
+  actor: Actor,
   { target, at }: Extract<StatementSyntax, { readonly kind: 'comment' }>,
   resolution: NameResolution,
 ): void {
-  if (target.kind === 'schema' || target.kind === 'database')
+  if (
+    (target.kind === 'schema' || target.kind === 'database') &&
+    !usesGrantsIn(actor, resolution.environment)
+  )
     throw new SqlFailure('ADMIN_ONLY', ['namespace operations'], at)
-  if (target.kind === 'index') authorizeIndexChange(role, resolution, target.name)
+  if (target.kind === 'index') authorizeIndexChange(actor, resolution, target.name)
 }
 
-function authorizeIndexChange(role: AccountRole, resolution: NameResolution, name: QualifiedName): void {
+function authorizeIndexChange(actor: Actor, resolution: NameResolution, name: QualifiedName): void {
   const isPostgres = resolution.environment.dialect === 'postgres'
   const table =
     lookUpIndex(resolution, name)?.table ?? (isPostgres ? lookUpPrimaryKey(resolution, name) : null)
-  if (table !== null) authorizeTableUse(role, table, 'alter', name.at)
+  if (table !== null) authorizeAccess(actor, resolution.definitions, table, { use: 'alter' }, name.at)
 }
 
 const drawingCache = new WeakMap<StatementSyntax, boolean>()
@@ -204,22 +196,6 @@ function drawsValues(statement: StatementSyntax): boolean {
     drawingCache.set(statement, draws)
   }
   return draws
-}
-
-/** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
-export function schemaQuotaFailure(
-  { role }: Actor,
-  { tableCount, bytes, copies }: Definitions,
-  at = -1,
-): SqlFailure | null {
-  if (isAtLeast(role, WRITER) || (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2))
-    return null
-  const half = [
-    `tables or schema bytes for role user${tableCount < limits.sqlTables / 2 ? copiesNote(copies) : ''}`,
-    'half of the cluster limit',
-    'sqlTables, sqlSchemaBytes',
-  ]
-  return new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
@@ -237,47 +213,76 @@ const readsShared = foldViews(
   (inputs) => inputs.includes(true),
 )
 
-/** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
-export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailure {
-  if (role !== 'user') return failure
-  return failure.code === 'TABLE_NOT_FOUND' ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
-}
-
-/** F26: `actor` as it runs the code of `author`. `account` is the role of the session's account. */
-export function limitedByAuthor(author: number, actor: Actor, account: AccountRole): Actor {
-  if (author === ROOT_AUTHOR) return actor
-  const role = isAtLeast(actor.role, 'service') ? 'service' : actor.role
-  return { ...actor, role, isConfined: isAtLeast(account, 'dba') }
+/** The failure that the actor gets. It must not reveal whether a table that the actor cannot see exists. */
+export function redactFailure(actor: Actor | null, failure: SqlFailure, environment = CLASSIC): SqlFailure {
+  if (failure.code !== 'TABLE_NOT_FOUND') return failure
+  const isTold =
+    actor !== null &&
+    (isService(actor.role) ||
+      (environment.dialect === 'postgres' && sharesDatabase(actor, canonicalDatabase(environment.database))))
+  return isTold ? failure : new SqlFailure('TABLE_HIDDEN', [], failure.at)
 }
 
 /** Authorizes a bound query or write. `start` is its source position. Throws SqlFailure. */
 export function authorizeUses(
-  { role, isConfined }: Actor,
+  actor: Actor,
   uses: StatementUses,
   definitions: Definitions,
   start: number,
 ): void {
-  if (isAtLeast(role, 'dba')) return authorizeServiceViews(uses, definitions)
-  for (const { relation, use, at } of uses.relations) {
-    if (isConfined && isTable(relation) && isOwned(relation)) {
-      const what = `use an administrator's rows of '${relation.namespace}.${relation.name}' in the code of a service`
-      throw new SqlFailure('NOT_PERMITTED', [what], at)
-    }
-    if (!isTable(relation)) authorizeObjectUse(role, definitions, relation, 'read', at)
-    // P13: locking a row requires the privilege to write it.
-    else if (use === 'lock') authorizeTableUse(role, relation, 'write to', start)
-    else authorizeTableUse(role, relation, use, at)
+  if (isService(actor.role)) authorizeViewAuthors(actor, uses, definitions)
+  const isUnlimited = isAdministrator(actor.role)
+  if (isUnlimited && !definitions.hasPrivileges) return
+  for (const use of uses.relations) {
+    if (use.views !== undefined) authorizeUseInView(actor, use, definitions, start)
+    else if (!isUnlimited) authorizeUse(actor, use, definitions, start)
   }
 }
 
-/** F26: a service's view must not act as an administrator, or pass to a routine what it shows only to one. */
-function authorizeServiceViews(uses: StatementUses, definitions: Definitions): void {
+function authorizeUse(actor: Actor, used: RelationUse, definitions: Definitions, start: number): void {
+  const { relation, use, views, needs, at } = used
+  authorizeOwnRows(actor, used)
+  // P13: locking a row requires the privilege to write it.
+  const access = { use: use === 'read' ? use : 'write to', isStored: views !== undefined } as const
+  if (needs === undefined) return authorizeAccess(actor, definitions, relation, access, at)
+  for (const privileges of needs)
+    authorizeAccess(actor, definitions, relation, { ...access, privileges }, use === 'lock' ? start : at)
+}
+
+/** F26: the rows of the session's account are only for code whose author could impersonate it. */
+function authorizeOwnRows({ role, isConfined }: Actor, { relation, at }: RelationUse): void {
+  if (!isTable(relation) || !isOwned(relation)) return
+  if (role === 'none') throw new SqlFailure('TABLE_HIDDEN', [], at)
+  if (!isConfined) return
+  const what = `use an administrator's rows of '${relation.namespace}.${relation.name}' in the code of a service`
+  throw new SqlFailure('NOT_PERMITTED', [what], at)
+}
+
+/** F26: a view that is read through a grant reads as its author. No view reads more than an author below `service`. */
+function authorizeUseInView(actor: Actor, use: RelationUse, definitions: Definitions, start: number): void {
+  const { views = [] } = use
+  const author = authorOfView(must(views.at(-1), 'view of a use'))
+  const isThroughGrant = !roleMayRead(actor.role, definitions, must(views[0], 'view of a use'))
+  if (isThroughGrant) authorizeOwnRows(actor, use)
+  else authorizeUse(actor, use, definitions, start)
+  // Reading a view does not entitle anyone to lock its rows.
+  if (isThroughGrant && use.use === 'lock') authorizeUse(actor, use, definitions, start)
+  if (!isThroughGrant && (author === ROOT_AUTHOR || author === SERVICE_AUTHOR)) return
+  const newest = actor.holders?.[0]?.privileges.definitions ?? definitions
+  authorizeUse(asAuthor(author, actor, newest), use, definitions, start)
+}
+
+/** F26: a view must not act as a more privileged reader, or pass to a routine what it shows only to that reader. */
+function authorizeViewAuthors(reader: Actor, uses: StatementUses, definitions: Definitions): void {
   if (uses.routines === undefined && !uses.sideEffectsOfService) return
   for (const { relation, at } of uses.relations) {
-    if (relation.kind !== 'view' || relation.author !== SERVICE_AUTHOR) continue
+    if (relation.kind !== 'view') continue
+    const { author = ROOT_AUTHOR } = relation
+    if (author === ROOT_AUTHOR || (author === SERVICE_AUTHOR && !isAdministrator(reader.role))) continue
+    const mayDrawAll = (): boolean => mayDrawFrom(asAuthor(author, reader, definitions), definitions, null)
     if (
       uses.privilegedCallsOfService ||
-      (uses.sequencesOfService && (uses.routines !== undefined || !mayDrawFrom(WRITER, definitions, null))) ||
+      (uses.sequencesOfService && (uses.routines !== undefined || !mayDrawAll())) ||
       showsAdministratorsMore(definitions, relation)
     )
       throw new SqlFailure('VIEW_OF_SERVICE', [relation.name], at)
@@ -285,239 +290,15 @@ function authorizeServiceViews(uses: StatementUses, definitions: Definitions): v
 }
 
 const showsAdministratorsMore = foldViews(
-  (table) => table.kind !== 'shared' || !mayRead(WRITER, table),
+  (table) => table.kind !== 'shared' || table.options.accessLevel === 'dba',
   (inputs) => inputs.includes(true),
 )
-
-/** Authorizes what only the planned change shows. `committed` is null outside a transaction. Throws SqlFailure. */
-export function authorizeSchemaChange(
-  { role }: Actor,
-  { tables = [], objects = [] }: Partial<SchemaChange>,
-  definitions: Definitions,
-  committed: Definitions | null,
-  at: number,
-): void {
-  if (isAtLeast(role, 'dba')) return
-  // CASCADE drops the sources whose filters use a column.
-  if (objects.some(({ after }) => after?.kind === 'topic'))
-    throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)
-  // F25: services change only their own routines, also through CASCADE.
-  for (const { oid, after } of objects) {
-    const old = definitions.objectByOid(oid)
-    if (old?.kind === 'routine' && (old.author !== SERVICE_AUTHOR || !isAtLeast(role, WRITER)))
-      throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
-    if (after?.kind === 'routine') authorizeOverload(definitions, after, at)
-  }
-  for (const { id, after } of tables) {
-    const table = definitions.tableById(id)
-    if (after !== null) authorizeDefaults(role, definitions, table, after, at)
-    if (after !== null && isOwned(after)) authorizeOwnedExpressions(definitions, table, after, at)
-    if (table === null) continue
-    if (after !== null) authorizeTriggers(role, definitions, table, after, at)
-    // CASCADE drops the foreign keys of tables that the statement does not name.
-    if (after !== null && foreignKeysOf(after).length < foreignKeysOf(table).length)
-      authorizeTableUse(role, table, 'alter', at)
-    // P13: the lock would keep all other users from writing until the transaction ends.
-    if (!isAtLeast(role, WRITER) && committed?.tableById(id) != null)
-      throw new SqlFailure(
-        'NOT_PERMITTED',
-        [`alter table '${table.namespace}.${table.name}' inside a transaction`],
-        at,
-      )
-  }
-}
-
-/** F26: a new overload could capture even the qualified calls of an administrator's routine. */
-function authorizeOverload(
-  definitions: Definitions,
-  { oid, namespace, name }: RoutineDefinition,
-  at: number,
-): void {
-  const overloads = definitions.routines(namespace, name)
-  if (overloads.some(({ author }) => author === ROOT_AUTHOR) && !overloads.some((one) => one.oid === oid))
-    throw new SqlFailure('NOT_PERMITTED', [`overload '${name}', which an administrator created`], at)
-}
-
-/** F25: a service changes only the triggers of services, and only on shared tables that it may alter. */
-function authorizeTriggers(
-  role: AccountRole,
-  definitions: Definitions,
-  table: TableDefinition,
-  after: TableDefinition,
-  at: number,
-): void {
-  for (const trigger of changedTriggers(table, after)) {
-    authorizeTableUse(role, table, 'alter', at)
-    if (isOwned(table)) throw new SqlFailure('ADMIN_ONLY', ['triggers on USER and STREAM tables'], at)
-    if (trigger.author !== SERVICE_AUTHOR)
-      throw new SqlFailure(
-        'NOT_PERMITTED',
-        [`change trigger '${trigger.name}', which an administrator created`],
-        at,
-      )
-    const routine = after.triggers?.includes(trigger) ? routineOf(definitions, trigger.routine) : null
-    if (routine !== null && !mayExecute(role, routine))
-      throw new SqlFailure('NOT_PERMITTED', [`execute function '${routine.name}'`], at)
-  }
-}
-
-/** F26: a routine could pass on the rows of all users, so only an administrator may attach one. */
-function authorizeOwnedExpressions(
-  definitions: Definitions,
-  before: TableDefinition | null,
-  after: TableDefinition,
-  at: number,
-): void {
-  const callsOf = (table: TableDefinition): string[] =>
-    gatewayExpressionsOf(table.pending ?? table).flatMap((stored) =>
-      routinesUsedBy(stored, definitions).map(({ oid }) =>
-        [oid, stored.gateway.author, ...columnsOf(stored.expression), stored.source].join(),
-      ),
-    )
-  const known = new Set(before && callsOf(before))
-  if (callsOf(after).some((call) => !known.has(call)))
-    throw new SqlFailure('ADMIN_ONLY', ['stored functions in the definitions of USER and STREAM tables'], at)
-}
-
-/** P6: a default draws values without a privilege, so a new one must not open a sequence to the role. */
-function authorizeDefaults(
-  role: AccountRole,
-  definitions: Definitions,
-  before: TableDefinition | null,
-  after: TableDefinition,
-  at: number,
-): void {
-  const closed = new Set(defaultSequences(after).filter((oid) => !mayDrawFrom(role, definitions, oid)))
-  if (closed.size === 0) return
-  for (const table of definitions.tables) {
-    const shared = defaultSequences(table).filter((oid) => closed.has(oid))
-    if (shared.length > 0 && (table === before || mayWrite(role, table)))
-      for (const oid of shared) closed.delete(oid)
-  }
-  if (closed.size > 0)
-    throw new SqlFailure('NOT_PERMITTED', ["use another table's sequence in a column default"], at)
-}
-
-function defaultSequences(table: TableDefinition): (number | null)[] {
-  return liveColumns(table).flatMap(({ default: stored }) =>
-    stored === null ? [] : sequencesIn(stored.expression, stored.values),
-  )
-}
-
-export function mayWrite(role: AccountRole, table: TableDefinition): boolean {
-  try {
-    authorizeTableUse(role, table, 'write to', -1)
-    return true
-  } catch (error) {
-    if (error instanceof SqlFailure) return false
-    throw error
-  }
-}
-
-export function mayRead(role: AccountRole, table: TableDefinition): boolean {
-  return isAtLeast(role, readerOf(table))
-}
-
-/** Q12: a view grants no privileges. Its reader must be able to read all of its tables. */
-export function mayReadView(role: AccountRole, definitions: Definitions, view: ViewDefinition): boolean {
-  return isAtLeast(role, viewReaderOf(definitions, view))
-}
-
-/** F25: a SECURITY DEFINER routine may be called only by accounts that have its author's privileges anyway. */
-export function mayExecute(role: AccountRole, { isSecurityDefiner, author }: RoutineDefinition): boolean {
-  return !isSecurityDefiner || isAtLeast(role, author === SERVICE_AUTHOR ? 'service' : 'dba')
-}
-
-/** A sequence that a column owns is protected like its table. */
-export function mayUseSequence(
-  role: AccountRole,
-  definitions: Definitions,
-  { owner }: SequenceDefinition,
-): boolean {
-  const table = definitions.tableByOid(owner?.oid ?? 0)
-  return isAtLeast(role, WRITER) && (table === null || mayRead(role, table))
-}
-
-/** A null `oid` stands for a computed name, which could be that of any sequence. */
-export function mayDrawFrom(role: AccountRole, definitions: Definitions, oid: number | null): boolean {
-  if (isAtLeast(role, 'dba')) return true
-  const objects = oid === null ? definitions.objects : [definitions.objectByOid(oid)]
-  return objects.every((object) => object?.kind !== 'sequence' || mayUseSequence(role, definitions, object))
-}
-
-/** The counter of a shared table tells nothing that its rows would hide, and a dump needs it. */
-export function mayReadSequence(
-  role: AccountRole,
-  definitions: Definitions,
-  sequence: SequenceDefinition,
-): boolean {
-  const table = definitions.tableByOid(sequence.owner?.oid ?? 0)
-  return table?.kind === 'shared' ? mayRead(role, table) : mayUseSequence(role, definitions, sequence)
-}
 
 /** As in PostgreSQL, a query fails under `row_security = off` if it would silently miss rows. pg_dump sets that. */
 export function checkRowSecurity(session: GatewaySession, tables: Iterable<TableDefinition>): void {
   for (const table of tables)
     if (isOwned(table) && session.setting('row_security') === 'off')
       throw new SqlFailure('OWN_ROWS_ONLY', [table.kind.toUpperCase(), table.name])
-}
-
-/** The lowest role that may read a table. The standard catalogs show each account only what it may see. */
-function readerOf({ kind, namespace, options }: TableDefinition): AccountRole {
-  if (kind === 'system') return namespace === 'system' ? 'dba' : 'user'
-  return kind === 'shared' ? READERS[options.accessLevel] : 'user'
-}
-
-const viewReaderOf = foldViews(readerOf, (roles) =>
-  roles.reduce<AccountRole>((highest, role) => (isAtLeast(role, highest) ? role : highest), 'user'),
-)
-
-function authorizeObjectUse(
-  role: AccountRole,
-  definitions: Definitions,
-  object: Exclude<NamespaceMember, TableDefinition>,
-  use: NamedUse['use'],
-  at: number,
-): void {
-  const isReadable =
-    object.kind === 'view'
-      ? mayReadView(role, definitions, object)
-      : object.kind === 'sequence'
-        ? mayReadSequence(role, definitions, object)
-        : isAtLeast(role, WRITER)
-  if (!isReadable && role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
-  if (isReadable && (use === 'read' || isAtLeast(role, WRITER))) return
-  const what = `${isReadable ? use : 'read'} ${object.kind} '${object.namespace}.${object.name}'`
-  throw new SqlFailure('NOT_PERMITTED', [what], at)
-}
-
-/** Throws SqlFailure. */
-export function authorizeTableUse(
-  role: AccountRole,
-  table: TableDefinition,
-  use: NamedUse['use'],
-  at: number,
-): void {
-  const { kind, namespace, name, options } = table
-  if (!mayRead(role, table)) {
-    if (kind === 'system')
-      throw new SqlFailure('NOT_PERMITTED', [`access system table '${namespace}.${name}'`], at)
-    if (role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
-    const level = options.accessLevel
-    const shown = `'${namespace}.${name}' (Access Level: ${level[0]?.toUpperCase()}${level.slice(1)})`
-    throw new SqlFailure('NOT_PERMITTED', [`read shared table ${shown}`], at)
-  }
-  if (use === 'read' || isAtLeast(role, WRITER)) return
-  if (kind === 'shared') {
-    const what = use === 'extend' ? 'alter' : use
-    throw new SqlFailure('NOT_PERMITTED', [`${what} shared table '${namespace}.${name}'`], at)
-  }
-  if (use === 'reference')
-    throw new SqlFailure('NOT_PERMITTED', [`reference table '${namespace}.${name}'`], at)
-  // Columns and indexes are shared by all users with rows in the table.
-  if (use !== 'alter') return
-  const extension = 'ADD COLUMN name type [DEFAULT constant]'
-  throw new SqlFailure('NOT_PERMITTED', [`alter table '${namespace}.${name}' except with ${extension}`], at)
 }
 
 /** Keyed by syntax tree, which statements of the same shape and dialect share. */
@@ -541,6 +322,8 @@ function writesIn(statement: StatementSyntax): readonly WriteSyntax[] {
     case 'update':
     case 'delete':
       return [statement, ...writesInWith(statement)]
+    case 'explain':
+      return writesIn(statement.statement)
     case 'create table':
       return statement.contents === undefined ? [] : writesInWith(statement.contents.query)
     default:

@@ -163,8 +163,12 @@ export interface SessionExecutor
   /** What names mean now. */
   readonly resolution: NameResolution
   readonly definitions: NameResolution['definitions']
+  /** F2: privileges come from this schema at every isolation level. */
+  readonly newestDefinitions: Definitions
   /** Throws SqlFailure if the actor may not use the objects that the statement's names mean in `resolution`. */
   authorizeNames(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
+  /** Like authorizeNames(), and also if the actor may not run statements of this kind. */
+  authorizeCall(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
   /** An executor for one statement inside the current one. Throws SqlFailure if that is nested too deeply. */
   nested(rows: SqlRequest['rows']): SessionExecutor
   /** The routines that the expressions and triggers of `call` invoke. */

@@ -36,7 +36,7 @@ export function findImpersonatedUsers(
   done: (targets: ImpersonatedUsers, error: StatementError | null) => void,
 ): void {
   const targets = new Map<string, Impersonated>([['root', { owner: 'root', role: 'system', account: null }]])
-  const names = caller === null || caller.role === 'user' ? [] : [...new Set(named)]
+  const names = caller === null || !isAtLeast(caller.role, 'service') ? [] : [...new Set(named)]
   const fail = (name: string, problem: string): void =>
     done(targets, { kind: 'sql', failure: new SqlFailure('INVALID_USER', [name, problem]) })
   const steps = new StepLoop(() => {
@@ -97,7 +97,12 @@ export function impersonation(
   address: string,
   at = -1,
 ): Impersonation {
-  if (name === caller.user) return { actor: { ...caller, role: 'user' }, note: null, subject: null }
+  if (name === caller.user)
+    return {
+      actor: { ...caller, role: caller.role === 'none' ? 'none' : 'user', holders: undefined },
+      note: null,
+      subject: null,
+    }
   const target = targets.get(name)
   if (target === undefined || !isAtLeast(caller.role, target.role)) {
     throw new SqlFailure('CANNOT_ACT_AS', [caller.role, name], at)

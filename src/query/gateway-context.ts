@@ -1,6 +1,5 @@
 /** GatewayContext (Q7): the StatementContext, with time and ids, of expressions that the gateway evaluates. */
 
-import { roleOf } from '../api/actor.ts'
 import { must } from '../lib/assert.ts'
 import type { Slice } from '../lib/slice.ts'
 import { bindStored } from '../sql/binder/gateway-expression.ts'
@@ -14,10 +13,10 @@ import type { StoredExpression } from '../sql/schema/definition-parts.ts'
 import { ROOT_AUTHOR } from '../sql/schema/objects.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
 import type { Integer } from '../sql/types/value.ts'
-import { limitedByAuthor } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
 import { CatalogObjects } from './catalogs/objects.ts'
+import { actorOfCode } from './code-actor.ts'
 import type { QueryHost } from './host.ts'
 import type { NodeIds } from './runtime/node-ids.ts'
 import type { ReadDeps } from './scans/reads.ts'
@@ -135,7 +134,7 @@ export class GatewayContext implements StatementContext {
   #ofAuthor(author: number): GatewayContext {
     if (author === ROOT_AUTHOR) return this
     const call = must(this.gateway, 'statement of an expression')
-    const actor = limitedByAuthor(author, call.actor, roleOf(call.session.principal))
+    const actor = actorOfCode(call, author)
     const context = new GatewayContext(this.#host, { ...call, actor }, this.#ids, this.meter)
     context.nowMs = this.nowMs
     return context

@@ -3,6 +3,7 @@
  * parses the request, and runs its statements.
  */
 
+import { actorOf, roleOf } from '../api/actor.ts'
 import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import {
@@ -17,11 +18,13 @@ import { SQL_LEVEL } from '../engine/level.ts'
 import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { hasDatabase } from '../sql/schema/namespace-names.ts'
+import { authorizeDatabase } from './authorization.ts'
 import type { ExecutableStatement } from './call.ts'
 import { ConnectionSession } from './connection/connection.ts'
 import { type ConnectionDeps, executeOptionsOf } from './connection/connection-state.ts'
 import { PreparedPools } from './connection/prepared-statements.ts'
 import type { QueryHost } from './host.ts'
+import { withGrants } from './privileges/holders.ts'
 import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request/request-run.ts'
@@ -101,13 +104,19 @@ export class QueryService implements SqlExecutor {
       let connection: ConnectionSession
       try {
         if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [client.database])
+        const { definitions } = state.tables
+        const account = actorOf(client.principal)
+        if (account !== null)
+          authorizeDatabase(withGrants(account, definitions), definitions, client.database)
         connection = new ConnectionSession(this.#connections, client)
       } catch (thrown) {
         return refuse(errorOf(this.#host, thrown))
       }
       done(connection, null)
     }
-    if (state.engineLevel >= POSTGRES_LEVEL && hasItsDatabase()) open(null)
+    // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
+    const needsGrants = roleOf(client.principal) === 'none' || client.settings.has('role')
+    if (state.engineLevel >= POSTGRES_LEVEL && hasItsDatabase() && !needsGrants) open(null)
     else this.#catchUp(POSTGRES_LEVEL, executeOptionsOf(client), open)
   }
 

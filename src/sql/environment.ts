@@ -104,6 +104,9 @@ export const VIEW_ROWS_LEVEL = 17
 /** The cluster version that adds stored functions and procedures. */
 export const ROUTINES_LEVEL = 17
 
+/** The cluster version that adds roles, owners, grants and policies (F24). */
+export const ROLES_LEVEL = 17
+
 /** The cluster version that adds GIN indexes (F19), and accepts GiST and BRIN (F21). */
 export const GIN_LEVEL = 17
 

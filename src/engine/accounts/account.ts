@@ -28,15 +28,24 @@ const DROPPED_AT = 31
 const TEXTS_AT = 39
 /** Rows store a role as its index in this list. */
 export const ROLES = ['user', 'service', 'dba', 'system'] as const
-const Flag = { on: 1, nopass: 2, erased: 4 } as const
+const Flag = { on: 1, nopass: 2, erased: 4, onlyGrants: 8 } as const
 const SALT_SIZE = 16
 const KEY_SIZE = 32
 
 /** The SQL role of an account. Each role has all the privileges of those before it. */
 export type AccountRole = (typeof ROLES)[number]
 
-export function isAtLeast(role: AccountRole, required: AccountRole): boolean {
-  return ROLES.indexOf(role) >= ROLES.indexOf(required)
+/** F27: `none` has no privileges but those of ownership and grants. */
+export type SqlRole = AccountRole | 'none'
+
+const RANKS: Readonly<Record<SqlRole, number>> = { none: 0, user: 1, service: 2, dba: 3, system: 4 }
+
+export function sqlRoleOf({ role, hasOnlyGrants }: Account): SqlRole {
+  return role === 'user' && hasOnlyGrants ? 'none' : role
+}
+
+export function isAtLeast(role: SqlRole, required: SqlRole): boolean {
+  return RANKS[role] >= RANKS[required]
 }
 
 /** A SCRAM-SHA-256 verifier (RFC 5802). It can check a password but does not reveal it. */
@@ -60,6 +69,8 @@ export interface Account {
   /** Changes with every update except logins. No account of any name ever gets the same revision again. */
   readonly revision: number
   readonly role: AccountRole
+  /** F27: CREATE ROLE made it, so the role `user` gives it no SQL privileges. From cluster version 17 on. */
+  readonly hasOnlyGrants?: true
   readonly isOn: boolean
   /** Redis' nopass: any password is accepted. */
   readonly needsNoPassword: boolean
@@ -129,7 +140,12 @@ export function encodeAccount(account: Account): Buffer {
   const hasHashes = account.verifiers.some(({ isOfHash }) => isOfHash)
   writer.u8(hasHashes ? Format.withHashes : Format.first)
   const { isOn, needsNoPassword, isErased } = account
-  writer.u8((isOn ? Flag.on : 0) | (needsNoPassword ? Flag.nopass : 0) | (isErased ? Flag.erased : 0))
+  writer.u8(
+    (isOn ? Flag.on : 0) |
+      (needsNoPassword ? Flag.nopass : 0) |
+      (isErased ? Flag.erased : 0) |
+      (account.hasOnlyGrants ? Flag.onlyGrants : 0),
+  )
   writer.u8(ROLES.indexOf(account.role))
   writer.u32(account.incarnation)
   writer.u64(account.revision)
@@ -164,6 +180,7 @@ export function decodeAccount(name: string, row: Buffer): Account {
     isOn: (flags & Flag.on) !== 0,
     needsNoPassword: (flags & Flag.nopass) !== 0,
     isErased: (flags & Flag.erased) !== 0,
+    ...((flags & Flag.onlyGrants) !== 0 && { hasOnlyGrants: true as const }),
     incarnation: reader.u32(),
     revision: reader.u64(),
     createdMs: reader.u64(),

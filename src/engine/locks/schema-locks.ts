@@ -1,6 +1,7 @@
 /** The locks of a schema change (P13). A transaction takes them, and any other change is checked against them (P14). */
 
 import { foldName } from '../../sql/names/name-match.ts'
+import { type AnyDefinition, rolesNamedIn } from '../../sql/schema/access-changes.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { neededBy } from '../../sql/schema/needed-objects.ts'
@@ -11,7 +12,7 @@ import { type LockRequest, nameLock, type ObjectLockMode, objectLock } from './l
 
 /** What a definition occupies and what it depends on. */
 interface Footprint {
-  /** '' for a namespace or a database. */
+  /** '' for a namespace, database or role. */
   readonly namespace: string
   readonly names: readonly string[]
   readonly needs: readonly (number | undefined)[]
@@ -30,15 +31,19 @@ export function locksOfSchemaChange(
   const add = (request: LockRequest): void => {
     if (requests.get(request.name)?.mode !== 'exclusive') requests.set(request.name, request)
   }
-  const replace = <T>(
+  const replace = <T extends AnyDefinition>(
     oid: number | undefined,
     before: T | null,
     after: T | null,
     of: (it: T) => Footprint,
   ): void => {
     if (oid !== undefined) add(objectLock(oid, mode))
-    if (after !== null)
-      for (const request of newLocks(definitions, before && of(before), of(after))) add(request)
+    if (after === null) return
+    const footprint = (it: T): Footprint => {
+      const own = of(it)
+      return { ...own, needs: [...own.needs, ...rolesNamedIn(it, definitions)] }
+    }
+    for (const request of newLocks(definitions, before && footprint(before), footprint(after))) add(request)
   }
   for (const { name, after } of namespaces) {
     const before = definitions.namespace(name, 'postgres')

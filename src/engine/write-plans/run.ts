@@ -28,6 +28,8 @@ import { WritePlanTables } from './targets.ts'
 
 export function runWritePlans(context: CommandContext, args: readonly Buffer[]): Buffer {
   const head = decodeHeader(args[0] as Buffer)
+  if (head.usesGrants && head.rulesEpoch !== context.tables.definitions.rulesEpoch)
+    throw new CommandAborted(PLAN_AGAIN)
   const budget = new WriteBudget()
   const tables = new WritePlanTables(context, head, budget)
   const statementContext = new ApplyStatementContext(context, head, budget)

@@ -1,7 +1,14 @@
 /** CREATE, ALTER and DROP USER. They are authorized here, against the account as it is when it is changed. */
 
 import type { AccountDraft, PasswordChange } from '../../api/accounts.ts'
-import { type Account, type AccountRole, isAtLeast, newAccount } from '../../engine/accounts/account.ts'
+import { actorOf } from '../../api/actor.ts'
+import {
+  type Account,
+  type AccountRole,
+  isAtLeast,
+  newAccount,
+  type SqlRole,
+} from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -58,7 +65,11 @@ export const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExi
 export const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
   const { role, user } = call.actor
   const isAdmin = isAtLeast(role, 'dba')
-  const isOwn = user === name.text && changes.every(({ kind }) => kind === 'password' || kind === 'email')
+  // Neither SET ROLE nor SECURITY DEFINER gives away the password of an account.
+  const isOwn =
+    user === name.text &&
+    user === actorOf(call.options.principal)?.user &&
+    changes.every(({ kind }) => kind === 'password' || kind === 'email')
   if (!isAdmin && !isOwn) throw new SqlFailure('ADMIN_ONLY', ['user operations'], name.at)
   const isRestored = changes.some(({ kind }) => kind === 'restore')
   change(host, call, name, done, messageResult(`User '${name.text}' updated`), (before) => {
@@ -125,7 +136,7 @@ function change(
 }
 
 /** An admin cannot change a user with a higher role. */
-function checkRank({ role }: Account, actor: AccountRole, at: number): void {
+function checkRank({ role }: Account, actor: SqlRole, at: number): void {
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users with the'], at)
   }
@@ -160,7 +171,7 @@ function applyChanges(
   return { account, passwords }
 }
 
-function withRole(account: Account, name: string, actor: AccountRole, at: number): Account {
+function withRole(account: Account, name: string, actor: SqlRole, at: number): Account {
   const role = Object.hasOwn(ROLES, name) ? ROLES[name] : undefined
   if (role === undefined) throw new SqlFailure('UNKNOWN_ROLE', [name], at)
   if (role === 'system' && actor !== 'system') {

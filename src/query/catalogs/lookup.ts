@@ -151,7 +151,7 @@ export class SchemaLookup implements CatalogLookup {
     try {
       syntax = parseTypeName(text)
       const { reader } = this.#objects
-      authorizeTypeName(reader.actor.role, reader, syntax)
+      authorizeTypeName(reader.actor, reader, syntax)
       return declaredOid(namedType(syntax, reader))
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error

@@ -54,8 +54,9 @@ import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import { mayExecute, mayRead, mayReadView, mayUseType } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
+import { allows, isService } from '../privileges/holders.ts'
+import { mayExecute, maySee, mayUseType } from '../privileges/object-access.ts'
 
 export type CatalogReader = Pick<
   StatementCall,
@@ -133,8 +134,11 @@ export class CatalogObjects {
   *namespaces(): Generator<string> {
     const { definitions, actor } = this.reader
     yield* SYSTEM_SCHEMAS
-    for (const { name, oid = 0 } of schemasOf(this.reader)) {
-      const isShown = actor.role !== 'user' || this.schemaName(name) === 'public'
+    for (const namespace of schemasOf(this.reader)) {
+      const { name, oid = 0 } = namespace
+      const isShown =
+        allows(actor, isService, (privileges) => privileges.onSchema(namespace) !== 0) ||
+        this.schemaName(name) === 'public'
       if (
         isShown ||
         definitions.membersOf(name).some((member) => this.maySee(member)) ||
@@ -156,11 +160,9 @@ export class CatalogObjects {
     const { definitions, environment, actor } = this.reader
     if (member.kind === 'system') return SYSTEM_SCHEMAS.includes(member.namespace)
     if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
-    if (isTable(member)) return mayRead(actor.role, member)
-    if (member.kind === 'view') return mayReadView(actor.role, definitions, member)
-    if (isTypeObject(member)) return mayUseType(actor.role, definitions, member)
-    const table = definitions.tableByOid(member.owner?.oid ?? 0)
-    return table === null ? isAtLeast(actor.role, 'service') : mayRead(actor.role, table)
+    if (isTypeObject(member)) return mayUseType(actor, definitions, member)
+    const table = member.kind === 'sequence' ? definitions.tableByOid(member.owner?.oid ?? 0) : null
+    return maySee(actor, definitions, member) || (table !== null && maySee(actor, definitions, table))
   }
 
   *members(): Generator<NamespaceMember> {
@@ -191,7 +193,7 @@ export class CatalogObjects {
       return used !== null && isMember(used) && !this.maySee(used)
     }
     if (databaseOf(routine.namespace) !== canonicalDatabase(environment.database)) return false
-    return mayExecute(actor.role, routine) && !routine.dependsOn.some(isHidden)
+    return mayExecute(actor, routine, true) && !routine.dependsOn.some(isHidden)
   }
 
   /** The table, view, sequence or enum that has this OID, or of which a part has it. */

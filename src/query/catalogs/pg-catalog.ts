@@ -10,7 +10,7 @@ import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
-import { mayReadSequence } from '../authorization.ts'
+import { mayUseSequence, SEQUENCE_USES } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
 import { dependencyRows } from './dependencies.ts'
@@ -385,7 +385,10 @@ function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
       increment_by: integerOf(member.increment),
       cycle: member.isCyclic,
       cache_size: integerOf(member.cache),
-      last_value: isCalled && mayReadSequence(actor.role, definitions, member) ? integerOf(value) : null,
+      last_value:
+        isCalled && mayUseSequence(actor, definitions, member, SEQUENCE_USES.currval)
+          ? integerOf(value)
+          : null,
     }
   }
 }

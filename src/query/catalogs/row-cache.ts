@@ -7,6 +7,7 @@ import { isSameEnvironment } from '../../sql/environment.ts'
 import { systemRowCount } from '../../sql/planner/catalog-estimator.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
+import { privilegeKey } from '../privileges/holders.ts'
 import type { CatalogReader } from './objects.ts'
 
 type Values = readonly Value[]
@@ -79,7 +80,8 @@ export class CatalogCache {
     yield* found
   }
 
-  #entryOf(table: TableDefinition, { definitions, environment, actor: { role } }: CatalogReader): Entry {
+  #entryOf(table: TableDefinition, { definitions, environment, actor }: CatalogReader): Entry {
+    const role = privilegeKey(actor)
     const entry = [...this.#entries].findLast(
       (each) =>
         each.table === table &&

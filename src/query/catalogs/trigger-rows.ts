@@ -7,7 +7,7 @@ import {
   type TriggerDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { mayWrite } from '../authorization.ts'
+import { mayWrite } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import type { CatalogObjects } from './objects.ts'
@@ -52,7 +52,7 @@ export function* standardTriggerRows(objects: CatalogObjects): Generator<SystemR
   const { environment, actor } = objects.reader
   const lookup = new SchemaLookup(objects)
   for (const [trigger, table] of visibleTriggers(objects)) {
-    if (!mayWrite(actor.role, table)) continue
+    if (!mayWrite(actor, objects.reader.definitions, table)) continue
     const schema = objects.schemaName(table.namespace)
     const { routine, condition } = lookup.triggerParts(trigger, table, false)
     const peers = triggersOf(table).filter(

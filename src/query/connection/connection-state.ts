@@ -1,5 +1,6 @@
 /** ConnectionState: what the runs of one PostgreSQL connection share. */
 
+import { actorOf } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest } from '../../api/sql.ts'
@@ -13,6 +14,7 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import type { ExecutableStatement } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { parseMessage } from '../parse-message.ts'
+import { sessionActor } from '../privileges/holders.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite } from '../runtime/reports.ts'
@@ -27,6 +29,7 @@ import type { Describer } from '../statements/describe.ts'
 import { type ExecutionScope, StatementExecutor } from '../statements/executor.ts'
 import type { StatementServices } from '../statements/services.ts'
 import { specOf } from '../statements/table.ts'
+import { scopeOf } from '../transactions/notifications.ts'
 import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
 
 /** What all connections of a node share. */
@@ -88,7 +91,7 @@ export class ConnectionState {
     this.describer = describer
     this.options = executeOptionsOf(client)
     this.statements = new PreparedStatements(prepared, client.principal)
-    const session = new SessionState(client.principal, host.backends.statements, {
+    const session = new SessionState(client.principal, host.backends.statements, host.hosts.tables, {
       processId: client.processId,
       socket: client.socket,
       terminate: client.terminate,
@@ -112,10 +115,15 @@ export class ConnectionState {
       isRequest: false,
     }
     this.#memory = host.transactionMemory.open(client.principal)
+    const { database } = this.environment
     this.listener = new ChannelListener(
       hub,
       client,
-      this.environment.database,
+      () => {
+        const account = actorOf(client.principal)
+        const { definitions } = host.hosts.tables
+        return account === null ? '' : scopeOf(database, sessionActor(account, session.role, definitions))
+      },
       host.transactionMemory.open(client.principal),
     )
     this.block = new TransactionBlock({ host, session, listener: this.listener, reads: services.reads, open })

@@ -15,12 +15,13 @@ import { NO_ROW } from '../../sql/expression/compile.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { reportOfFailure } from '../../sql/printer/error-report.ts'
+import { maskOf } from '../../sql/privileges/securable.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
-import { authorizeRelationUse } from '../authorization.ts'
+import { authorizeNamedUse } from '../authorization.ts'
 import type { RunStatement, StatementCall, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
@@ -250,7 +251,7 @@ export class CopyLoad {
   /** Until it is locked, the table can change under the rows that were decoded for it. Throws SqlFailure. */
   #tableOf(call: StatementCall): TableDefinition {
     const name = this.#target.written
-    authorizeRelationUse(call.actor.role, call, name, 'write to')
+    authorizeNamedUse(call.actor, call, { name, use: 'write to', privileges: maskOf('insert') })
     const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 }, [])
     const types = new Map(liveColumns(table).map(({ id, type }) => [id, type]))
     const isSame = ({ id, type }: ColumnDefinition): boolean => {

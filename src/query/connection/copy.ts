@@ -8,7 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { CopyAction } from '../../sql/parser/session-syntax.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
-import { authorizeRelationUse } from '../authorization.ts'
+import { authorizeNamedUse } from '../authorization.ts'
 import type { RunStatement } from '../call.ts'
 import { writeOf } from '../effect.ts'
 import type { Routine, RoutineRun } from '../routines/routine-run.ts'
@@ -68,7 +68,7 @@ function* targetOf(
   let target: LoadedTable | null = null
   const lookUp: RunStatement = (call, done) => {
     const { definitions, namespace, environment, actor } = call
-    authorizeRelationUse(actor.role, call, written, action.kind === 'copy from' ? 'write to' : 'read')
+    authorizeNamedUse(actor, call, { name: written, use: action.kind === 'copy from' ? 'write to' : 'read' })
     const table = findTable(definitions, namespace, written, [], environment)
     const named = namedColumns(
       table,

@@ -38,6 +38,8 @@ export class LiveHub implements EffectsListener, SubscriptionHost {
   /** The index of the first event that has not been delivered. */
   #next = 0
   #bytes = 0
+  /** That of the last schema that it adopted. */
+  #rulesEpoch = 0
   /** All changes up to this `_seq` were delivered to every member. */
   #doneSeq = 0
   /** The delivery of the next event, while it is in progress. */
@@ -171,11 +173,13 @@ export class LiveHub implements EffectsListener, SubscriptionHost {
     }
   }
 
-  /** Q5: queries on tables whose definition has changed are planned again. */
+  /** Q5, F29: queries are planned and authorized again if their table or any privilege has changed. */
   #adoptSchema(): void {
     const { definitions } = this.host.group.state.tables
+    const hasNewRules = definitions.rulesEpoch !== this.#rulesEpoch
+    this.#rulesEpoch = definitions.rulesEpoch
     const isOutdated = ({ definition }: LiveTable): boolean =>
-      definitions.tableById(definition.id) !== definition
+      definitions.tableById(definition.id) !== definition || (hasNewRules && definition.kind === 'shared')
     this.#detach(
       [...this.#tables].filter(([, table]) => isOutdated(table)),
       this.#deliveredSeq,

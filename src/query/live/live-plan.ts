@@ -114,7 +114,7 @@ export class LivePlans {
       return this.#get(requested, context, actor)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      const redacted = redactFailure(actor.role, error)
+      const redacted = redactFailure(actor, error)
       throw new LiveFailure(CODES[redacted.code] ?? 'INVALID_SQL', redacted.message)
     }
   }

@@ -5,7 +5,7 @@
  * position (Q14).
  */
 
-import { actorOf } from '../../api/actor.ts'
+import { type Actor, actorOf } from '../../api/actor.ts'
 import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import type {
@@ -34,6 +34,7 @@ import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
+import { hasOutdatedGrants, withGrants } from '../privileges/holders.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { InitialRows } from './initial-rows.ts'
@@ -81,6 +82,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   readonly #releaseAccount: (() => void) | null
   /** The account with which it was planned. */
   #account: Account | null = null
+  #actor: Actor | null = null
   /** The read barrier has passed, so the state is as fresh as the client requires. */
   #isConfirmed = false
   /** The client accepts this node's state even if it lags. */
@@ -256,6 +258,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   /** Whether the account still has the privileges that the query was planned with. */
   get #isAuthorized(): boolean {
     const { account } = this.#options.principal
+    if (hasOutdatedGrants(this.#actor ?? {}, this.#hub.host.group.state.tables.definitions)) return false
     // A login does not change the revision, so it does not disturb subscriptions.
     return account === null || account.now?.revision === this.#account?.revision
   }
@@ -273,7 +276,8 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       throw new LiveFailure('SUBSCRIPTION_FAILED', 'NOT_READY: log in again')
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
     this.#account = principal.account?.now ?? null
-    const plan = this.#hub.plans.get(this.#request, this.#context, actor)
+    this.#actor = withGrants(actor, definitions)
+    const plan = this.#hub.plans.get(this.#request, this.#context, this.#actor)
     // A table of the other group has taken the name.
     if (this.#hub.host.hosts.ofTable(plan.form.table, plan.owner) !== this.#hub.host) throw tooOld()
     if (!this.#owner.memory.holdPlan(this, plan)) throw tooMany()

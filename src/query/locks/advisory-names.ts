@@ -1,19 +1,18 @@
 /** The lock names of advisory keys (P13): the kind, the database's OID, the form of the key, the key, and an owner. */
 
-import type { Actor } from '../../api/actor.ts'
 import { LOCK_KINDS } from '../../engine/locks/lock-request.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { AdvisoryKey } from '../../sql/expression/lock-access.ts'
 
 const [DATABASE_AT, FORM_AT, KEY_AT, OWNER_AT] = [1, 5, 6, 14]
 
-/** Each account with the role `user` has keys of its own, so that it can neither block nor observe another. */
-export function advisoryName(database: number, { value, isPair }: AdvisoryKey, actor: Actor): ByteString {
+/** An account that does not share the database has keys of its own as `owner`, so it cannot block or observe others. */
+export function advisoryName(database: number, { value, isPair }: AdvisoryKey, owner: string): ByteString {
   const head = Buffer.alloc(OWNER_AT, LOCK_KINDS.advisory)
   head.writeUInt32BE(database, DATABASE_AT)
   head.writeUInt8(isPair ? 2 : 1, FORM_AT)
   head.writeBigUInt64BE(value, KEY_AT)
-  return toByteString(actor.role === 'user' ? Buffer.concat([head, Buffer.from(actor.owner)]) : head)
+  return toByteString(Buffer.concat([head, Buffer.from(owner)]))
 }
 
 /** The columns of pg_locks that identify an advisory lock. */

@@ -12,7 +12,7 @@ import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
-import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
+import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { heldCommand, lockCommand, releaseCommand } from '../../engine/locks/command-builders.ts'
 import {
   HOLDER_ENDED,
@@ -28,6 +28,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import { hasServiceLimits } from '../privileges/holders.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
@@ -82,7 +83,7 @@ export class Holder implements RegisteredHolder {
   /** The options of the last statement that took a lock. */
   #client: ExecuteOptions | null = null
   /** The highest role with which the locks of the record were taken. */
-  #role: AccountRole = 'user'
+  #role: SqlRole = 'none'
   /** Why every further operation fails. */
   #ended: StatementError | null = null
   /** The operations that have not started. Each calls its argument when it has finished. */
@@ -321,9 +322,8 @@ export class Holder implements RegisteredHolder {
       typeof wait === 'string' ? [wait, requests.length] : (['skip', wait.skip] as const)
     const { group } = this.#registry
     const { user = '', role = 'user' } = actorOf(call.options.principal) ?? {}
-    const client = this.#isCreated
-      ? null
-      : { processId: this.#owner.processId, account: user, isLimited: role === 'user' }
+    const isLimited = !isAtLeast(role, 'service') && !(call.actor.holders && hasServiceLimits(call.actor))
+    const client = this.#isCreated ? null : { processId: this.#owner.processId, account: user, isLimited }
     // F26: a SECURITY DEFINER routine may have a higher role than the account ever had.
     const isRaised = isUnchanged(call.actor, call.options.principal) && isAtLeast(call.actor.role, role)
     const needed = isRaised ? role : call.actor.role
@@ -350,7 +350,14 @@ export class Holder implements RegisteredHolder {
       const request = requests[index] as LockRequest
       if (status !== 'queued')
         return done(
-          sqlError(failureOfResult(record.result, request, group.state.tables.definitions, role === 'user')),
+          sqlError(
+            failureOfResult(
+              record.result,
+              request,
+              group.state.tables.definitions,
+              !isAtLeast(role, 'service'),
+            ),
+          ),
         )
       this.#awaitGrant(call, requests, (stopped) => {
         if (stopped === null) return this.#take(call, requests.slice(index + 1), wait, scope, done)
@@ -478,7 +485,7 @@ export class Holder implements RegisteredHolder {
     const commandBytes = command.args.reduce((sum, arg) => sum + 2 * arg.length, 0)
     control.heldBytes += commandBytes
     // P13: all other users of a table would queue behind a request for its exclusive lock.
-    const mayWait = call.actor.role !== 'user' || conflicts.every(({ mode }) => mode !== 'exclusive')
+    const mayWait = hasServiceLimits(call.actor) || conflicts.every(({ mode }) => mode !== 'exclusive')
     const requests = withTableLocks(conflicts, this.#registry.group.state.tables.definitions)
     this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
       control.heldBytes -= commandBytes

@@ -16,6 +16,7 @@ import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { isCurrent, type SqlReadOutcome } from '../scans/reads.ts'
 
 /** The most rows that one command reads. */
@@ -79,7 +80,8 @@ export function pointRead(
   host.hosts.ofTable(table, actor.owner).group.execute(read.command, options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    if (!isCurrent(table, tables.definitions)) return done({ kind: 'again' })
+    if (!isCurrent(table, tables.definitions) || hasOutdatedGrants(actor, host.hosts.tables.definitions))
+      return done({ kind: 'again' })
     const { rows } = read
     done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
   })

@@ -1,15 +1,15 @@
 /** EffectfulQuery: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
 
-import { roleOf } from '../../api/actor.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
-import { databaseOid } from '../../sql/schema/namespace-names.ts'
+import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
-import { limitedByAuthor } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
+import { actorOfCode } from '../code-actor.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
+import { sharesDatabase } from '../privileges/holders.ts'
 import { failed, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -102,13 +102,13 @@ function advisoryCalls(
 ): AdvisoryCalls {
   const { session, actor, options } = call
   const database = databaseOid(call.definitions, call.environment.database)
+  const owner = sharesDatabase(actor, canonicalDatabase(call.environment.database)) ? '' : actor.owner
   return new AdvisoryCalls({
     call,
     requests,
     holder: holderOf(host, session),
-    nameOf: (key) => advisoryName(database, key, actor),
-    isConfined: (author = ROOT_AUTHOR) =>
-      limitedByAuthor(author, actor, roleOf(session.principal)).isConfined === true,
+    nameOf: (key) => advisoryName(database, key, owner),
+    isConfined: (author = ROOT_AUTHOR) => actorOfCode(call, author).isConfined === true,
     notice: (report) => session.connection.notice(report),
     readBarrier: (done) => reads.confirm({ ...options, consistency: 'linearizable' }, done),
   })

@@ -79,7 +79,11 @@ export class RequestRun {
     statements: readonly ExecutableStatement[],
     done: AnswerCallback,
   ) {
-    const session = new SessionState(options.principal, services.host.backends.statements)
+    const session = new SessionState(
+      options.principal,
+      services.host.backends.statements,
+      services.host.hosts.tables,
+    )
     session.skipsInsertTriggers = request.skipsInsertTriggers === true
     const scope = { services, session, client: request, options, isRequest: true }
     this.#host = services.host

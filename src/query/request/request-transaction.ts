@@ -12,9 +12,10 @@ import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import { mayWrite } from '../authorization.ts'
 import type { ExecutableStatement, StatementCall } from '../call.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
+import { withGrants } from '../privileges/holders.ts'
+import { mayWrite } from '../privileges/object-access.ts'
 import { storedAnswerOf } from '../results/stored-answer.ts'
 import { rolledBack, transactionMessages } from '../results/transaction-results.ts'
 import {
@@ -114,7 +115,12 @@ export class RequestTransaction {
     const oids: number[] = []
     for (const id of this.#readTables) {
       const table = definitions.tableById(id)
-      if (table?.oid !== undefined && !isOwned(table) && mayWrite(actor.role, table)) oids.push(table.oid)
+      if (
+        table?.oid !== undefined &&
+        !isOwned(table) &&
+        mayWrite(withGrants(actor, definitions), definitions, table)
+      )
+        oids.push(table.oid)
     }
     return oids.sort((a, b) => a - b)
   }

@@ -3,9 +3,7 @@
  * RoutineRun that drives itself, so it always runs to its end, and the JavaScript stack does not grow with recursion.
  */
 
-import { roleOf } from '../../api/actor.ts'
 import { NestedError } from '../../api/command-error.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
@@ -17,7 +15,7 @@ import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { LANGUAGES } from './languages.ts'
-import { actorInRoutine, isTemporary, redactedError } from './routine-actor.ts'
+import { actorInRoutine, exceedsCaller, isTemporary, redactedError } from './routine-actor.ts'
 import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
 
 /** A call starts on an empty stack if this many others are on the current one. */
@@ -70,14 +68,9 @@ export class RoutineInvoker implements RoutineAccess {
     if (outcome === undefined) resume = this.#suspend(own?.release ?? control.releaseSnapshot, ready)
     while (outcome === undefined) yield 'waiting'
     if (!(outcome instanceof RoutineError)) return outcome
-    const error = this.#exceedsCaller(frame) ? redactedError(outcome) : outcome.error
+    const error = exceedsCaller(frame, this.#call.actor) ? redactedError(outcome) : outcome.error
     // Nothing has been committed, whatever became of the last command.
     throw new NestedError({ ...error, effect: 'none' })
-  }
-
-  /** F26: only the SECURITY DEFINER function of a trigger can have more privileges than its caller. */
-  #exceedsCaller({ actor }: RoutineFrame): boolean {
-    return !isAtLeast(this.#call.actor.role, actor.role)
   }
 
   /** A write opens its own transaction only after it has been planned. */
@@ -101,7 +94,7 @@ export class RoutineInvoker implements RoutineAccess {
     trigger: TriggerData | undefined,
     snapshot: SharedSnapshot | null,
   ): RoutineFrame {
-    const { executor, actor, session, environment } = this.#call
+    const { executor, environment } = this.#call
     const { definition } = routine
     const depth = (executor.routine?.depth ?? 0) + 1
     if (depth > limits.sqlStatementDepth)
@@ -117,7 +110,7 @@ export class RoutineInvoker implements RoutineAccess {
       isTemporary(definition) || databaseOf(namespace) === canonicalDatabase(environment.database)
     return {
       definition,
-      actor: actorInRoutine(actor, roleOf(session.principal), routine, trigger),
+      actor: actorInRoutine(this.#call, routine, trigger),
       database: isLocal ? environment.database : databaseOf(namespace),
       transaction: mayCommit ? undefined : this.#transaction,
       snapshot,
@@ -136,14 +129,15 @@ export class RoutineInvoker implements RoutineAccess {
     const { session, environment } = this.#call
     const { definition } = routine
     const saved = session.saveSettings()
-    const { isConfined } = session
+    const { isConfined, isInRoutine } = session
+    session.isInRoutine = true
     const frame = run.executor.routine as RoutineFrame
     session.isConfined = frame.actor.isConfined === true
     const keepsCallerSettings = session.isConfined && !isConfined
     if (keepsCallerSettings) session.pushSettings()
     try {
       // Such a caller could otherwise put its own tables and functions first.
-      if (this.#exceedsCaller(frame)) session.set('search_path', PUBLIC_SCHEMA, true)
+      if (exceedsCaller(frame, this.#call.actor)) session.set('search_path', PUBLIC_SCHEMA, true)
       else if (environment.dialect === 'postgres' && environment.database !== frame.database)
         session.set('search_path', DEFAULT_PATH, true)
       for (const { name, value } of definition.settings) session.set(name, value, true)
@@ -151,6 +145,7 @@ export class RoutineInvoker implements RoutineAccess {
       return () => end(result)
     } finally {
       session.isConfined = isConfined
+      session.isInRoutine = isInRoutine
       if (keepsCallerSettings) session.popSettings()
       else {
         for (const { name } of definition.settings) session.restoreSetting(name, saved)

@@ -1,44 +1,52 @@
-/** The privileges of stored code (F25, F26): those that both its caller and its author have, by default. */
+/** The privileges of a routine's statements (F25, F26), and what a less privileged caller learns of its errors. */
 
 import type { Actor } from '../../api/actor.ts'
+import { actorOf } from '../../api/actor.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
+import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
-import { ROOT_AUTHOR, type RoutineDefinition } from '../../sql/schema/objects.ts'
-import { limitedByAuthor, mayExecute } from '../authorization.ts'
+import { databaseOf } from '../../sql/schema/namespace-names.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import type { RoutineFrame } from '../call.ts'
+import { actorOfCode, type CodeCaller } from '../code-actor.ts'
+import { allows, asAuthor, isService, limitedByAccount } from '../privileges/holders.ts'
+import { authorizeExecution } from '../privileges/object-access.ts'
 import type { RoutineError } from './routine-run.ts'
 
 /** A class of SQLSTATEs. */
 const CONSTRAINT_VIOLATIONS = '23'
 /** The SQLSTATEs whose errors can quote a value: data exceptions, names and syntax in dynamic SQL, and INTO STRICT. */
 const QUOTING_STATES = /^(0A|22|3F|42(?!501)|P)/
-const WITHHELD_MESSAGE = 'a SECURITY DEFINER trigger failed, and the message is withheld from this account'
+const WITHHELD_MESSAGE = 'a SECURITY DEFINER routine failed, and the message is withheld from this account'
 
 export function isTemporary({ namespace }: RoutineDefinition): boolean {
   return namespace === 'pg_temp'
 }
 
-/** The actor of a routine's statements. `account` is the role of the session. Throws SqlFailure to deny the call. */
+/** The actor of a routine's statements. Throws SqlFailure to deny the call. */
 export function actorInRoutine(
-  given: Actor,
-  account: AccountRole,
-  { definition, callerAuthor }: ResolvedRoutine,
+  call: CodeCaller,
+  { definition, callerAuthors }: ResolvedRoutine,
   trigger: TriggerData | undefined,
 ): Actor {
-  const { author, isSecurityDefiner, isProcedure, name } = definition
-  const caller = limitedByAuthor(trigger?.author ?? callerAuthor ?? ROOT_AUTHOR, given, account)
-  // Its author is the session's account.
-  if (isTemporary(definition)) return isAtLeast(account, caller.role) ? caller : { ...caller, role: account }
-  if (!isSecurityDefiner) return limitedByAuthor(author, caller, account)
-  const [user, role] =
-    author === ROOT_AUTHOR ? (['root', 'dba'] as const) : (['kvorum_service', 'service'] as const)
+  const { author, isSecurityDefiner } = definition
+  const { session, executor } = call
+  const caller = actorOfCode(call, ...(trigger ? [trigger.author] : (callerAuthors ?? [])))
+  if (isTemporary(definition))
+    return limitedByAccount(caller, actorOf(session.principal), executor.newestDefinitions)
   // The function of a trigger was authorized when the trigger was created.
-  if (trigger === undefined && !mayExecute(caller.role, definition))
-    throw new SqlFailure('NOT_PERMITTED', [
-      `execute the SECURITY DEFINER ${isProcedure ? 'procedure' : 'function'} '${name}'`,
-    ])
-  return limitedByAuthor(author, { user, owner: caller.owner, role, revision: caller.revision }, account)
+  if (trigger === undefined) authorizeExecution(caller, definition, callerAuthors !== undefined)
+  const actor = isSecurityDefiner ? asAuthor(author, caller, executor.newestDefinitions) : caller
+  return actorOfCode({ actor, session, executor }, author)
+}
+
+/** F26: only a SECURITY DEFINER routine can have privileges that its caller lacks. */
+export function exceedsCaller({ definition, actor }: RoutineFrame, caller: Actor): boolean {
+  if (!definition.isSecurityDefiner) return false
+  const { author, namespace } = definition
+  const byRole = (role: SqlRole): boolean => isAtLeast(role, actor.role) && isService(role)
+  return !allows(caller, byRole, (privileges) => privileges.hasPrivilegesOf(author, databaseOf(namespace)))
 }
 
 /** For a caller with fewer privileges: omits the text of statements, and values that do not come from RAISE. */

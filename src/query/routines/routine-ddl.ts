@@ -22,6 +22,7 @@ import {
 } from '../../sql/schema/objects.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
+import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult } from '../runtime/outcome.ts'
@@ -49,7 +50,7 @@ const LONG_BODY = 2_000
 const overtaken = new WeakSet<object>()
 
 export const createRoutine: RunnerOf<'create routine'> = (host, call, statement, done) => {
-  const { definitions, environment, actor, session } = call
+  const { definitions, environment, session } = call
   if (environment.clusterVersion < ROUTINES_LEVEL)
     throw new SqlFailure('NOT_SUPPORTED', [
       `CREATE ${statement.word.toUpperCase()}`,
@@ -58,7 +59,7 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
   let after = defineRoutine(call, statement, {
     oid: definitions.nextOid,
     namespace: creationNamespace(call, statement.name).name,
-    author: isAtLeast(actor.role, 'dba') ? ROOT_AUTHOR : SERVICE_AUTHOR,
+    author: authorOf(call),
     settings: routineSettings(session, [], statement.settings),
   })
   const old = overloadLike(definitions, after)
@@ -152,7 +153,7 @@ function refuseServiceOverloads(
   definitions: Definitions,
   { author, namespace, name }: RoutineDefinition,
 ): void {
-  const other = definitions.routines(namespace, name).find((one) => one.author === SERVICE_AUTHOR)
+  const other = definitions.routines(namespace, name).find((one) => one.author !== ROOT_AUTHOR)
   if (author === ROOT_AUTHOR && other !== undefined)
     throw new SqlFailure('NAME_OF_SERVICE', [routineLabel(definitions, other)])
 }
@@ -183,6 +184,7 @@ export function routineSettings(
     else if (values === null) settings.delete(name)
     else {
       const value = values === 'current' ? session.show(name) : settingText(name, values)
+      if (key === 'role') throw new SqlFailure('ROLE_IN_ROUTINE')
       new SessionState(session.principal, session).set(name, value, true)
       settings.set(name, value)
     }

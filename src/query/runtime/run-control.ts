@@ -4,7 +4,7 @@
  */
 
 import type { RunOutput } from '../../api/sql-connection.ts'
-import type { AccountRole } from '../../engine/accounts/account.ts'
+import type { SqlRole } from '../../engine/accounts/account.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -36,7 +36,7 @@ export interface RunningCall {
   /** Where it is now, as the context of an error shows it. */
   readonly context: string
   /** F26: code with a lower role must not see the context, which can include the text of a statement. */
-  readonly role: AccountRole
+  readonly role: SqlRole
 }
 
 export class RunControl {

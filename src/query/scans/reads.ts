@@ -25,6 +25,7 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type CatalogView, estimatesFor, isSerializable, type QueryHost } from '../host.ts'
+import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
@@ -364,7 +365,8 @@ export class SqlReads {
     const { release, expired } = snapshots
     shared?.fix(transaction?.tables ?? this.#host.hosts.tables, transaction?.state.writeSet)
     const seen = shared?.tables ?? transaction?.tables
-    if (!tables.every((table) => this.#isCurrent(table, seen))) {
+    const isOutdated = hasOutdatedGrants(caller.actor, this.#host.hosts.tables.definitions)
+    if (isOutdated || !tables.every((table) => this.#isCurrent(table, seen))) {
       release()
       return done({ kind: 'again' })
     }
@@ -415,7 +417,7 @@ export interface ReadingTransaction {
 export interface ReadCaller extends QueryCaller {
   readonly transaction?: ReadingTransaction | null
   /** Determines whose rows are read. */
-  readonly actor: Pick<Actor, 'owner'>
+  readonly actor: Pick<Actor, 'owner' | 'holders'>
 }
 
 interface PinnedRead {

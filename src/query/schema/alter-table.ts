@@ -23,9 +23,9 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { authorizeTableUse } from '../authorization.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { authorizeAccess } from '../privileges/object-access.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -50,7 +50,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   const isPostgres = call.environment.dialect === 'postgres'
   const index = isPostgres && found === null ? findIndex(call, name) : null
   if (index !== null) {
-    authorizeTableUse(call.actor.role, index.table, 'alter', name.at)
+    authorizeAccess(call.actor, call.definitions, index.table, { use: 'alter' }, name.at)
     return alterOtherRelation(host, call, statement, 'index', done)
   }
   if (ifExists && found === null) {
@@ -82,8 +82,9 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     return confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged, done)
   }
   checkStorage(host, after, at)
-  if (!isAtLeast(call.actor.role, 'service')) {
-    if (addsDomainColumn(after)) authorizeTableUse(call.actor.role, table, 'alter', name.at)
+  if (!isAtLeast(call.actor.role, 'service') && table.kind !== 'shared') {
+    if (addsDomainColumn(after))
+      authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
     checkUserQuota(table, after, at)
     if (mayHaveShardedRows(host, table)) checkUnlockedInShards(host, table)
   }
@@ -279,7 +280,7 @@ export const reindex: RunnerOf<'reindex', ReadDeps> = (
     const found = target === 'table' ? { table: tableOf(call, name), index: null } : findIndex(call, name)
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
     const { table } = found
-    authorizeTableUse(call.actor.role, table, 'alter', name.at)
+    authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
     if (isBeingChanged(table)) return waitForTable(host, call, table, end)
     const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
     if (indexes.every((index) => hiddenColumnsOf(table, index).length === 0))

@@ -21,7 +21,7 @@ import {
   SCHEMA_LIMITS,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
-import { authorizeSchemaChange } from '../authorization.ts'
+import { authorizedChange, authorOf } from '../authorize-change.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
@@ -49,14 +49,14 @@ const ARRAY = 0x2a
 export function changeSchema(
   host: QueryHost,
   call: StatementCall,
-  change: Partial<PlannedChange>,
+  planned: Partial<PlannedChange>,
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
-  const { transaction, actor, definitions, parsed } = call
+  const { transaction, definitions } = call
+  let change: Partial<PlannedChange>
   try {
-    const committed = transaction && host.group.state.tables.definitions
-    authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
+    change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
     checkTypeUsers(call, change)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
@@ -201,6 +201,7 @@ export function ddlContext(
     hasRows:
       rows > 0 || (table !== null && (assumedRows ?? call.transaction?.tables.rowsOf(table.id) ?? 0) > 0),
     effects,
+    author: () => authorOf(call),
     counterOf: (sequence) => sequences.counterOf(sequence),
   }
 }

@@ -23,8 +23,9 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
-import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
+import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
+import type { ProposedChange } from '../authorize-change.ts'
 import type { TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
@@ -38,7 +39,7 @@ import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from
 import { validationSteps } from './row-validation.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
-export interface PlannedChange extends SchemaChange {
+export interface PlannedChange extends ProposedChange {
   /** For a table whose rows must be converted. */
   readonly rewrite?: TableRewrite
 }

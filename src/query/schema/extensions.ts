@@ -13,6 +13,7 @@ import {
 } from '../../sql/schema/extensions.ts'
 import type { ExtensionDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
+import { usesGrantsIn } from '../authorization.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
@@ -25,7 +26,7 @@ export const createExtension: RunnerOf<'create extension'> = (host, call, statem
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
     return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`, done)
   }
-  if (!isAtLeast(call.actor.role, 'service'))
+  if (!isAtLeast(call.actor.role, 'service') && !usesGrantsIn(call.actor, environment))
     throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
   if (environment.clusterVersion < EXTENSIONS[name.name].level) return done(refusedWith('UPGRADING'))
   const namespace = creationNamespace(call, name).name
@@ -57,7 +58,7 @@ export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement,
   const shown = names.map(({ text }) => text).join(', ')
   if (found.size === 0)
     return confirmUnchanged(host, call, `Extension ${shown} does not exist (skipped)`, done)
-  if (!isAtLeast(call.actor.role, 'dba'))
+  if (!isAtLeast(call.actor.role, 'dba') && !usesGrantsIn(call.actor, call.environment))
     throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
   const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))
   changeObjects(host, call, { objects }, `Extension ${shown} dropped`, done, isCascade)

@@ -12,6 +12,7 @@ import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { TableDdl } from '../../sql/printer/table-ddl.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
+import { usesGrantsIn } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
@@ -70,7 +71,11 @@ function expansionOf(
     const ddl = new TableDdl(printer, source, ownedSequences(definitions, source))
     const indexes = like.included.includes('indexes') ? ddl.indexes() : []
     // The role `user` may not run CREATE INDEX either.
-    if (indexes.length > 0 && !isAtLeast(call.actor.role, 'service'))
+    if (
+      indexes.length > 0 &&
+      !isAtLeast(call.actor.role, 'service') &&
+      !usesGrantsIn(call.actor, environment)
+    )
       throw new SqlFailure('NOT_PERMITTED', [`copy the indexes of table '${name}'`], at)
     return { elements: ddl.likeElements(like), indexes }
   }

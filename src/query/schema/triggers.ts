@@ -1,6 +1,5 @@
 /** CREATE, ALTER and DROP TRIGGER. */
 
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
 import { ROUTINES_LEVEL } from '../../sql/environment.ts'
@@ -9,6 +8,7 @@ import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import { authorOf } from '../authorize-change.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
@@ -18,7 +18,8 @@ import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
-  const author = isAtLeast(call.actor.role, 'dba') && !statement.isOfService ? ROOT_AUTHOR : SERVICE_AUTHOR
+  const writer = authorOf(call)
+  const author = writer === ROOT_AUTHOR && statement.isOfService ? SERVICE_AUTHOR : writer
   changeTriggers(host, call, statement, 'created', done, (table) =>
     withCreatedTrigger(table, statement, author, ddlContext(host, call, table)),
   )

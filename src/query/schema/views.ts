@@ -1,6 +1,5 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
@@ -19,9 +18,10 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
+import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
@@ -54,7 +54,7 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     dialect,
     ...known,
     ...query,
-    ...(hasAuthor && { author: isAtLeast(call.actor.role, 'dba') ? ROOT_AUTHOR : SERVICE_AUTHOR }),
+    ...(hasAuthor && { author: authorOf(call) }),
   }
   const answer = messageResult(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,

@@ -26,9 +26,9 @@ import {
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
-import { mayReadSequence, mayUseSequence } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
 import { failed } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { type DrawOutcome, drawValues, lockSequences } from './draw-values.ts'
@@ -81,7 +81,7 @@ export class QuerySequences implements WaitingSequences {
       // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
       const most = avoidsGap || this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
       const count = this.#ranges.get(oid) ?? Math.min(most, 2 * (block?.size ?? 0) || 1)
-      block = yield* this.#draw(this.#sequenceOf(oid, mayUseSequence), { count })
+      block = yield* this.#draw(this.#sequenceOf(oid, SEQUENCE_USES.nextval), { count })
     }
     const counter = advanced(block.sequence, block.counter)
     if (counter === null) throw exhausted(block.sequence)
@@ -94,7 +94,7 @@ export class QuerySequences implements WaitingSequences {
 
   /** The new value may have been computed from the counter that the query saw, so that one must still hold. */
   *set(oid: number, counter: SequenceCounter): Pauses {
-    const sequence = this.#sequenceOf(oid, mayUseSequence)
+    const sequence = this.#sequenceOf(oid, SEQUENCE_USES.setval)
     const { name, min, max } = sequence
     if (counter.value < min || counter.value > max)
       throw new SqlFailure('SEQUENCE_BOUNDS', [`${counter.value}`, name, `${min}`, `${max}`])
@@ -114,7 +114,7 @@ export class QuerySequences implements WaitingSequences {
   }
 
   *read(oid: number): Pauses<SequenceCounter> {
-    const sequence = this.#sequenceOf(oid, mayReadSequence)
+    const sequence = this.#sequenceOf(oid, SEQUENCE_USES.currval)
     return (this.#blocks.get(oid) ?? (yield* this.#draw(sequence, {}))).counter
   }
 
@@ -131,11 +131,11 @@ export class QuerySequences implements WaitingSequences {
   }
 
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
-  #sequenceOf(oid: number, isAllowed: typeof mayUseSequence): SequenceDefinition {
+  #sequenceOf(oid: number, needed: number): SequenceDefinition {
     const { actor, definitions } = this.#call
     const sequence = sequenceOf(definitions, oid)
-    if (isAllowed(actor.role, definitions, sequence)) return sequence
-    throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
+    authorizeSequenceUse(actor, definitions, sequence, needed)
+    return sequence
   }
 
   *#draw(sequence: SequenceDefinition, change: Change, mayLeaveGap = false): Pauses<Block> {

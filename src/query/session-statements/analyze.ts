@@ -6,15 +6,17 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { authorizeRelationUse, mayWrite } from '../authorization.ts'
+import { authorizeNamedUse } from '../authorization.ts'
 import type { RunnerOf } from '../call.ts'
+import { sharesDatabase } from '../privileges/holders.ts'
+import { mayUse } from '../privileges/object-access.ts'
 import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
 
 export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
   const { definitions, environment, actor, options, control } = call
   // For this role, a hidden table must fail like a missing one.
-  if (actor.role === 'user')
-    for (const name of statement.tables) authorizeRelationUse(actor.role, call, name, 'read')
+  if (!sharesDatabase(actor, canonicalDatabase(environment.database)))
+    for (const name of statement.tables) authorizeNamedUse(actor, call, { name, use: 'read' })
   const isIndex = (name: QualifiedName): boolean =>
     lookUpRelation(call, name) === null && (lookUpIndex(call, name) ?? lookUpPrimaryKey(call, name)) !== null
   const named = statement.tables.flatMap((name) => (isIndex(name) ? [] : findRelation(call, name)))
@@ -26,7 +28,9 @@ export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, 
       ? named.filter(isTable)
       : definitions.tables.filter(({ namespace }) => databaseOf(namespace) === database)
   // As in PostgreSQL, a table that the user may not maintain is skipped, and so is any other kind of relation.
-  const tables = [...new Set(all)].filter((table) => table.kind === 'shared' && mayWrite(actor.role, table))
+  const tables = [...new Set(all)].filter(
+    (table) => table.kind === 'shared' && mayUse(actor, definitions, table, { use: 'alter' }),
+  )
   const next = (): void => {
     const table = tables.pop()
     if (table === undefined) done(result)

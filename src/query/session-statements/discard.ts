@@ -5,6 +5,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
 
 export const discardAll: RunnerOf<'discard all'> = (_host, { session }, _statement, done) => {
+  session.set('role', null, false)
   session.resetAll()
   session.sequenceValues.clear()
   session.connection.discard()

@@ -9,6 +9,8 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorizeStatement } from '../authorization.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import { hasOutdatedGrants } from '../privileges/holders.ts'
+import { LOCKING_PRIVILEGES } from '../privileges/object-access.ts'
 import { fixHome } from '../routing/enter-home.ts'
 import { homeOf } from '../routing/home.ts'
 import { messageResult } from '../runtime/outcome.ts'
@@ -33,7 +35,7 @@ export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) =
       call.actor,
       statement,
       call,
-      tables.map((name) => ({ name, use: 'write to' })),
+      tables.map((name) => ({ name, use: 'write to', privileges: LOCKING_PRIVILEGES.read })),
     )
   }
   const requests = oids.flatMap((oid): LockRequest[] => {
@@ -63,7 +65,11 @@ export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) =
       // The names may have come to mean other tables during the wait.
       const now = { ...call, definitions: call.tables.definitions }
       const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
-      done(isCurrent ? messageResult('LOCK TABLE') : { kind: 'again' })
+      done(
+        isCurrent && !hasOutdatedGrants(call.actor, host.hosts.tables.definitions)
+          ? messageResult('LOCK TABLE')
+          : { kind: 'again' },
+      )
     },
   )
 }

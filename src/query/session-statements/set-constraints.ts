@@ -6,8 +6,8 @@ import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { type ForeignKeyDefinition, foreignKeysOf } from '../../sql/schema/definition.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
-import { mayRead } from '../authorization.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
+import { maySee } from '../privileges/object-access.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
@@ -48,7 +48,9 @@ function keysNamed(
   for (const schema of named === undefined ? pathNamespaces(call) : [named]) {
     const keys = definitions
       .tablesOf(schema.name)
-      .filter((table) => isConstraintName(table, name, environment.dialect) && mayRead(actor.role, table))
+      .filter(
+        (table) => isConstraintName(table, name, environment.dialect) && maySee(actor, definitions, table),
+      )
       .map((table) => matchName(foreignKeysOf(table), name, environment.dialect))
     if (isDeferred && keys.some((key) => key === null || key.timing === 'immediate'))
       throw new SqlFailure('WRONG_CONSTRAINT_KIND', [name, 'is not deferrable'], at)

@@ -3,12 +3,10 @@
  * and UNLISTEN take effect at the commit.
  */
 
-import { actorOf } from '../../api/actor.ts'
 import type { ChannelNotification, SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import { scopeOf } from '../transactions/notifications.ts'
 import type { HubListener, NotificationHub, QueuedCommit } from './notification-hub.ts'
 
 const NO_CHANNELS: ReadonlySet<string> = new Set()
@@ -22,7 +20,7 @@ export class ChannelListener implements HubListener {
   queuedBytes = 0
   readonly #hub: NotificationHub
   readonly #client: SqlConnectionOptions
-  readonly #database: string
+  readonly #scopeNow: () => string
   readonly #memory: QueryMemory
   /** The channels for which the hub knows this listener, and their scope. */
   #registered = NO_CHANNELS
@@ -33,9 +31,15 @@ export class ChannelListener implements HubListener {
   /** How many notifications of the first commit have been looked at. */
   #taken = 0
 
-  constructor(hub: NotificationHub, client: SqlConnectionOptions, database: string, memory: QueryMemory) {
+  /** `scopeNow` returns the scopeOf() of the session. */
+  constructor(
+    hub: NotificationHub,
+    client: SqlConnectionOptions,
+    scopeNow: () => string,
+    memory: QueryMemory,
+  ) {
     this.#memory = memory
-    this.#database = database
+    this.#scopeNow = scopeNow
     this.#hub = hub
     this.#client = client
   }
@@ -76,7 +80,7 @@ export class ChannelListener implements HubListener {
 
   take(): ChannelNotification | null {
     if (this.queuedBytes === 0) return null
-    if (this.#currentScope() !== this.#scope) this.lose('the role of the account has changed')
+    if (this.#scopeNow() !== this.#scope) this.lose('the role of the account has changed')
     while (this.queuedBytes > 0) {
       if (this.#outgoing.length === 0) this.#outgoing = this.#incoming.splice(0).reverse()
       const commit = this.#outgoing.at(-1) as QueuedCommit
@@ -103,7 +107,7 @@ export class ChannelListener implements HubListener {
 
   #register(channels: ReadonlySet<string>): void {
     const known = this.#registered
-    if (known.size === 0) this.#scope = this.#currentScope()
+    if (known.size === 0) this.#scope = this.#scopeNow()
     for (const channel of channels) if (!known.has(channel)) this.#hub.add(this.#scope, channel, this)
     for (const channel of known) if (!channels.has(channel)) this.#hub.remove(this.#scope, channel, this)
     this.#registered = channels
@@ -111,10 +115,5 @@ export class ChannelListener implements HubListener {
     for (const commit of [...this.#incoming.splice(0), ...this.#outgoing.splice(0)]) this.#hub.release(commit)
     this.queuedBytes = 0
     this.#taken = 0
-  }
-
-  #currentScope(): string {
-    const actor = actorOf(this.#client.principal)
-    return actor === null ? '' : scopeOf(this.#database, actor)
   }
 }

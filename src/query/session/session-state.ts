@@ -23,7 +23,9 @@ import { readNameList } from '../../sql/names/object-name.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Integer } from '../../sql/types/value.ts'
+import type { CatalogView } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
+import { roleToSet } from '../privileges/holders.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
 import { missingSetting } from './missing-settings.ts'
 import type { NamedPortal } from './portals.ts'
@@ -78,6 +80,7 @@ interface CommonSettings {
   readonly values: SettingValues
   readonly defaults: SettingValues
   readonly applicationName: string
+  readonly role: string | undefined
   readonly logFromMs: number | undefined
   readonly timeZone: string
   readonly intervalStyle: IntervalStyle
@@ -131,10 +134,13 @@ export class SessionState implements GatewaySession {
   isRepeatable = false
   /** F26: it is running the code of a service, which must not change the settings of administrators. */
   isConfined = false
+  /** F26: it is running a stored routine, which must not set the role. */
+  isInRoutine = false
   /** F6: set while a statement that may start again runs routines. */
   heldNotices: ErrorReport[] | null = null
   readonly principal: Principal
   readonly #node: NodeDefaults
+  readonly #schema: Pick<CatalogView, 'definitions'> | undefined
   /** The maps are never changed, so that they can share their contents and be compared by identity. */
   #values = NO_VALUES
   #afterCommit = NO_VALUES
@@ -155,8 +161,14 @@ export class SessionState implements GatewaySession {
   #lentRoutines: RoutineDefinition[] | undefined
   #lastCommon = DEFAULT_COMMON
 
-  constructor(principal: Principal, node: NodeDefaults, connection = NO_CONNECTION) {
+  constructor(
+    principal: Principal,
+    node: NodeDefaults,
+    schema?: Pick<CatalogView, 'definitions'>,
+    connection = NO_CONNECTION,
+  ) {
     this.#node = node
+    this.#schema = schema
     this.principal = principal
     this.connection = connection
   }
@@ -181,6 +193,12 @@ export class SessionState implements GatewaySession {
 
   get applicationName(): string {
     return this.#common.applicationName
+  }
+
+  /** F24: the role of SET ROLE; undefined if that is the account's own. */
+  get role(): string | undefined {
+    const { role } = this.#common
+    return role === undefined || role === 'none' || role === actorOf(this.principal)?.user ? undefined : role
   }
 
   get timeZone(): string {
@@ -244,9 +262,11 @@ export class SessionState implements GatewaySession {
     database: string | undefined,
     namespace: string,
     clusterVersion: number,
-    currentUser?: string,
-    role = roleOf(this.principal),
+    actor?: Actor,
   ): SqlEnvironment {
+    const name = actor?.user ?? this.role
+    const currentUser = name === undefined || name === actorOf(this.principal)?.user ? undefined : name
+    const role = actor?.role ?? (name === undefined ? roleOf(this.principal) : 'none')
     const values = this.#values
     const cached = this.#cached
     if (
@@ -339,9 +359,9 @@ export class SessionState implements GatewaySession {
     if (key === LOG_MIN_DURATION && this.setting('is_superuser') !== 'on')
       throw new SqlFailure('NOT_PERMITTED', [`set parameter "${key}"`])
     checkLength(value?.length ?? 0)
+    if (key === 'role') this.#checkRole(value)
     let canonical: string | undefined
     if (value === null) canonical = this.#afterReset.get(key) ?? (spec === undefined ? '' : undefined)
-    else if (key === 'role' && value === actorOf(this.principal)?.user) canonical = value
     else canonical = spec === undefined ? value : readSetting(spec, value, this.#valueOf(key, spec))
     if (spec !== undefined && isTransactionMode(key))
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
@@ -364,11 +384,15 @@ export class SessionState implements GatewaySession {
 
   resetAll(): void {
     const custom = [...this.#afterCommit.keys()].filter((key) => !SETTINGS.has(key))
-    this.#afterCommit = new Map([...custom.map((key) => [key, ''] as const), ...this.#afterReset])
-    this.#values = new Map([
-      ...this.#afterCommit,
-      ...[...this.#values].filter(([key]) => isTransactionMode(key)),
-    ])
+    const reset = new Map([...custom.map((key) => [key, ''] as const), ...this.#afterReset])
+    // As in PostgreSQL, the role stays.
+    const role = this.#values.get('role')
+    this.#afterCommit = withValue(reset, 'role', this.#afterCommit.get('role'))
+    this.#values = withValue(
+      new Map([...reset, ...[...this.#values].filter(([key]) => isTransactionMode(key))]),
+      'role',
+      role,
+    )
   }
 
   saveSettings(): SavedSettings {
@@ -431,6 +455,16 @@ export class SessionState implements GatewaySession {
     this.isInCommand = false
   }
 
+  /** Throws SqlFailure. */
+  #checkRole(name: string | null): void {
+    if (this.isInRoutine) throw new SqlFailure('ROLE_IN_ROUTINE')
+    const account = actorOf(this.principal)
+    if (name === null || name === 'none' || name === account?.user) return
+    const definitions = this.transaction?.schema.newest ?? this.#schema?.definitions
+    if (account === null || definitions === undefined) throw new SqlFailure('PRIVILEGES_CHANGED')
+    roleToSet(account, name, definitions)
+  }
+
   #checkMode(key: string, value: string): void {
     if (!this.hasQueried && !this.hasSavepoints) return
     const isKept = value === this.setting(key)
@@ -474,7 +508,9 @@ export class SessionState implements GatewaySession {
     if (key === 'max_connections' && socket !== undefined) return `${socket.maxConnections()}`
     if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
     if (key === 'is_superuser')
-      return !this.isConfined && isAtLeast(roleOf(this.principal), 'dba') ? 'on' : 'off'
+      return !this.isConfined && this.role === undefined && isAtLeast(roleOf(this.principal), 'dba')
+        ? 'on'
+        : 'off'
     const namespace = this.#cached?.namespace ?? 'default'
     return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
   }
@@ -485,6 +521,7 @@ function commonSettings(values: SettingValues, defaults: SettingValues): CommonS
   return {
     values,
     defaults,
+    role: values.get('role'),
     applicationName: values.get('application_name') ?? '',
     logFromMs: values.has(LOG_MIN_DURATION) ? Number(values.get(LOG_MIN_DURATION)) : undefined,
     timeZone: values.get('timezone') ?? 'UTC',

@@ -17,8 +17,8 @@ import { extensionOfType, installedExtension } from '../../sql/schema/extensions
 import { typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { type SqlType, TEXT } from '../../sql/types/sql-type.ts'
-import { mayUseType } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
+import { mayUseType } from '../privileges/object-access.ts'
 import { planColumn } from '../reads/explain.ts'
 import { messageResult, type StatementOutcome } from '../runtime/outcome.ts'
 import { columnsOf } from '../system/small-answer.ts'
@@ -148,8 +148,7 @@ function declaredTypes(
     const oid = oids[at] ?? 0
     if (oid === 0 || oid === UNKNOWN_OID) return null
     const owner = typeOwnerOf(definitions, oid)
-    const type =
-      owner === null || mayUseType(actor.role, definitions, owner) ? typeByOid(definitions, oid) : null
+    const type = owner === null || mayUseType(actor, definitions, owner) ? typeByOid(definitions, oid) : null
     if (type !== null) checkTypeVersion(type, environment)
     // Without the extension, the cluster version may not have the type yet.
     if (

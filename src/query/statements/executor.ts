@@ -12,12 +12,10 @@ import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/ac
 import { awaitShards, type ShardsDone } from '../../api/catalog-wait.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest, type StatementError } from '../../api/sql.ts'
-import { encodeNote } from '../../engine/accounts/audit.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
-import { hasDatabase } from '../../sql/schema/namespace-names.ts'
 import type { NameResolution } from '../../sql/schema/resolver.ts'
 import { authorizeStatement, checkOwned, redactFailure } from '../authorization.ts'
 import {
@@ -41,6 +39,7 @@ import {
 } from '../execute-as.ts'
 import { checkFileTargets } from '../file-placeholders.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
+import { refreshed, sessionActor } from '../privileges/holders.ts'
 import { RoutineInvoker } from '../routines/invoker.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
@@ -60,14 +59,14 @@ import { changeSettings } from '../session/change-settings.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { catchesUp } from '../write-sets/index-catch-up.ts'
-import { auditNoteOf } from './audit-notes.ts'
 import { isChange, isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
 import { measure } from './measure.ts'
 import { checkNestable } from './nesting.ts'
 import type { StatementServices } from './services.ts'
 import { propertyOf } from './spec.ts'
-import { checkRole, commandOf, endsTransaction, specOf } from './table.ts'
+import { statementNote } from './statement-note.ts'
+import { checkDatabase, checkRole, commandOf, endsTransaction, specOf } from './table.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
@@ -251,7 +250,7 @@ export class StatementExecutor implements SessionExecutor {
   findImpersonated(statements: readonly ParsedStatement[], fail: StepCallback, then: () => void): void {
     if (!statements.some(isImpersonation)) return then()
     const names = statements.filter(isImpersonation).map(impersonatedName)
-    findImpersonatedUsers(this.#host.accounts, names, this.#currentActor(), this.options, (users, error) => {
+    findImpersonatedUsers(this.#host.accounts, names, this.currentActor(), this.options, (users, error) => {
       this.#impersonated = new Map([...this.#impersonated, ...users])
       if (error === null) then()
       else fail({ kind: 'error', error })
@@ -370,7 +369,7 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   /** The call of a statement, with the user that it runs as. Throws SqlFailure. */
-  callOf(parsed: ExecutableStatement, actor = this.#currentActor()): StatementCall {
+  callOf(parsed: ExecutableStatement, actor = this.currentActor()): StatementCall {
     if (actor === null) throw new SqlFailure('PRIVILEGES_CHANGED')
     const effective = this.#authorize(parsed, actor)
     this.#checkWritable(parsed)
@@ -381,7 +380,10 @@ export class StatementExecutor implements SessionExecutor {
   report(error: StatementError, done: (error: StatementError) => void): void {
     // The error of a routine has passed through here when its nested statement failed.
     if (error.kind !== 'sql' || error.report !== undefined) return done(error)
-    const shown = { ...error, failure: redactFailure(this.actor?.role ?? 'user', error.failure) }
+    const shown = {
+      ...error,
+      failure: redactFailure(this.actor, error.failure, this.#environment(this.namespace)),
+    }
     const denial = denialNoteOf(shown, this.options, this.#scope.client.address ?? '')
     if (denial === null) done(shown)
     else this.#host.accounts.audit(denial, this.options, () => done(shown))
@@ -427,7 +429,7 @@ export class StatementExecutor implements SessionExecutor {
       else if (this.session.holder?.isAborted()) return end(failed(new SqlFailure('LOCKS_ENDED')))
       if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
         return end(failed(new SqlFailure('SCHEMA_CHANGES')))
-      const actor = this.#currentActor()
+      const actor = this.currentActor()
       if (actor === null) return end(refusedWith(missingActorCode(this.options.principal)))
       // F26: the privileges of a routine were derived from those that the account had when it was called.
       if (this.routine !== null && !isUnchanged(actor, this.options.principal))
@@ -459,9 +461,13 @@ export class StatementExecutor implements SessionExecutor {
     )
   }
 
-  #currentActor(): Actor | null {
-    const actor = actorOf(this.options.principal)
-    this.actor = actor && (this.routine?.actor ?? actor)
+  /** Null if the account was dropped or disabled. */
+  currentActor(): Actor | null {
+    const account = actorOf(this.options.principal)
+    const { routine, session } = this
+    if (account === null) this.actor = null
+    else if (routine !== null) this.actor = refreshed(routine.actor, this.newestDefinitions)
+    else this.actor = sessionActor(account, session.role, this.newestDefinitions)
     return this.actor
   }
 
@@ -475,12 +481,19 @@ export class StatementExecutor implements SessionExecutor {
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#scope.client.address ?? '')
     const { statement } = effective.parsed
     const resolution = this.#resolutionIn(namespace)
-    const { database } = resolution.environment
-    if (!hasDatabase(resolution.definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+    checkDatabase(effective.actor, statement, resolution, this.routine !== null)
     if (effective.note !== null) checkOwned(statement, resolution)
-    checkRole(effective.actor.role, statement)
-    this.authorizeNames(effective, resolution, isEarly)
+    this.authorizeCall(effective, resolution, isEarly)
     return effective
+  }
+
+  authorizeCall(
+    call: Pick<StatementCall, 'actor' | 'parsed'>,
+    resolution: NameResolution,
+    isEarly = false,
+  ): void {
+    checkRole(call.actor, call.parsed.statement, resolution.environment)
+    this.authorizeNames(call, resolution, isEarly)
   }
 
   authorizeNames(
@@ -503,7 +516,7 @@ export class StatementExecutor implements SessionExecutor {
     const { isRootOpen = false, isSecure = false } = this.#scope.client
     const tables = this.#tables
     if (fileTargets !== undefined) checkFileTargets(fileTargets, this.resolution)
-    const note = this.#auditNote(effective)
+    const note = statementNote(effective, this, this.#scope.client.address ?? '')
     return {
       parsed: effective.parsed,
       parameters: values,
@@ -529,23 +542,12 @@ export class StatementExecutor implements SessionExecutor {
     }
   }
 
-  #auditNote({ parsed: { statement }, actor, note }: EffectiveStatement): Buffer | null {
-    if (note !== null) return encodeNote(note)
-    const { audit } = specOf(statement)
-    const { address = '' } = this.#scope.client
-    // F26: the audited account is that of the session, also in a SECURITY DEFINER routine.
-    return (
-      audit &&
-      auditNoteOf(audit, statement, {
-        ...this.resolution,
-        actor: (actorOf(this.options.principal) ?? actor).user,
-        address,
-      })
-    )
-  }
-
   get definitions(): NameResolution['definitions'] {
     return this.#tables.definitions
+  }
+
+  get newestDefinitions(): NameResolution['definitions'] {
+    return this.transaction?.schema.newest ?? this.#host.hosts.tables.definitions
   }
 
   get #tables(): CatalogView {
@@ -561,15 +563,12 @@ export class StatementExecutor implements SessionExecutor {
     const { routine, session } = this
     const { engineLevel } = this.#host.group.state
     if (routine === null) return session.environment(dialect, database, namespace, engineLevel)
-    const { user, role } = routine.actor
-    const definer = user === actorOf(session.principal)?.user ? undefined : user
     const environment = session.environment(
       'postgres',
       routine.database,
       namespace,
       engineLevel,
-      definer,
-      role,
+      routine.actor,
     )
     const { bodyForm, dependsOn } = routine.definition
     return bodyForm === 'string' ? environment : { ...environment, dependsOn }

@@ -1,6 +1,5 @@
 /** Lookahead: binds statements before their turn, for the decisions that concern a whole message. */
 
-import { actorOf } from '../../api/actor.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
@@ -44,8 +43,8 @@ export class Lookahead {
   }
 
   #bind(given: ExecutableStatement, meter: Meter): StatementUses | null {
-    const { services, options, resolution, namespace } = this.#executor
-    const actor = actorOf(options.principal)
+    const { services, resolution, namespace } = this.#executor
+    const actor = this.#executor.currentActor()
     const parsed = { ...given, statement: effectiveSyntax(given) }
     if (actor === null) return null
     const call = { ...resolution, namespace, parsed, parameters: given.values, actor }

@@ -37,8 +37,8 @@ export type StatementContainer =
   | 'routine'
   | 'execute'
 
-/** The lowest role that may run a statement, and how the error for lower roles names it. */
-export type RequiredRole = 'user' | readonly [role: 'service' | 'dba', what: string]
+/** The lowest account role that may run a statement, and how the error for lower roles names it. */
+export type RequiredRole = 'none' | readonly [role: 'user' | 'service' | 'dba', what: string]
 
 /** A property that is either fixed, or depends on a clause. */
 type Property<K extends StatementKind, T> = T | ((statement: SyntaxOf<K>) => T)
@@ -47,6 +47,11 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   readonly role: Property<K, RequiredRole>
   /** The relations that it names outside queries and writes. A role below `dba` needs the privilege for each use. */
   readonly uses?: Property<K, readonly NamedUse[]>
+  /**
+   * F24: a lower role may run it too, with CONNECT on the session's database or without. Ownership and grants then
+   * decide, through `uses`, the binder and the planned schema change.
+   */
+  readonly byGrants?: 'never' | 'in database' | 'anywhere'
   readonly changes: Changes
   /** M9: it may change a part of the catalog other than the schema. */
   readonly changesCatalog?: boolean
@@ -89,6 +94,7 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
 
 export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | 'run' | 'tag'> = {
   uses: [],
+  byGrants: 'never',
   changesCatalog: false,
   countedTag: null,
   columns: null,

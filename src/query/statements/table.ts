@@ -1,9 +1,14 @@
 /** The statement table: one row for each kind of statement. A kind without a row does not compile. */
 
+import type { Actor } from '../../api/actor.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { hasDatabase } from '../../sql/schema/namespace-names.ts'
+import type { NameResolution } from '../../sql/schema/resolver.ts'
+import { authorizeDatabase, usesGrantsIn } from '../authorization.ts'
 import type { StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import { ADMINISTRATION_ROWS } from './rows/administration.ts'
@@ -54,11 +59,31 @@ export function tagOf(parsed: ParsedStatement, result: StatementResult): string 
   return specOf(statement).countedTag?.(result, statement) ?? commandOf(parsed)
 }
 
-/** Throws SqlFailure if the role may not run statements of this kind. */
-export function checkRole(role: AccountRole, statement: StatementSyntax): void {
-  const required = propertyOf(specOf(statement).role, statement)
-  if (required === 'user' || isAtLeast(role, required[0])) return
+/** Throws SqlFailure if the actor may not run statements of this kind. */
+export function checkRole(actor: Actor, statement: StatementSyntax, environment: SqlEnvironment): void {
+  const { role, byGrants } = specOf(statement)
+  const required = propertyOf(role, statement)
+  if (required === 'none' || isAtLeast(actor.role, required[0])) return
+  if (
+    byGrants === 'anywhere'
+      ? actor.holders !== undefined
+      : byGrants === 'in database' && usesGrantsIn(actor, environment)
+  )
+    return
   throw new SqlFailure(required[0] === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [required[1]], statement.at)
+}
+
+/** Throws SqlFailure if the database is gone, or if the actor may not enter it. */
+export function checkDatabase(
+  actor: Actor,
+  statement: StatementSyntax,
+  { definitions, environment: { database } }: NameResolution,
+  isInRoutine: boolean,
+): void {
+  if (!hasDatabase(definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+  // A session that has lost its database must still be able to end its transaction, or to reset its role.
+  if (actor.role === 'none' && !isInRoutine && specOf(statement).fixesModes && !endsTransaction(statement))
+    authorizeDatabase(actor, definitions, database)
 }
 
 /** Throws SqlFailure for a statement whose effect cannot wait for a commit. */

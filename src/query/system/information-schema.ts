@@ -1,6 +1,6 @@
 /** The standard information_schema tables. They also describe the system tables. */
 
-import type { AccountRole } from '../../engine/accounts/account.ts'
+import type { Actor } from '../../api/actor.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
 import { defaultText, standardTypeName } from '../../sql/printer/describe.ts'
 import {
@@ -15,8 +15,9 @@ import {
 } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
-import { mayRead, mayReadView } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
+import { isService } from '../privileges/holders.ts'
+import { mayRead } from '../privileges/object-access.ts'
 import type { SystemRow } from './system-row.ts'
 
 export const informationSchemaTables = {
@@ -39,24 +40,24 @@ const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
 const TIMES: readonly TypeKind[] = ['timestamp', 'datetime', 'time']
 const TIME_DIGITS = 6
 
-/** The tables that `role` may read, grouped by namespace. */
+/** The tables that `actor` may read, grouped by namespace. */
 function* readable(
   definitions: Definitions,
-  role: AccountRole,
+  actor: Actor,
 ): Generator<readonly [namespace: string, tables: readonly TableDefinition[]]> {
   const names = definitions.namespaces.map(({ name }) => name)
   for (const name of [...names, 'system', 'information_schema']) {
-    yield [name, definitions.tablesOf(name).filter((table) => mayRead(role, table))]
+    yield [name, definitions.tablesOf(name).filter((table) => mayRead(actor, definitions, table))]
   }
 }
 
-function* allTables(definitions: Definitions, role: AccountRole): Generator<TableDefinition> {
-  for (const [, found] of readable(definitions, role)) yield* found
+function* allTables(definitions: Definitions, actor: Actor): Generator<TableDefinition> {
+  for (const [, found] of readable(definitions, actor)) yield* found
 }
 
-function* allViews(definitions: Definitions, role: AccountRole): Generator<ViewDefinition> {
+function* allViews(definitions: Definitions, actor: Actor): Generator<ViewDefinition> {
   for (const view of definitions.objects)
-    if (view.kind === 'view' && mayReadView(role, definitions, view)) yield view
+    if (view.kind === 'view' && mayRead(actor, definitions, view)) yield view
 }
 
 function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemRow {
@@ -64,25 +65,25 @@ function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemR
 }
 
 /** Role `user` does not see namespaces without readable tables. */
-function* schemata(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
-  for (const [schema_name, found] of readable(definitions, role)) {
-    if (found.length > 0 || role !== 'user')
+function* schemata(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+  for (const [schema_name, found] of readable(definitions, actor)) {
+    if (found.length > 0 || isService(actor.role))
       yield { catalog_name: CATALOG, schema_name, schema_owner: 'root' }
   }
 }
 
-function* tables(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
-  for (const table of allTables(definitions, role)) {
+function* tables(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+  for (const table of allTables(definitions, actor)) {
     const [table_type, is_insertable_into] =
       table.kind === 'system' ? ['SYSTEM VIEW', 'NO'] : ['BASE TABLE', 'YES']
     yield { ...namesOf(table), table_type, is_insertable_into }
   }
-  for (const view of allViews(definitions, role))
+  for (const view of allViews(definitions, actor))
     yield { ...namesOf(view), table_type: 'VIEW', is_insertable_into: 'NO' }
 }
 
-function* columns(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
-  for (const table of allTables(definitions, role)) {
+function* columns(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+  for (const table of allTables(definitions, actor)) {
     for (const [at, column] of liveColumns(table).entries())
       yield {
         ...namesOf(table),
@@ -90,7 +91,7 @@ function* columns(_host: QueryHost, definitions: Definitions, role: AccountRole)
         column_default: defaultText(column, table, definitions),
       }
   }
-  for (const view of allViews(definitions, role)) {
+  for (const view of allViews(definitions, actor)) {
     for (const [at, column] of view.columns.entries())
       yield { ...namesOf(view), ...columnRow({ ...column, isNullable: true, maxLength: 0 }, at) }
   }
@@ -132,9 +133,9 @@ function constraintOf(table: TableDefinition, name: string): SystemRow {
   }
 }
 
-function* constraints(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
+function* constraints(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
   const always = { is_deferrable: 'NO', initially_deferred: 'NO' }
-  for (const table of allTables(definitions, role)) {
+  for (const table of allTables(definitions, actor)) {
     for (const { name, columns: ids } of uniqueKeysOf(table)) {
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
       yield { ...constraintOf(table, name), constraint_type, ...always }
@@ -154,8 +155,8 @@ function* constraints(_host: QueryHost, definitions: Definitions, role: AccountR
   }
 }
 
-function* keyColumns(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
-  for (const table of allTables(definitions, role)) {
+function* keyColumns(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+  for (const table of allTables(definitions, actor)) {
     for (const key of [...uniqueKeysOf(table), ...foreignKeysOf(table)]) {
       for (const [position, id] of key.columns.entries()) {
         const column = table.columns.find((each) => each.id === id)

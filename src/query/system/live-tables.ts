@@ -1,7 +1,7 @@
 /** The system tables that list the live queries of this node. */
 
+import type { Actor } from '../../api/actor.ts'
 import type { LiveQueryStatus } from '../../api/live.ts'
-import type { AccountRole } from '../../engine/accounts/account.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
@@ -14,12 +14,7 @@ export function liveId(node: string, { user, request }: LiveQueryStatus): string
 }
 
 /** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
-function* live(
-  host: QueryHost,
-  _definitions: Definitions,
-  _role: AccountRole,
-  caller: string,
-): Generator<SystemRow> {
+function* live(host: QueryHost, _definitions: Definitions, { user: caller }: Actor): Generator<SystemRow> {
   const { name: node } = host.status()
   for (const facts of host.live()) {
     const { user, request, namespace, table, isCurrent, createdMs, updatedMs, changes } = facts

@@ -28,12 +28,12 @@ const sources: {
 export function* systemRows(
   { namespace, name, columns }: TableDefinition,
   host: QueryHost,
-  { role, user }: Actor,
+  actor: Actor,
   definitions: Definitions = host.group.state.tables.definitions,
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, definitions, role, user)) {
+  for (const row of rows(host, definitions, actor)) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }

@@ -1,6 +1,6 @@
 /** The types of system table sources. */
 
-import type { AccountRole } from '../../engine/accounts/account.ts'
+import type { Actor } from '../../api/actor.ts'
 import type { Row } from '../../engine/state/store.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -11,12 +11,7 @@ import type { QueryHost } from '../host.ts'
 export type SystemRow = Readonly<Record<string, Value>>
 
 /** Rows are produced lazily, because there may be many. `role` is the caller's; most tables are admin-only. */
-export type SystemRows = (
-  host: QueryHost,
-  definitions: Definitions,
-  role: AccountRole,
-  user: string,
-) => Iterable<SystemRow>
+export type SystemRows = (host: QueryHost, definitions: Definitions, actor: Actor) => Iterable<SystemRow>
 
 /** Converts a past log time to a TIMESTAMP, in microseconds. */
 export function timestampOf({ group }: QueryHost, logMs: number): number {

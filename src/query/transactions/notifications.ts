@@ -4,16 +4,18 @@ import type { Actor } from '../../api/actor.ts'
 import { PersistentMap } from '../../lib/persistent-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import type { ChannelMessage } from '../../sql/write-format/committed-notifications.ts'
+import { sharesDatabase } from '../privileges/holders.ts'
 
 /** PostgreSQL's limits. */
 const CHANNEL_BYTES = 63
 const PAYLOAD_BYTES = 7_999
 const ENTRY_BYTES = 32
 
-/** P13: channels are separate for each database, and for each account with the role `user`. */
-export function scopeOf(database: string, { role, owner }: Pick<Actor, 'role' | 'owner'>): string {
-  return `${database}\0${role === 'user' ? owner : ''}\0`
+/** P13: channels are separate for each database, and for each account below `service` that lacks CONNECT (F27). */
+export function scopeOf(database: string, actor: Actor): string {
+  return `${database}\0${sharesDatabase(actor, canonicalDatabase(database)) ? '' : actor.owner}\0`
 }
 
 export class PendingNotifications {

@@ -4,7 +4,6 @@
  */
 
 import { errorOf } from '../../api/command-error.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { objectLock, privateTableLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
@@ -26,8 +25,9 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
-import { mayWrite } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
+import { hasServiceLimits } from '../privileges/holders.ts'
+import { mayWrite } from '../privileges/object-access.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { excessOf } from '../transactions/transaction.ts'
@@ -43,7 +43,7 @@ const SPARE_LOCKS = 256
 
 /** An account with the role `user` must not block the other writers of a table (P13). */
 export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environment' | 'actor'>): boolean {
-  return hasLargeTransactions(environment) && isAtLeast(actor.role, 'service')
+  return hasLargeTransactions(environment) && hasServiceLimits(actor)
 }
 
 /** Whether the caller may make the table private, whatever its size. */
@@ -59,7 +59,9 @@ function isOuterTarget({ call }: TransactionWork, table: TableDefinition): boole
 function isEligible({ call }: TransactionWork, table: TableDefinition): boolean {
   const linked = linkedTables(call.transaction.schema.newest, table)
   return (
-    mayBeLarge(call) && table.kind === 'shared' && linked.every((each) => mayWrite(call.actor.role, each))
+    mayBeLarge(call) &&
+    table.kind === 'shared' &&
+    linked.every((each) => mayWrite(call.actor, call.definitions, each))
   )
 }
 

@@ -19,8 +19,8 @@ import {
   encodeTableReads,
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
-import { schemaQuotaFailure } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
+import { schemaQuotaFailure } from '../privileges/schema-changes.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'

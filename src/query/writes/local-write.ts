@@ -15,6 +15,7 @@ import { extentOf } from '../../sql/types/value.ts'
 import type { SearchSnapshot, WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
+import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
@@ -42,7 +43,8 @@ export function runWritePlanLocally(
   runLocally(
     call,
     (context, statement) =>
-      hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions)
+      hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions) ||
+      hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
         ? null
         : runStatement(
             new WritePlanTables(context, header, new WriteBudget()),

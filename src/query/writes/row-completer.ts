@@ -28,7 +28,7 @@ import type {
 } from '../../sql/schema/definition.ts'
 import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
 import { hiddenColumnsOf, isGateway, routinesUsedBy } from '../../sql/schema/gateway-expressions.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
 import { waiterOfAuthor } from './triggers/trigger-waiter.ts'
@@ -151,6 +151,6 @@ export class RowCompleter {
 function checkAuthors(table: TableDefinition, stored: StoredExpression, definitions: Definitions): void {
   if (table.options.accessLevel !== 'dba') return
   for (const { author, name } of routinesUsedBy(stored, definitions))
-    if (author === SERVICE_AUTHOR || stored.gateway?.author === SERVICE_AUTHOR)
+    if (author !== ROOT_AUTHOR || (stored.gateway?.author ?? ROOT_AUTHOR) !== ROOT_AUTHOR)
       throw new SqlFailure('EXPRESSION_OF_SERVICE', [name, table.name])
 }

@@ -69,10 +69,11 @@ function reachesOwned(template: WriteTemplate, definitions: Definitions): boolea
 export function sendWritePlans(
   host: QueryHost,
   call: StatementCall,
-  { plans, wantsRows, results, nowMs, isKept }: WritePlanBatch,
+  batch: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
   const { group } = host
+  const { plans, wantsRows, isKept } = batch
   const { actor, definitions, options, record, control, environment, session } = call
   // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
@@ -80,13 +81,8 @@ export function sendWritePlans(
   if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure }, statement: 0 })
   const isPostgres = environment.dialect === 'postgres'
   const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
-  const isOwners = plans.some(({ template }) => reachesOwned(template, definitions))
-  const owner = isOwners ? actor.owner : ''
   const { rulesEpoch } = definitions
-  // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
-  const args = [
-    encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user: actor.user, owner, results, rulesEpoch }),
-  ]
+  const args = [headerOf(host, call, batch, rowsFor)]
   let templateBytes = 0
   for (const [statement, plan] of plans.entries()) {
     try {
@@ -132,6 +128,31 @@ export function sendWritePlans(
     const inner = decodeOnceReply(reply)
     if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
     else end(outcomeOf(inner.reply, returned))
+  })
+}
+
+function headerOf(
+  host: QueryHost,
+  { actor, definitions, environment }: StatementCall,
+  { plans, results, nowMs, isKept }: WritePlanBatch,
+  rowsFor: number,
+): Buffer {
+  const isPostgres = environment.dialect === 'postgres'
+  const owner = plans.some(({ template }) => reachesOwned(template, definitions)) ? actor.owner : ''
+  const { rulesEpoch } = definitions
+  // Only shared tables have grants, and those are in the meta group.
+  const usesGrants = actor.holders !== undefined && host === host.hosts.meta
+  // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
+  return encodeHeader({
+    rowsFor,
+    nowMs,
+    isKept,
+    isPostgres,
+    user: actor.user,
+    owner,
+    results,
+    rulesEpoch,
+    usesGrants,
   })
 }
 

@@ -6,9 +6,9 @@ import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { planWrite } from '../../sql/write-plan/plan-write.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
-import { mayDrawFrom } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
+import { mayDrawFrom } from '../privileges/object-access.ts'
 
 export class WritePlans {
   readonly #cache: PlanCache<PreparedWrite | null>
@@ -29,7 +29,7 @@ export class WritePlans {
     if (planned.plan?.uses.triggers && !firesTriggers) return null
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
     for (const oid of planned.plan?.uses.drawsFrom ?? [])
-      if (!mayDrawFrom(call.actor.role, call.definitions, oid)) return null
+      if (!mayDrawFrom(call.actor, call.definitions, oid)) return null
     return planned.plan === null ? null : (planned as BoundPlan<PreparedWrite>)
   }
 }

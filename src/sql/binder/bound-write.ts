@@ -19,6 +19,8 @@ interface WrittenTable {
   readonly returning: readonly PlannedItem[]
   /** It has a subquery or a whole row of `classic`, apart from those in the query of INSERT … SELECT. */
   readonly hasQueryExpressions: boolean
+  /** F24: it uses values of its table's rows, which needs the privilege SELECT. */
+  readonly readsRows: boolean
 }
 
 export type BoundInsert = WrittenTable & InsertClauses

@@ -12,7 +12,7 @@ import {
   type TriggerDefinition,
   triggersOf,
 } from '../schema/definition.ts'
-import { type RoutineDefinition, SERVICE_AUTHOR } from '../schema/objects.ts'
+import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
 import { routineOf } from '../schema/routines.ts'
 import type { BoundWrite } from './bound-write.ts'
 import { dueExpressions, type TableEvent } from './due-expressions.ts'
@@ -145,6 +145,9 @@ export function checkTriggerAuthors(
   trigger: TriggerDefinition,
   routine: RoutineDefinition | null,
 ): void {
-  if (table.options.accessLevel === 'dba' && [trigger.author, routine?.author].includes(SERVICE_AUTHOR))
+  if (
+    table.options.accessLevel === 'dba' &&
+    [trigger.author, routine?.author ?? ROOT_AUTHOR].some((author) => author !== ROOT_AUTHOR)
+  )
     throw new SqlFailure('TRIGGER_OF_SERVICE', [trigger.name, table.name])
 }

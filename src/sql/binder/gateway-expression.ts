@@ -106,7 +106,7 @@ export function bindGateway(
   const text = withCurrentNames(stored, { columns }, definitions)
   try {
     const parsed = parseStoredText(text, definitions, environment, around.meter)
-    const inputs = { ...parsed.inputs, author: author === ROOT_AUTHOR ? undefined : author }
+    const inputs = { ...parsed.inputs, authors: author === ROOT_AUTHOR ? undefined : [author] }
     const bound = bind(parsed.syntax, {
       ...emptyScope(inputs),
       hasClock: true,

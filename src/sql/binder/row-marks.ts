@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { localName } from '../names/name-match.ts'
 import { LOCK_STRENGTHS, LOCK_WAITS, type LockingSyntax } from '../parser/query-syntax.ts'
+import { maskOf } from '../privileges/securable.ts'
 import { ROW_KEY_COLUMN, SEQ_COLUMN } from '../schema/definition.ts'
 import { TEXT } from '../types/sql-type.ts'
 import {
@@ -142,7 +143,7 @@ function lockedSource(
     if (table.kind === 'system')
       throw new SqlFailure('SYSTEM_TABLE', ['lock rows of', `${table.namespace}.${table.name}`], locking.at)
     if (isDeleted) throw new SqlFailure('LOCKED_SOURCE', [clauseText(locking), 'deleted rows'], locking.at)
-    statement.use(table, 'lock', locking.at)
+    statement.use(table, 'lock', locking.at, [maskOf('update')])
     return { source, found: [rowMarkOf(source, locking)] }
   }
   if (isFunction(source)) return { source, found: [] }

@@ -12,7 +12,7 @@ import type { QualifiedName } from '../names/object-name.ts'
 import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { EstimateSource } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
-import type { Dependency, FunctionRow, NameReference } from '../schema/objects.ts'
+import type { Dependency, FunctionRow, NameReference, ViewDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import {
   type BoundQuery,
@@ -41,6 +41,8 @@ export interface PlanContext extends EstimateSource {
   readonly allows?: (rewrite: Rewrite) => boolean
   /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */
   readonly isInView?: boolean
+  /** The stored views that are being bound, the outermost first. */
+  readonly views?: readonly ViewDefinition[]
   /** It is only checked or printed. ON CONFLICT then needs no index, because a dump creates routines first. */
   readonly isNeverRun?: boolean
   readonly observer?: BindingObserver
@@ -157,9 +159,9 @@ export class StatementBinding {
     return { ...this.#context.inputs.uses, relations: this.used }
   }
 
-  use(relation: NamespaceMember, use: RelationUse['use'], at: number): void {
-    const { inputs } = this.#context
-    this.used.push({ relation, use, at })
+  use(relation: NamespaceMember, use: RelationUse['use'], at: number, needs?: readonly number[]): void {
+    const { inputs, views } = this.#context
+    this.used.push({ relation, use, at, ...(needs && { needs }), ...(views && { views }) })
     if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
     if (relation.kind === 'system' && relation.name === 'pg_stat_statements')
       inputs.uses.statementStatistics = true

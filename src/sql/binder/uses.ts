@@ -9,6 +9,10 @@ export interface RelationUse {
   readonly relation: NamespaceMember
   readonly use: 'read' | 'lock' | 'write to'
   readonly at: number
+  /** F24: the masks of the privileges that a write or a row lock needs, all of them. */
+  readonly needs?: readonly number[]
+  /** The views whose text contains it, the outermost first. */
+  readonly views?: readonly ViewDefinition[]
 }
 
 /** They include those of its views. */

@@ -9,7 +9,7 @@ import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
-import { SERVICE_AUTHOR } from '../schema/objects.ts'
+import { ROOT_AUTHOR } from '../schema/objects.ts'
 import type { BoundSelect, Environment } from './statement.ts'
 import { parseStoredView } from './view-stars.ts'
 
@@ -51,11 +51,13 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   chargeNodes(around.inputs, Math.ceil(nodes / 2))
   const { observer: _, onSource: _onSource, ...shared } = around
   const { onBound: _onBound, onRoutine: _onRoutine, ...inputs } = around.inputs
-  const author = view.author === SERVICE_AUTHOR ? view.author : around.inputs.author
+  const { author = ROOT_AUTHOR } = view
+  const authors = author === ROOT_AUTHOR ? inputs.authors : [...(inputs.authors ?? []), author]
   const context = {
     ...shared,
-    inputs: { ...inputs, environment, author },
+    inputs: { ...inputs, environment, authors },
     isInView: true,
+    views: [...(around.views ?? []), view],
   }
   return statement.within(context, () =>
     statement.bindQuery(own, {

@@ -19,6 +19,7 @@ import type {
   WriteSyntax,
 } from '../parser/query-syntax.ts'
 import { isExpanded, needsSelectList, valuesOf } from '../parser/walk.ts'
+import { maskOf } from '../privileges/securable.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { arbiterOf } from './arbiter.ts'
 import { assignedColumns, namedColumns, refuseGenerated } from './assigned-columns.ts'
@@ -31,7 +32,7 @@ import type {
   InsertClauses,
   SelectedRows,
 } from './bound-write.ts'
-import { columnAt, columnNumber, indexOf, renumbered } from './column-numbers.ts'
+import { columnAt, columnNumber, indexOf, relationOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
 import { rowTypeOf, tableFields } from './row-types.ts'
@@ -72,6 +73,8 @@ class WriteBinder {
   /** The table as the text knows it. In stored text, it has its former name and columns. */
   readonly #table: TableDefinition
   readonly #isPlain: boolean
+  /** The relations that stand for a row of the target. */
+  readonly #rows = new Set<number>()
   /** The names of FROM or USING. */
   #joined = NO_NAMES
   /** The number of query expressions that are not the write's own. */
@@ -108,13 +111,39 @@ class WriteBinder {
     const syntax = this.#syntax
     const table = this.#current
     const { statement } = this.#environment
-    statement.use(table, 'write to', syntax.table.at)
+    const needs = [maskOf(syntax.kind)]
+    statement.use(table, 'write to', syntax.table.at, needs)
+    const firstSubquery = statement.subqueries.length
     const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)
     const relation = statement.newRelation(this.#isQuery)
     statement.context.observer?.source(syntax.table, table, relation)
     const returning = syntax.returning.length === 0 ? [] : this.#returning(relation)
     const hasQueryExpressions = this.#queryExpressions > this.#foreignExpressions
-    return { table, relation, returning, hasQueryExpressions, ...clauses }
+    const readsRows = this.#readsRows(clauses, returning, firstSubquery)
+    if (clauses.verb === 'insert' && clauses.conflict?.update) needs.push(maskOf('update'))
+    if (readsRows) needs.push(maskOf('select'))
+    return { table, relation, returning, hasQueryExpressions, readsRows, ...clauses }
+  }
+
+  #readsRows(
+    clauses: InsertClauses | ChangeClauses,
+    returning: readonly PlannedItem[],
+    firstSubquery: number,
+  ): boolean {
+    const syntax = this.#syntax
+    // Whether a row conflicts tells of the values in the columns that the statement names for that.
+    const conflict = syntax.kind === 'insert' ? syntax.conflict : null
+    if (conflict && (conflict.columns.length + conflict.expressions.length > 0 || conflict.constraint !== ''))
+      return true
+    const own =
+      clauses.verb === 'insert' ? [] : [clauses.where, ...clauses.assignments.map(({ value }) => value)]
+    const outer = this.#environment.statement.subqueries
+      .slice(firstSubquery)
+      .flatMap(({ query }) => query.outer)
+    return [...own, ...returning.map(({ untyped }) => untyped), ...outer].some(
+      (expression) =>
+        expression && [...columnsOf(expression)].some((column) => this.#rows.has(relationOf(column))),
+    )
   }
 
   get #queryExpressions(): number {
@@ -138,6 +167,7 @@ class WriteBinder {
     )
     context.observer?.source(table, current, relation)
     context.onSource?.({ ...this.#syntax, kind: 'table', alias, columns: [] }, names)
+    this.#rows.add(relation)
     return { relation, names }
   }
 

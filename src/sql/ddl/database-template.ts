@@ -54,8 +54,8 @@ export class DatabaseTemplate {
     this.#definitions = definitions
     this.#environment = environment
     this.#namespaces = schemasOf({ definitions, environment })
-    const isInside = ({ kind, namespace }: Definition): boolean =>
-      kind !== 'database' && databaseOf(namespace) === canonicalDatabase(environment.database)
+    const isInside = ({ namespace }: Definition): boolean =>
+      namespace !== '' && databaseOf(namespace) === canonicalDatabase(environment.database)
     this.tables = definitions.tables.filter(isInside).map((table) => emptied(withoutPending(table)))
     this.objects = definitions.objects.filter(isInside)
     for (const object of this.objects) {

@@ -4,8 +4,8 @@ import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CreateTableSyntax, OptionSyntax } from '../parser/syntax.ts'
-import type { NamespaceDefinition, TableDefinition, TableKind, TableOptions } from '../schema/definition.ts'
-import { ACCESS_LEVELS, COMPRESSIONS } from '../schema/definition.ts'
+import type { NamespaceDefinition, TableKind, TableOptions } from '../schema/definition.ts'
+import { ACCESS_LEVELS, COMPRESSIONS, type TableDefinition } from '../schema/definition.ts'
 
 export const COMPATIBILITY = 'compatibility'
 const ROWS_MAX = 999_999
@@ -21,6 +21,12 @@ const DEFAULT_OPTIONS: TableOptions = {
   accessLevel: 'private',
   compression: '',
   ttlSeconds: 0,
+}
+
+/** Whether a new table has options other than the defaults, or a change alters them. */
+export function hasStorageOptions(before: TableDefinition | null, { options }: TableDefinition): boolean {
+  const usual = before?.options ?? { ...DEFAULT_OPTIONS, ...(options.flushRows === 0 && { flushRows: 0 }) }
+  return Object.entries(usual).some(([name, value]) => options[name as keyof TableOptions] !== value)
 }
 
 /** Merges the statement's options into `known`. An empty value removes an option. */

@@ -60,6 +60,8 @@ export interface DdlContext {
   readonly inputs: StatementInputs
   readonly context: StatementContext
   readonly isDomainCheck?: boolean
+  /** F26: returns who writes the statement. Without it, that is root or a service. Throws SqlFailure. */
+  readonly author?: () => number
 }
 
 /** Returns null for DEFAULT NULL, which is the same as no default. */
@@ -213,12 +215,14 @@ function keepText(
   const used = new Set(text.references.map(({ column }) => column))
   const args =
     table?.columns.flatMap(({ id, type }) => (used.has(id) ? columnAt(withoutDomain(type), id) : [])) ?? draws
-  const isOfRoot = ddl.inputs.environment.isAdministrator && !written.text.includes(SERVICE_EXPRESSION_MARK)
+  const writer = ddl.author?.() ?? (ddl.inputs.environment.isAdministrator ? ROOT_AUTHOR : SERVICE_AUTHOR)
+  const author =
+    writer === ROOT_AUTHOR && written.text.includes(SERVICE_EXPRESSION_MARK) ? SERVICE_AUTHOR : writer
   const stored: StoredExpression = {
     ...text,
     expression: { kind: 'call', type: withoutDomain(bound.type), function: FUNCTION.gatewayExpression, args },
     values: [],
-    gateway: { author: isOfRoot ? ROOT_AUTHOR : SERVICE_AUTHOR, isMutable },
+    gateway: { author, isMutable },
   }
   // An expression that needs this session must fail now, rather than in every write.
   bindStored(stored, ddl.inputs)

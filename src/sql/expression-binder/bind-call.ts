@@ -127,12 +127,12 @@ export function bindBuiltInCall(
   if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
   const ofSequence = bindSequenceCall(binder, syntax)
   const { inputs, setCall } = binder.scope
-  if (inputs.author && ofSequence) inputs.uses.sequencesOfService = true
-  if (inputs.author && (PRIVILEGED_EFFECTS.has(name) || readsCatalogs(name)))
+  if (inputs.authors && ofSequence) inputs.uses.sequencesOfService = true
+  if (inputs.authors && (PRIVILEGED_EFFECTS.has(name) || readsCatalogs(name)))
     inputs.uses.privilegedCallsOfService = true
   if (WITH_SIDE_EFFECTS.has(name)) {
     inputs.uses.sideEffects = true
-    if (inputs.author) inputs.uses.sideEffectsOfService = true
+    if (inputs.authors) inputs.uses.sideEffectsOfService = true
   }
   if (ofSequence !== null) return ofSequence
   if (isSetReturning(name, dialect)) {
@@ -168,7 +168,8 @@ export function bindBuiltInCall(
 
 /** Some calls depend on the statement or view that contains them. */
 function adaptedToContext(name: string, call: CallExpression, inputs: StatementInputs): Expression {
-  const { author, environment, uses } = inputs
+  const { authors, environment, uses } = inputs
+  const author = authors?.at(-1)
   if (author && ADVISORY_FUNCTIONS.has(name)) return { ...call, author }
   if (name === 'session_user' && environment.hasOtherUser) return { ...call, function: SESSION_USER }
   if (name === 'current_setting' && (uses.changesSettings ?? uses.volatileRoutines))

@@ -173,7 +173,7 @@ function passArguments(
     definition,
     argumentTypes: argumentTypes.map((type) => knownToCluster(type, inputs)),
     resultType: knownToCluster(resultType, inputs),
-    callerAuthor: inputs.author,
+    callerAuthors: inputs.authors,
   }
   return { routine, args, at }
 }

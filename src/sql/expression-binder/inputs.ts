@@ -51,8 +51,8 @@ export interface StatementInputs extends CoercionInputs {
   readonly onBound?: (syntax: ExpressionSyntax, expression: Expression) => void
   /** Is told of each call of a routine in the text itself. It throws where those are not allowed. */
   readonly onRoutine?: ((syntax: ExpressionSyntax, call: WrittenRoutineCall) => void) | undefined
-  /** F26: within a view, who wrote it. */
-  readonly author?: number | undefined
+  /** F26: the authors of the enclosing views or stored expression, other than root. It is never empty. */
+  readonly authors?: readonly number[] | undefined
   /** How many defaults of parameters are being bound. */
   readonly defaultDepth?: number
 }

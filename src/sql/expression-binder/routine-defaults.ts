@@ -36,7 +36,7 @@ export function bindDefault(
     environment: around,
     uses,
     bound,
-    author,
+    authors,
     defaultDepth = 0,
   } = binder.scope.inputs
   if (defaultDepth >= MAX_DEPTH) throw new SqlFailure('TOO_DEEP', [`${MAX_DEPTH}`], at)
@@ -56,7 +56,7 @@ export function bindDefault(
     ...inputsOf(literals, [], meter, environment, definitions),
     uses,
     bound,
-    author,
+    authors,
     defaultDepth: defaultDepth + 1,
   }
   const detach = (part: Expression): Expression => {

@@ -20,8 +20,8 @@ export interface ResolvedRoutine {
    * procedure, and the row type of the table for a trigger.
    */
   readonly resultType: SqlType
-  /** F26: the least privileged author of the views and parameter defaults that contain the call, if there are any. */
-  readonly callerAuthor?: number | undefined
+  /** F26: the authors of the views and parameter defaults that contain the call, if there are any. */
+  readonly callerAuthors?: readonly number[] | undefined
 }
 
 /** Why a trigger function is called. The rows have the fields of `rowType`. */

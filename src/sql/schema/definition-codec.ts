@@ -7,6 +7,7 @@ import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { TypeIdentity } from '../types/sql-type.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
+import type { Access, Grant } from './access.ts'
 import {
   ACCESS_LEVELS,
   type CheckDefinition,
@@ -100,7 +101,19 @@ const INDEX_KEY = recordOf<IndexKeyDefinition>({
 /** Tags below 8 are reserved for fields that several kinds of definitions have. */
 const DESCRIBED = { dialect: [1, DIALECT, 'note'], comment: [2, STRING, 'note'] } as const
 const NUMBERED = { ...DESCRIBED, oid: [3, U32, 'note'] } as const
-const NAMESPACE_FIELDS: TaggedFields<NamespaceDefinition> = { ...NUMBERED, isDropped: [8, BOOLEAN] }
+export const GRANT = recordOf<Grant>({
+  grantee: [1, U32],
+  grantor: [2, U32],
+  privileges: [3, U32],
+  options: [4, U32],
+})
+export const ACCESS = recordOf<Access>({ owner: [1, U32], grants: [2, listOf(GRANT)] })
+const NAMESPACE_FIELDS: TaggedFields<NamespaceDefinition> = {
+  ...NUMBERED,
+  isDropped: [8, BOOLEAN],
+  access: [9, ACCESS],
+  databaseAccess: [10, ACCESS],
+}
 const FOREIGN_KEY = recordOf<ForeignKeyDefinition>({
   ...NUMBERED,
   name: [8, STRING],
@@ -143,6 +156,7 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   primaryKeyIncluded: [12, listOf(U32)],
   triggers: [13, listOf(TRIGGER)],
   defersKeys: [14, BOOLEAN],
+  access: [15, ACCESS, 'note'],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,

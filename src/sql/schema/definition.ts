@@ -10,6 +10,7 @@ import type { Dialect } from '../environment.ts'
 import type { Named } from '../names/name-match.ts'
 import type { SqlType, TypeIdentity } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import type { Access } from './access.ts'
 import type {
   Dependency,
   GatewayExpression,
@@ -22,7 +23,13 @@ import type {
   TriggerMode,
   VectorMetric,
 } from './definition-parts.ts'
-import type { DatabaseDefinition, RoutineDefinition, SchemaObject, TopicDefinition } from './objects.ts'
+import type {
+  DatabaseDefinition,
+  RoleDefinition,
+  RoutineDefinition,
+  SchemaObject,
+  TopicDefinition,
+} from './objects.ts'
 
 export type { SourceReference, StoredExpression }
 
@@ -48,6 +55,9 @@ export interface NamespaceDefinition extends Numbered {
   readonly isPlain: boolean
   /** For `default`, which always exists: DROP SCHEMA public has emptied it, and it no longer stands for `public`. */
   readonly isDropped?: boolean
+  readonly access?: Access
+  /** For `default`: that of the default database, which has no definition. */
+  readonly databaseAccess?: Access
 }
 
 export interface ColumnDefinition extends Described {
@@ -239,6 +249,8 @@ export interface TableDefinition extends Numbered {
   readonly triggers?: readonly TriggerDefinition[]
   /** F7: DISABLE TRIGGER ALL is in force. From cluster version 17 on. */
   readonly defersKeys?: boolean
+  /** Only shared tables have it. */
+  readonly access?: Access
   readonly options: TableOptions
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
@@ -269,17 +281,18 @@ export interface NamedIndex {
 /** Tables and the other objects of a namespace share one set of names. */
 export type NamespaceMember =
   | TableDefinition
-  | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition | RoutineDefinition>
+  | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition | RoutineDefinition | RoleDefinition>
 
 export function isMember(definition: TableDefinition | SchemaObject): definition is NamespaceMember {
-  return definition.kind !== 'database' && definition.kind !== 'topic' && definition.kind !== 'routine'
+  const { kind } = definition
+  return kind !== 'database' && kind !== 'topic' && kind !== 'routine' && kind !== 'role'
 }
 
 /** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
 export interface Definitions {
   /** Increases with every change. */
   readonly epoch: number
-  /** F2: the epoch of the last committed change that could outdate the route of a write (rules-epoch.ts). */
+  /** F2: the epoch of the last committed change that could outdate a route or an authorization (rules-epoch.ts). */
   readonly rulesEpoch: number
   readonly tableCount: number
   /** The encoded size of all definitions. */
@@ -320,6 +333,10 @@ export interface Definitions {
   /** The overloads of a name, sorted by OID. Both names are exact. */
   routines(namespace: string, name: string): readonly RoutineDefinition[]
   readonly hasRoutines: boolean
+  /** The name is exact. */
+  role(name: string): RoleDefinition | null
+  /** Whether there is a role object, or a definition with an owner or grants. */
+  readonly hasPrivileges: boolean
   /** The table that has this OID, or whose row type, index or constraint has it. */
   tableByOid(oid: number): TableDefinition | null
   /** The OID of an enum's array type gives the enum. */

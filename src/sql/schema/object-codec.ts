@@ -2,7 +2,8 @@
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { STORED } from './definition-codec.ts'
+import { ACCESS_KINDS, type DefaultPrivileges, type RoleMembership } from './access.ts'
+import { ACCESS, GRANT, STORED } from './definition-codec.ts'
 import {
   BIGINT,
   BOOLEAN,
@@ -56,6 +57,7 @@ export const OBJECT_KINDS = [
   'routine',
   'composite',
   'domain',
+  'role',
 ] as const
 const KIND = oneOf<Kind>(OBJECT_KINDS)
 
@@ -66,6 +68,7 @@ const COMMON = {
   name: [3, STRING],
   dialect: [4, DIALECT],
   comment: [5, STRING],
+  access: [6, ACCESS],
 } as const
 
 const VIEW_COLUMN = recordOf<ViewColumn>({ name: [1, STRING], type: [2, TYPE], comment: [3, STRING] })
@@ -132,6 +135,12 @@ const PARAMETER = recordOf<RoutineParameter>({
   default: [4, STRING],
   defaultNames: [5, NAMES],
 })
+const DEFAULT_PRIVILEGES = recordOf<DefaultPrivileges>({
+  database: [1, U32],
+  namespace: [2, U32],
+  kind: [3, oneOf(ACCESS_KINDS)],
+  grants: [4, listOf(GRANT)],
+})
 const DOUBLE: FieldCodec<number> = {
   write: (to, value) => to.shortText(`${value}`),
   read: (from) => Number(from.shortText()),
@@ -139,6 +148,18 @@ const DOUBLE: FieldCodec<number> = {
 
 const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
   database: recordOf<Fields<'database'>>(COMMON),
+  role: recordOf<Fields<'role'>>({
+    ...COMMON,
+    account: [16, STRING],
+    memberships: [
+      17,
+      listOf(recordOf<RoleMembership>({ role: [1, U32], grantor: [2, U32], isAdmin: [3, BOOLEAN] })),
+    ],
+    inherits: [18, BOOLEAN],
+    createsDatabases: [19, BOOLEAN],
+    bypassesRowSecurity: [20, BOOLEAN],
+    defaults: [21, listOf(DEFAULT_PRIVILEGES)],
+  }),
   routine: recordOf<Fields<'routine'>>({
     ...COMMON,
     isProcedure: [16, BOOLEAN],

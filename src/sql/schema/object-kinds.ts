@@ -21,6 +21,7 @@ interface ObjectKind<Definition> {
 
 const KINDS: { readonly [K in SchemaObject['kind']]: ObjectKind<Extract<SchemaObject, { kind: K }>> } = {
   database: { noun: 'database', isIndependent: true },
+  role: { noun: 'role' },
   view: { noun: 'view', needs: ({ dependsOn }) => dependsOn },
   routine: { noun: 'function', needs: ({ dependsOn }) => dependsOn },
   sequence: {

@@ -1,11 +1,12 @@
 /**
- * Schema objects other than tables: databases, views, sequences, types, routines, extensions and topics. They exist
- * from cluster version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
+ * Schema objects other than tables: databases, views, sequences, types, routines, extensions, topics and roles. They
+ * exist from cluster version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
  */
 
 import type { Dialect } from '../environment.ts'
 import type { Named } from '../names/name-match.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
+import type { Access, DefaultPrivileges, RoleMembership } from './access.ts'
 import type { Dependency, StoredExpression } from './definition-parts.ts'
 
 export type { Dependency }
@@ -13,12 +14,13 @@ export type { Dependency }
 interface ObjectBase {
   /** The gateway node takes it from `Definitions.nextOid`. */
   readonly oid: number
-  /** '' for a database. */
+  /** '' for a database or role. */
   readonly namespace: string
   readonly name: string
   /** The dialect that gave it its name. */
   readonly dialect: Dialect
   readonly comment?: string
+  readonly access?: Access
 }
 
 /** The default database has no definition. */
@@ -301,7 +303,22 @@ export interface RoutineDefinition extends ObjectBase {
   readonly rows: number
 }
 
+/** F24. From cluster version 17 on. A built-in role has a definition, under its fixed OID, only once it needs one. */
+export interface RoleDefinition extends ObjectBase {
+  readonly kind: 'role'
+  /** The account that logs in as this role, as ownerOf() names it: a later account of the same name is another one. */
+  readonly account?: string
+  /** The roles that it is a direct member of. */
+  readonly memberships: readonly RoleMembership[]
+  /** It has their privileges without SET ROLE. */
+  readonly inherits: boolean
+  readonly createsDatabases: boolean
+  readonly bypassesRowSecurity: boolean
+  readonly defaults: readonly DefaultPrivileges[]
+}
+
 export type SchemaObject =
+  | RoleDefinition
   | RoutineDefinition
   | DatabaseDefinition
   | ViewDefinition

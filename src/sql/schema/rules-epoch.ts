@@ -1,9 +1,11 @@
 /**
  * The rules epoch (F2). The version of a table does not cover the functions of its triggers, or the tables that its
  * cascades reach. Both decide whether a write may be a write plan, so such a plan also carries this epoch.
+ * Neither does the version cover the roles, schema and database by which a statement was authorized.
  */
 
 import type { WriteTemplate } from '../write-format/write-plan.ts'
+import { changesAccess } from './access-changes.ts'
 import { type Definitions, type TableDefinition, triggersOf } from './definition.ts'
 import { gatewayExpressionsOf } from './gateway-expressions.ts'
 import type { SchemaChange } from './schema-change.ts'
@@ -22,6 +24,18 @@ export function changesRules(
   return (
     objects.some(({ oid }) => before.objectByOid(oid)?.kind === 'routine') ||
     tables.some((table) => hasRules(before.tableById(table.id)) || hasRules(table.after))
+  )
+}
+
+/** Without roles, owners and grants it is false, as it must be before cluster version 17. */
+export function changesPrivileges(
+  { namespaces, tables, objects = [] }: SchemaChange,
+  before: Definitions,
+): boolean {
+  return (
+    namespaces.some(({ name, after }) => changesAccess(before.namespace(name, 'postgres'), after)) ||
+    tables.some(({ id, after }) => changesAccess(before.tableById(id), after)) ||
+    objects.some(({ oid, after }) => changesAccess(before.objectByOid(oid), after))
   )
 }
 

@@ -4,27 +4,31 @@ import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
 import type { Dialect } from '../environment.ts'
-import { foldName, matchName, type Named, namedIn } from '../names/name-match.ts'
+import { matchName, type Named, namedIn } from '../names/name-match.ts'
+import { hasAccess } from './access-changes.ts'
 import {
   type Definitions,
-  foreignKeysOf,
   isTable,
   type NamedIndex,
   type NamespaceDefinition,
   type NamespaceMember,
-  primaryKeyName,
   type TableDefinition,
   withoutPending,
 } from './definition.ts'
-import { encodeTable } from './definition-codec.ts'
 import { finalDefinition, type SchemaApplyContext, seqsOf } from './final-definition.ts'
 import { NameMap } from './name-map.ts'
 import { encodeObject } from './object-codec.ts'
 import { dependenciesOf, objectKindOf, oidsOfObject } from './object-kinds.ts'
-import type { DatabaseDefinition, RoutineDefinition, SchemaObject, TopicDefinition } from './objects.ts'
+import type {
+  DatabaseDefinition,
+  RoleDefinition,
+  RoutineDefinition,
+  SchemaObject,
+  TopicDefinition,
+} from './objects.ts'
 import { DEFAULT_NAMESPACE_OID, FIRST_OID, LAST_OID, oidsFrom, oidsOfTable, withOids } from './oids.ts'
 import { inputKey } from './routines.ts'
-import { changesRules } from './rules-epoch.ts'
+import { changesPrivileges, changesRules } from './rules-epoch.ts'
 import {
   SCHEMA_LIMITS,
   type SchemaChange,
@@ -32,6 +36,15 @@ import {
   type SchemaRefusal,
   type TableReplacement,
 } from './schema-change.ts'
+import {
+  bytesOf,
+  firstFreeOid,
+  indexKey,
+  indexKeys,
+  namespaceBytes,
+  parentsOf,
+  routineKey,
+} from './schema-keys.ts'
 import { systemNamespaces } from './system-tables.ts'
 
 /** What a change stores for each definition that it carries. */
@@ -88,8 +101,11 @@ export class Schema implements Definitions, SavedObjects {
   #bytes: number
   #group: GroupIdentity
   #namespaceCount: number
+  /** The number of definitions that have an owner or grants. */
+  #accessCount: number
   readonly #namespaces: NameMap<NamespaceEntry>
   readonly #databases: SharedMap<string, DatabaseDefinition>
+  readonly #roles: SharedMap<string, RoleDefinition>
   /** Keyed by indexKey(). */
   readonly #topics: SharedMap<string, TopicDefinition>
   /** Keyed by routineKey(). */
@@ -118,6 +134,8 @@ export class Schema implements Definitions, SavedObjects {
     this.#bytes = from === null ? 0 : from.#bytes
     this.#group = from === null ? UNSHARDED : from.#group
     this.#namespaceCount = from === null ? 0 : from.#namespaceCount
+    this.#accessCount = from === null ? 0 : from.#accessCount
+    this.#roles = new SharedMap(from === null ? null : from.#roles)
     this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
     this.#databases = new SharedMap(from === null ? null : from.#databases)
     this.#topics = new SharedMap(from === null ? null : from.#topics)
@@ -225,6 +243,14 @@ export class Schema implements Definitions, SavedObjects {
     return this.#routines.size > 0
   }
 
+  role(name: string): RoleDefinition | null {
+    return this.#roles.get(name) ?? null
+  }
+
+  get hasPrivileges(): boolean {
+    return this.#roles.size > 0 || this.#accessCount > 0
+  }
+
   membersOf(namespace: string): readonly NamespaceMember[] {
     return this.#find(namespace, 'classic')?.members.sorted() ?? []
   }
@@ -306,10 +332,14 @@ export class Schema implements Definitions, SavedObjects {
       nextOid: () => take?.(0) ?? 0,
     })
     if (typeof changed === 'string') return changed
-    if (changesRules(change, this, changed.schema)) changed.schema.#rulesEpoch = changed.schema.epoch
+    const next = changed.schema
+    const isOfPrivileges = changesPrivileges(change, this)
+    // F24: a schema change that was authorized before must be planned again.
+    if (isOfPrivileges) next.#objectEpoch = next.epoch
+    if (isOfPrivileges || changesRules(change, this, next)) next.#rulesEpoch = next.epoch
     // A pending change must always be able to end. Both of its definitions were counted when it began.
     const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
-    return endsPending ? changed : (changed.schema.excess(this) ?? changed)
+    return endsPending ? changed : (next.excess(this) ?? changed)
   }
 
   /**
@@ -433,7 +463,8 @@ export class Schema implements Definitions, SavedObjects {
   #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
     if (old === null) this.#namespaceCount++
     else this.#namespaces.delete(old.name)
-    this.#bytes += commentBytes(definition) - commentBytes(old?.definition)
+    this.#bytes += namespaceBytes(definition) - namespaceBytes(old?.definition)
+    this.#accessCount += Number(hasAccess(definition)) - Number(hasAccess(old?.definition))
     this.#namespaces.set(entryOf(definition, old?.members ?? new NameMap()))
   }
 
@@ -443,7 +474,8 @@ export class Schema implements Definitions, SavedObjects {
     if (old === null) return true
     this.#namespaces.delete(old.name)
     this.#namespaceCount--
-    this.#bytes -= commentBytes(old.definition)
+    this.#bytes -= namespaceBytes(old.definition)
+    this.#accessCount -= Number(hasAccess(old.definition))
     return old.members.isEmpty
   }
 
@@ -495,6 +527,12 @@ export class Schema implements Definitions, SavedObjects {
 
   #register(definition: TableDefinition | SchemaObject, oids: readonly number[]): boolean {
     for (const oid of oids) this.#byOid.set(oid, definition)
+    this.#accessCount += Number(hasAccess(definition))
+    if (definition.kind === 'role') {
+      const isFree = this.role(definition.name) === null
+      this.#roles.set(definition.name, definition)
+      return isFree
+    }
     if (definition.kind === 'database') {
       const isFree = this.database(definition.name) === null
       this.#databases.set(definition.name, definition)
@@ -521,7 +559,9 @@ export class Schema implements Definitions, SavedObjects {
 
   #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
     for (const oid of oids) this.#byOid.delete(oid)
-    if (definition.kind === 'database') this.#databases.delete(definition.name)
+    this.#accessCount -= Number(hasAccess(definition))
+    if (definition.kind === 'role') this.#roles.delete(definition.name)
+    else if (definition.kind === 'database') this.#databases.delete(definition.name)
     else if (definition.kind === 'topic') this.#topics.delete(indexKey(definition.namespace, definition.name))
     else if (definition.kind === 'routine') {
       const others = this.routines(definition.namespace, definition.name).filter(
@@ -557,43 +597,4 @@ export class Schema implements Definitions, SavedObjects {
 
 function entryOf(definition: NamespaceDefinition, members: NameMap<NamespaceMember>): NamespaceEntry {
   return { name: definition.name, ...namedIn(definition.dialect ?? 'classic'), definition, members }
-}
-
-function indexKey(namespace: string, name: string): string {
-  return `${namespace}\0${foldName(name)}`
-}
-
-function routineKey({ namespace, name }: Pick<RoutineDefinition, 'namespace' | 'name'>): string {
-  return `${namespace}\0${name}`
-}
-
-function indexKeys(table: TableDefinition): ReadonlySet<string> {
-  const { namespace, primaryKey, indexes, pending } = table
-  const names = [...indexes, ...(pending?.indexes ?? [])]
-    .map(({ name }) => name)
-    .filter((name) => name !== '')
-  if (primaryKey.length > 0) names.push(primaryKeyName(table))
-  return new Set(names.map((name) => indexKey(namespace, name)))
-}
-
-function parentsOf(table: TableDefinition): ReadonlySet<number> {
-  return new Set([table, table.pending ?? table].flatMap(foreignKeysOf).map(({ parent }) => parent))
-}
-
-/** The lowest OID from `next` on that the gateway node has not given to anything in the change. */
-function firstFreeOid({ namespaces, tables, objects = [] }: SchemaChange, next: number): number {
-  const given = [
-    ...namespaces.flatMap(({ after }) => after?.oid ?? []),
-    ...tables.flatMap(({ after }) => (after === null ? [] : oidsOfTable(after))),
-    ...objects.flatMap(({ after }) => (after === null ? [] : oidsOfObject(after))),
-  ]
-  return given.reduce((free, oid) => Math.max(free, oid + 1), next)
-}
-
-function commentBytes(namespace: NamespaceDefinition | undefined): number {
-  return Buffer.byteLength(namespace?.comment ?? '')
-}
-
-function bytesOf(versions: Versions): number {
-  return versions.reduce((sum, table) => sum + encodeTable(table).length, 0)
 }

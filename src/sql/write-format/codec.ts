@@ -37,6 +37,7 @@ const RESULTS_FORMAT = 3
 const KEPT = 1
 const POSTGRES = 2
 const RULES_EPOCH = 4
+const USES_GRANTS = 8
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface WritePlanHeader {
@@ -55,6 +56,8 @@ export interface WritePlanHeader {
   readonly results?: ResultsSection | undefined
   /** F2: that of the schema which the gateway node planned with. The default is 0. */
   readonly rulesEpoch?: number
+  /** F2: grants may have authorized it, so no other epoch will do. From cluster version 17 on. */
+  readonly usesGrants?: boolean
 }
 
 export interface ResultsSection {
@@ -75,7 +78,8 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
   writer.u8(
     (header.isKept ? KEPT : 0) |
       (header.isPostgres === true ? POSTGRES : 0) |
-      (rulesEpoch > 0 ? RULES_EPOCH : 0),
+      (rulesEpoch > 0 ? RULES_EPOCH : 0) |
+      (header.usesGrants === true ? USES_GRANTS : 0),
   )
   writer.u32(header.rowsFor)
   writer.u64(header.nowMs)
@@ -108,6 +112,7 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
     owner: format === FORMAT ? '' : reader.text(),
     results: format === RESULTS_FORMAT ? readResults(reader) : undefined,
     rulesEpoch: (flags & RULES_EPOCH) === 0 ? 0 : reader.u64(),
+    usesGrants: (flags & USES_GRANTS) !== 0,
   }
 }
 

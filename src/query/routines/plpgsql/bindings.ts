@@ -10,6 +10,7 @@ import type { Definitions } from '../../../sql/schema/definition.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { StatementCall } from '../../call.ts'
 import type { GatewayContext } from '../../gateway-context.ts'
+import { privilegeKey } from '../../privileges/holders.ts'
 import type { RoutineRun } from '../routine-run.ts'
 import type { Closure, CompiledExpression } from './closures.ts'
 
@@ -25,7 +26,7 @@ let cachedBytes = 0
 export class Bindings {
   readonly definitions: Definitions
   readonly environment: BindingScope['environment']
-  readonly role: BindingScope['actor']['role']
+  readonly actor: BindingScope['actor']
   /** An expression has a closure for each combination of types that its variables have had. */
   readonly closures = new WeakMap<EmbeddedSql, Closure[]>()
   readonly types = new WeakMap<PlType, SqlType>()
@@ -35,7 +36,7 @@ export class Bindings {
   constructor({ definitions, environment, actor }: BindingScope) {
     this.definitions = definitions
     this.environment = environment
-    this.role = actor.role
+    this.actor = actor
   }
 
   /** Counts an entry that is being added. */
@@ -51,7 +52,10 @@ export function bindingsOf(scope: BindingScope): Bindings {
   }
   const variants = cache.get(scope.definitions) ?? []
   for (const known of variants)
-    if (known.role === scope.actor.role && isSameEnvironment(known.environment, scope.environment))
+    if (
+      privilegeKey(known.actor) === privilegeKey(scope.actor) &&
+      isSameEnvironment(known.environment, scope.environment)
+    )
       return known
   const bindings = new Bindings(scope)
   bindings.count()

@@ -10,7 +10,7 @@ import { definedType, rowIdentityIn } from '../../../sql/schema/user-types.ts'
 import { builtinNamed, missingType } from '../../../sql/types/postgres/type-names.ts'
 import type { RowType, SqlType } from '../../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../../sql/types/type-syntax.ts'
-import { mayUseType } from '../../authorization.ts'
+import { mayUseType } from '../../privileges/object-access.ts'
 import { type BindingScope, type Bindings, bindingsOf } from './bindings.ts'
 
 type SchemaType = Extract<PlType, { kind: 'named' | 'relation' }>
@@ -65,6 +65,6 @@ function rowTypeNamed(name: QualifiedName, bindings: Bindings): RowType | null {
 }
 
 /** Q12: the name of a hidden table must fail like an unknown one. */
-function isHidden(member: NamespaceMember, { role, definitions }: Bindings): boolean {
-  return !mayUseType(role, definitions, member)
+function isHidden(member: NamespaceMember, { actor, definitions }: Bindings): boolean {
+  return !mayUseType(actor, definitions, member)
 }

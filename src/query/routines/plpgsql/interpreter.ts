@@ -4,7 +4,7 @@
  */
 
 import { roleOf } from '../../../api/actor.ts'
-import { type AccountRole, isAtLeast } from '../../../engine/accounts/account.ts'
+import { isAtLeast, type SqlRole } from '../../../engine/accounts/account.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { Suspension } from '../../../sql/expression/suspension.ts'
 import { isCaught, STACKED_ITEMS } from '../../../sql/plpgsql/conditions.ts'
@@ -96,7 +96,7 @@ export class Interpreter implements RunningCall {
     return this.#evaluator.program
   }
 
-  get role(): AccountRole {
+  get role(): SqlRole {
     const { executor, session } = this.#evaluator.run
     return executor.routine?.actor.role ?? roleOf(session.principal)
   }

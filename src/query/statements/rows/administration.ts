@@ -34,7 +34,7 @@ export const ADMINISTRATION_ROWS = {
   // Users may change their own password and email address.
   'alter user': {
     ...CATALOG,
-    role: 'user',
+    role: 'none',
     tag: 'ALTER ROLE',
     audit: { ...BY_NAME, of: 'user', details: userChanges },
     run: alterUser,
@@ -46,8 +46,8 @@ export const ADMINISTRATION_ROWS = {
     audit: { ...BY_NAME, of: 'user', details: ({ isPurged }) => (isPurged ? 'purge' : '') },
     run: dropUser,
   },
-  'export user data': { ...METADATA, role: 'user', run: exportUserData },
-  'show export': { role: 'user', changes: 'nothing', columns: 'run', run: showExport },
+  'export user data': { ...METADATA, role: ['user', 'export user data'], run: exportUserData },
+  'show export': { role: ['user', 'export user data'], changes: 'nothing', columns: 'run', run: showExport },
 
   'create storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: createStorage },
   'alter storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: alterStorage },

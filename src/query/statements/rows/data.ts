@@ -8,7 +8,7 @@ import { subscribe } from '../../schema/subscribe.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
 
 const QUERY = {
-  role: 'user',
+  role: 'none',
   columns: 'bind',
   takesSnapshot: true,
   fitsCommand: true,
@@ -39,6 +39,7 @@ export const DATA_ROWS = {
   delete: write('DELETE'),
   explain: {
     role: ['dba', 'EXPLAIN commands'],
+    byGrants: 'in database',
     changes: 'nothing',
     columns: 'bind',
     takesSnapshot: true,
@@ -47,7 +48,7 @@ export const DATA_ROWS = {
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
   'execute as': {
-    role: 'user',
+    role: ['user', 'use EXECUTE AS USER'],
     changes: 'nothing',
     takesSnapshot: true,
     fitsCommand: true,
@@ -55,7 +56,7 @@ export const DATA_ROWS = {
     run: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
   },
   do: {
-    role: 'user',
+    role: 'none',
     changes: 'nested',
     transaction: 'required',
     refusedIn: ['execute'],
@@ -77,14 +78,14 @@ export const DATA_ROWS = {
   },
   // Its runner authorizes the equivalent SELECT.
   subscribe: {
-    role: 'user',
+    role: 'none',
     changes: 'nothing',
     columns: 'run',
     refusedIn: ['request transaction'],
     run: subscribe,
   },
   unsupported: {
-    role: 'user',
+    role: 'none',
     changes: 'nothing',
     columns: 'run',
     refusedIn: ['request'],

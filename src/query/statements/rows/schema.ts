@@ -1,6 +1,7 @@
 /** The rows of the statement table for the statements that change or show the schema. */
 
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
+import { maskOf } from '../../../sql/privileges/securable.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, alterTable, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
@@ -28,20 +29,21 @@ import {
   signatureUses,
 } from './schema-uses.ts'
 
-const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
+const GRANTABLE = { changes: 'schema', byGrants: 'in database' } as const
+const OBJECT = { ...GRANTABLE, keyLevel: OBJECT_KEYS_LEVEL } as const
 
 const TRIGGER: Omit<StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>, 'run'> = {
   role: ['service', 'change triggers'],
-  changes: 'schema',
+  ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
 }
 
 export const SCHEMA_ROWS = {
-  // TEMPLATE relies on this role, which may read every shared table.
   'create database': {
     role: ['dba', 'CREATE DATABASE'],
     changes: 'schema',
+    byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
     run: createDatabase,
@@ -49,13 +51,14 @@ export const SCHEMA_ROWS = {
   'drop database': {
     role: ['dba', 'DROP DATABASE'],
     changes: 'schema',
+    byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
     run: dropDatabase,
   },
   'create namespace': {
     role: ['dba', 'namespace operations'],
-    changes: 'schema',
+    ...GRANTABLE,
     tag: 'CREATE SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
     run: createNamespace,
@@ -69,21 +72,21 @@ export const SCHEMA_ROWS = {
   },
   'alter schema': {
     role: ['dba', 'namespace operations'],
-    changes: 'schema',
+    ...GRANTABLE,
     audit: { targets: ({ name, to }) => [name, to], of: 'schema' },
     run: renameNamespace,
   },
   'drop namespace': {
     role: ['dba', 'namespace operations'],
-    changes: 'schema',
+    ...GRANTABLE,
     tag: 'DROP SCHEMA',
     audit: { targets: ({ name, others = [] }) => [name, ...others], of: 'schema' },
     run: dropNamespace,
   },
 
   'create table': {
-    role: 'user',
-    changes: 'schema',
+    role: 'none',
+    ...GRANTABLE,
     tag: ({ contents }) => (contents ? 'CREATE TABLE AS' : 'CREATE TABLE'),
     // A notice says that the table already existed.
     countedTag: (result, { contents }) =>
@@ -95,62 +98,67 @@ export const SCHEMA_ROWS = {
     run: createAnyTable,
   },
   'alter table': {
-    role: 'user',
-    changes: 'schema',
+    role: 'none',
+    ...GRANTABLE,
     audit: { targets: ({ table }) => [table] },
     uses: alterTableUses,
     run: alterTable,
   },
   'drop table': {
     role: ['dba', 'DROP TABLE'],
-    changes: 'schema',
+    ...GRANTABLE,
     audit: { targets: ({ tables }) => tables },
     run: dropTable,
   },
   truncate: {
     role: ['dba', 'TRUNCATE'],
-    changes: 'schema',
+    ...GRANTABLE,
     tag: 'TRUNCATE TABLE',
     audit: { targets: ({ tables }) => tables },
+    uses: ({ tables }) => tables.map((name) => ({ name, use: 'alter', privileges: maskOf('truncate') })),
     run: truncateWithTriggers,
   },
   'create index': {
-    role: 'user',
-    changes: 'schema',
+    role: 'none',
+    ...GRANTABLE,
     audit: { targets: ({ table }) => [table] },
     uses: ({ table }) => [{ name: table, use: 'alter' }],
     run: createIndex,
   },
-  reindex: { role: ['service', 'rebuild indexes'], changes: 'schema', audit: BY_NAME, run: reindex },
-  'alter index': { role: ['service', 'rename indexes'], changes: 'schema', audit: BY_NAME, run: alterIndex },
+  reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, run: reindex },
+  'alter index': { role: ['service', 'rename indexes'], ...GRANTABLE, audit: BY_NAME, run: alterIndex },
   'drop index': {
-    role: 'user',
-    changes: 'schema',
+    role: 'none',
+    ...GRANTABLE,
     audit: { targets: ({ indexes }) => indexes },
     run: dropIndex,
   },
 
-  'create trigger': { ...TRIGGER, run: createTrigger },
+  'create trigger': {
+    ...TRIGGER,
+    uses: ({ table }) => [{ name: table, use: 'alter', privileges: maskOf('trigger') }],
+    run: createTrigger,
+  },
   'alter trigger': { ...TRIGGER, run: alterTrigger },
   'drop trigger': { ...TRIGGER, run: dropTrigger },
 
   'create view': {
     role: ['service', 'create views'],
-    changes: 'schema',
+    ...GRANTABLE,
     audit: { targets: ({ view }) => [view], of: 'new object' },
     uses: ({ view, isReplace }) => (isReplace ? [{ name: view, use: 'alter' }] : []),
     run: createView,
   },
   'alter view': {
     role: ['service', 'alter views'],
-    changes: 'schema',
+    ...GRANTABLE,
     audit: { targets: ({ view }) => [view] },
     uses: ({ view }) => [{ name: view, use: 'alter' }],
     run: alterView,
   },
   'drop view': {
     role: ['dba', 'DROP VIEW'],
-    changes: 'schema',
+    ...GRANTABLE,
     audit: { targets: ({ views }) => views },
     run: dropView,
   },
@@ -204,12 +212,12 @@ export const SCHEMA_ROWS = {
   },
   'create extension': {
     ...OBJECT,
-    role: 'user',
+    role: 'none',
     audit: { ...BY_NAME, of: 'new object' },
     run: createExtension,
   },
   'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
-  'drop extension': { ...OBJECT, role: 'user', audit: { targets: ({ names }) => names }, run: dropExtension },
+  'drop extension': { ...OBJECT, role: 'none', audit: { targets: ({ names }) => names }, run: dropExtension },
 
   'create routine': {
     ...OBJECT,
@@ -230,7 +238,7 @@ export const SCHEMA_ROWS = {
   'drop routine': {
     ...OBJECT,
     // Any account may drop a routine that does not exist.
-    role: ({ ifExists }) => (ifExists ? 'user' : ['service', 'drop functions']),
+    role: ({ ifExists }) => (ifExists ? 'none' : ['service', 'drop functions']),
     tag: ({ word }) => `DROP ${word.toUpperCase()}`,
     audit: { targets: ({ targets }) => targets.map(({ name }) => name), of: 'routine' },
     uses: signatureUses,
@@ -269,7 +277,7 @@ export const SCHEMA_ROWS = {
 
   comment: {
     role: ['service', 'set comments'],
-    changes: 'schema',
+    ...GRANTABLE,
     audit: { targets: ({ target }) => [target.name] },
     uses: ({ target }) =>
       target.kind === 'routine'

@@ -4,6 +4,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { notify } from '../../../sql/expression/gateway-state.ts'
 import type { StatementCall, SyntaxOf } from '../../call.ts'
 import type { QueryHost } from '../../host.ts'
+import { LOCKING_PRIVILEGES } from '../../privileges/object-access.ts'
 import { messageResult, type StatementCallback } from '../../runtime/outcome.ts'
 import { set } from '../../schema/session-settings.ts'
 import { WIDE_STATEMENTS } from '../../session/setting-table.ts'
@@ -17,7 +18,7 @@ import { useNamespace } from '../../session-statements/use-namespace.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
 import { signatureUses } from './schema-uses.ts'
 
-const PLAIN = { role: 'user', changes: 'nothing' } as const
+const PLAIN = { role: 'none', changes: 'nothing' } as const
 /** PostgreSQL's utility statements. */
 const UTILITY = {
   ...PLAIN,
@@ -84,6 +85,7 @@ export const SESSION_ROWS = {
       tables.map((name) => ({
         name,
         use: mode === 'read' ? 'read' : mode === 'shared' ? 'write to' : 'alter',
+        privileges: LOCKING_PRIVILEGES[mode === 'read' || mode === 'shared' ? mode : 'stronger'],
       })),
     run: lockTable,
   },
@@ -97,7 +99,7 @@ export const SESSION_ROWS = {
   },
   set: {
     // This setting only affects the user's own writes.
-    role: ({ name }) => (name === WIDE_STATEMENTS ? 'user' : ['dba', 'SET commands']),
+    role: ({ name }) => (name === WIDE_STATEMENTS ? 'none' : ['dba', 'SET commands']),
     changes: 'nothing',
     fixesModes: false,
     run: set,

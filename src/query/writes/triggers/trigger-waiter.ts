@@ -1,11 +1,10 @@
 /** The Waiter with which a statement that has no query plan, such as COPY or TRUNCATE, fires its triggers. */
 
-import { roleOf } from '../../../api/actor.ts'
 import { NestedError } from '../../../api/command-error.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { awaited, type Pauses, type Waiter } from '../../../sql/expression/suspension.ts'
-import { limitedByAuthor } from '../../authorization.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
+import { actorOfCode } from '../../code-actor.ts'
 import { GatewayContext } from '../../gateway-context.ts'
 import type { WriteDeps } from '../statement-part.ts'
 
@@ -51,8 +50,8 @@ export function statementWaiter(
 
 /** F26: a gateway expression, and the routines that it calls, have no privileges that its author lacks. */
 export function waiterOfAuthor(author: number, call: TransactionCall, waiter: Waiter): Waiter {
-  const { actor, session, transaction } = call
-  const limited = limitedByAuthor(author, actor, roleOf(session.principal))
+  const { actor, transaction } = call
+  const limited = actorOfCode(call, author)
   if (limited === actor) return waiter
   const context = new GatewayContext(transaction.host, { ...call, actor: limited }, transaction.reads.ids)
   context.nowMs = waiter.frame.context.nowMicros / 1000

@@ -1,0 +1,170 @@
+/** RolePrivileges (F24): what one role may do by ownership and grants, in one snapshot of the schema. */
+
+import { DEFAULT_DATABASE } from '../environment.ts'
+import { PUBLIC_ROLE } from '../schema/access.ts'
+import {
+  type Definitions,
+  isOwned,
+  isTable,
+  type NamespaceDefinition,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { hasDatabase } from '../schema/namespace-names.ts'
+import type { RoleDefinition, SchemaObject } from '../schema/objects.ts'
+import {
+  DATABASE_OWNER_ROLE,
+  maskOf,
+  type Securable,
+  securableDatabase,
+  securableOf,
+  securableSchema,
+} from './securable.ts'
+
+/** In the result of RolePrivileges.on(), this bit stands for ownership. No privilege has it. */
+export const OWNERSHIP = 1 << 16
+/** Stands for a role that has no privileges, not even those of PUBLIC. */
+export const NO_ROLE = -1
+const CONNECT = maskOf('connect')
+const USAGE = maskOf('usage')
+
+const CREATE = maskOf('create')
+
+const cache = new WeakMap<Definitions, Map<number, RolePrivileges>>()
+
+export function roleByOid(definitions: Definitions, oid: number): RoleDefinition | null {
+  const object = definitions.objectByOid(oid)
+  return object?.kind === 'role' ? object : null
+}
+
+export class RolePrivileges {
+  readonly definitions: Definitions
+  /** PUBLIC_ROLE for an account that has no role object. */
+  readonly oid: number
+  /** The roles whose privileges it has: itself, PUBLIC, and those that it inherits from. */
+  readonly #inherited: ReadonlySet<number>
+  readonly #masks = new WeakMap<object, number>()
+  readonly #namedMasks = new WeakMap<object, number>()
+  readonly #databaseMasks = new Map<string, number>()
+  #hasDatabase: boolean | undefined
+
+  static of(definitions: Definitions, oid: number): RolePrivileges {
+    let known = cache.get(definitions)
+    if (known === undefined) {
+      known = new Map()
+      cache.set(definitions, known)
+    }
+    const privileges = known.get(oid) ?? new RolePrivileges(definitions, oid)
+    known.set(oid, privileges)
+    return privileges
+  }
+
+  private constructor(definitions: Definitions, oid: number) {
+    this.definitions = definitions
+    this.oid = oid
+    this.#inherited = oid === NO_ROLE ? new Set() : this.#reached(true).add(PUBLIC_ROLE)
+  }
+
+  get definition(): RoleDefinition | null {
+    return roleByOid(this.definitions, this.oid)
+  }
+
+  /** Whether it may SET ROLE to `role`. */
+  isMemberOf(role: number): boolean {
+    return this.#reached(false).has(role)
+  }
+
+  /** `database` decides who pg_database_owner is. */
+  hasPrivilegesOf(role: number, database: string): boolean {
+    return this.#inherited.has(
+      role === DATABASE_OWNER_ROLE ? securableDatabase(this.definitions, database).owner : role,
+    )
+  }
+
+  /** The mask of its privileges, with OWNERSHIP. Unlike the other methods, it ignores what encloses the object. */
+  directlyOn({ owner, grants, database }: Securable): number {
+    let mask = this.hasPrivilegesOf(owner, database) ? OWNERSHIP : 0
+    for (const { grantee, privileges } of grants)
+      if (this.hasPrivilegesOf(grantee, database)) mask |= privileges
+    return mask
+  }
+
+  /** F27: all privileges in a database count only with CONNECT, which its owner always has. */
+  onDatabase(name: string): number {
+    let mask = this.#databaseMasks.get(name)
+    if (mask === undefined) {
+      if (!hasDatabase(this.definitions, name)) return 0
+      mask = this.directlyOn(securableDatabase(this.definitions, name))
+      mask = (mask & (CONNECT | OWNERSHIP)) === 0 ? 0 : mask | CONNECT
+      this.#databaseMasks.set(name, mask)
+    }
+    return mask
+  }
+
+  mayConnect(database: string): boolean {
+    return this.onDatabase(database) !== 0
+  }
+
+  /** Whether it may connect to any database. */
+  get hasDatabase(): boolean {
+    this.#hasDatabase ??=
+      this.mayConnect(DEFAULT_DATABASE) ||
+      this.definitions.objects.some(({ kind, name }) => kind === 'database' && this.mayConnect(name))
+    return this.#hasDatabase
+  }
+
+  onSchema(namespace: NamespaceDefinition): number {
+    let mask = this.#masks.get(namespace)
+    if (mask === undefined) {
+      const schema = securableSchema(this.definitions.namespace(namespace.name, 'postgres') ?? namespace)
+      mask = this.mayConnect(schema.database) ? this.directlyOn(schema) : 0
+      this.#masks.set(namespace, mask)
+    }
+    return mask
+  }
+
+  /** Whether it may name the objects in a namespace. */
+  mayUseSchema(name: string): boolean {
+    const namespace = this.definitions.namespace(name, 'postgres')
+    return namespace !== null && (this.onSchema(namespace) & USAGE) !== 0
+  }
+
+  mayCreateIn(name: string): boolean {
+    const namespace = this.definitions.namespace(name, 'postgres')
+    return namespace !== null && (this.onSchema(namespace) & CREATE) !== 0
+  }
+
+  /** Its privileges on an object that it reaches by OID. F2: `object` may be from a transaction's older snapshot. */
+  on(object: TableDefinition | SchemaObject): number {
+    let mask = this.#masks.get(object)
+    if (mask === undefined) {
+      const { definitions } = this
+      const oid = object.oid ?? 0
+      const target = securableOf(definitions.tableByOid(oid) ?? definitions.objectByOid(oid) ?? object)
+      const hasNoGrants = object.kind === 'system' || (isTable(object) && isOwned(object))
+      mask = !hasNoGrants && this.mayConnect(target.database) ? this.directlyOn(target) : 0
+      this.#masks.set(object, mask)
+    }
+    return mask
+  }
+
+  /** Like on(), for an object that it names. */
+  onNamed(object: TableDefinition | SchemaObject): number {
+    let mask = this.#namedMasks.get(object)
+    if (mask === undefined) {
+      mask = this.mayUseSchema(object.namespace) ? this.on(object) : 0
+      this.#namedMasks.set(object, mask)
+    }
+    return mask
+  }
+
+  #reached(isInherited: boolean): Set<number> {
+    // The loop also visits the roles that it adds.
+    const reached = new Set([this.oid])
+    for (const oid of reached) {
+      const role = roleByOid(this.definitions, oid)
+      if (role === null || (isInherited && !role.inherits)) continue
+      for (const membership of role.memberships) reached.add(membership.role)
+    }
+    return reached
+  }
+}
