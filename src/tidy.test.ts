@@ -116,6 +116,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
     'session-statements',
     'topic-statements',
   ],
+  ['roles'],
   ['statements'],
   ['connection'],
   ['request'],

@@ -337,6 +337,10 @@ export const limits = {
   sqlRowTokens: 100_000, // F19
   /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
   sqlChangedTokens: 400_000, // F19
+  /** Roles in one list of a statement, such as the grantees of a GRANT. */
+  sqlNamedRoles: 100, // F24
+  /** Pairs of a grantee and a grantor on one object. */
+  sqlGrants: 500, // F24
   /** Size of a file in a FILE column. */
   uploadedFileBytes: 25 * MiB,
   /** Files that one request may upload. */

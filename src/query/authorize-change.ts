@@ -13,6 +13,7 @@ import { authorizeChangeByGrants } from './privileges/granted-changes.ts'
 import {
   accountRoleOid,
   actingRole,
+  grantedRole,
   isAdministrator,
   isService,
   withoutGrants,
@@ -67,11 +68,7 @@ export function authorizedChange<Change extends Partial<ProposedChange>>(
     tables.some(({ id }) => id === 0) ||
     objects.some(({ oid }) => definitions.objectByOid(oid) === null)
   if (!creates) return change
-  // A service gets here only for what its account role does not allow.
-  const holders = actor.holders?.map((one) =>
-    isAdministrator(one.role) ? one : { ...one, role: 'none' as const },
-  )
-  const owner = actingRole({ ...actor, role: 'none', holders }, canonicalDatabase(environment.database))
+  const owner = grantedRole(actor, canonicalDatabase(environment.database))
   return withFirstAccess(change, definitions, { owner, role: owner })
 }
 

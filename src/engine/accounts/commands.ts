@@ -1,6 +1,8 @@
 /** Internal commands that change accounts, token keys and the audit log. */
+
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { bulkReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
@@ -34,6 +36,12 @@ function store(context: CommandContext, account: Account): void {
   context.effects.account(account.name, row)
 }
 
+/** F24: whether `after` would bring an account to life under the name of a role that has none. */
+export function takesRoleName(definitions: Definitions, before: Account | null, after: Account): boolean {
+  const role = before?.droppedMs === 0 || after.droppedMs !== 0 ? null : definitions.role(after.name)
+  return role !== null && role.account === undefined
+}
+
 /** A compare-and-set: replies 1, or 0 without any change if the revision differs. It also lifts a lockout. */
 const changeAccount = internalCommand(40, 'internal|account', {
   syntax: 'name:string revision:string account:string',
@@ -45,6 +53,7 @@ const changeAccount = internalCommand(40, 'internal|account', {
     const before = accountAt(context, name)
     if ((before?.revision ?? 0) !== readU64(revision as Buffer, 0)) return integerReply(0)
     const after = decodeAccount(name, row as Buffer)
+    if (takesRoleName(context.tables.definitions, before, after)) return integerReply(0)
     const { stampMs } = context
     const same = before?.incarnation === after.incarnation ? before : null
     context.touch()

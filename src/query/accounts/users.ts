@@ -15,7 +15,13 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import {
+  failed,
+  messageResult,
+  refusedWith,
+  type StatementCallback,
+  type StatementOutcome,
+} from '../runtime/outcome.ts'
 import { encryptedPassword } from './encrypted-password.ts'
 
 /** Role names, including KalamDB's aliases. */
@@ -34,21 +40,20 @@ const EMAIL_BYTES = 254
 const OPEN_ROOT_WARNING =
   'root has no password, so anyone who can connect has full access until you set --password'
 
+export function createdResult({ isRootOpen }: StatementCall, created: string): StatementOutcome {
+  if (!isRootOpen) return messageResult(created)
+  const notice = { severity: 'WARNING', code: '01000', message: OPEN_ROOT_WARNING } as const
+  return messageResult(`${created}; warning: ${OPEN_ROOT_WARNING}`, notice)
+}
+
 export const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
-  const created = `User '${name.text}' created`
-  const made = call.isRootOpen
-    ? messageResult(`${created}; warning: ${OPEN_ROOT_WARNING}`, {
-        severity: 'WARNING',
-        code: '01000',
-        message: OPEN_ROOT_WARNING,
-      })
-    : messageResult(created)
+  const made = createdResult(call, `User '${name.text}' created`)
   const password = changes.find(({ kind }) => kind === 'password')
   if (password === undefined) {
     throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is required"], name.at)
   }
-  change(
+  changeAccount(
     host,
     call,
     name,
@@ -72,7 +77,7 @@ export const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes },
     changes.every(({ kind }) => kind === 'password' || kind === 'email')
   if (!isAdmin && !isOwn) throw new SqlFailure('ADMIN_ONLY', ['user operations'], name.at)
   const isRestored = changes.some(({ kind }) => kind === 'restore')
-  change(host, call, name, done, messageResult(`User '${name.text}' updated`), (before) => {
+  changeAccount(host, call, name, done, messageResult(`User '${name.text}' updated`), (before) => {
     if (before === null || (before.droppedMs > 0 && !isRestored)) {
       throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
     }
@@ -86,7 +91,7 @@ export const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes },
 
 export const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
   const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
-  change(
+  changeAccount(
     host,
     call,
     name,
@@ -104,14 +109,14 @@ export const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, is
 }
 
 /** `edit` may throw SqlFailure. `recover` can turn that failure into a result, as for IF EXISTS. */
-function change(
+export function changeAccount(
   { accounts }: QueryHost,
   { options }: StatementCall,
   { text, at }: Name,
   done: StatementCallback,
-  outcome: ReturnType<typeof messageResult>,
+  outcome: StatementOutcome,
   edit: (before: Account | null) => AccountDraft,
-  recover: (failure: SqlFailure) => ReturnType<typeof messageResult> | null = () => null,
+  recover: (failure: SqlFailure) => StatementOutcome | null = () => null,
 ): void {
   let failure: SqlFailure | null = null
   const tryEdit = (before: Account | null): AccountDraft | string => {
@@ -136,13 +141,13 @@ function change(
 }
 
 /** An admin cannot change a user with a higher role. */
-function checkRank({ role }: Account, actor: SqlRole, at: number): void {
+export function checkRank({ role }: Account, actor: SqlRole, at: number): void {
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users with the'], at)
   }
 }
 
-function applyChanges(
+export function applyChanges(
   before: Account,
   changes: readonly UserChange[],
   { actor, environment }: StatementCall,
@@ -179,7 +184,8 @@ function withRole(account: Account, name: string, actor: SqlRole, at: number): A
   }
   // Admin privileges come and go with the role: a demoted admin keeps none of them.
   const isSameClass = isAtLeast(account.role, 'dba') === isAtLeast(role, 'dba')
-  return { ...account, role, acl: isSameClass ? account.acl : privilegesOf(role) }
+  const { hasOnlyGrants: _, ...rest } = account
+  return { ...rest, role, acl: isSameClass ? account.acl : privilegesOf(role) }
 }
 
 /** An admin has all privileges on keys and channels. Others have none until ACL SETUSER grants them. */

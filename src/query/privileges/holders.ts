@@ -172,6 +172,14 @@ export function actingRole({ role, holders = [] }: Actor, database: string): num
   throw new SqlFailure(holders.length > 1 ? 'NO_COMMON_ROLE' : 'NO_ROLE_OBJECT')
 }
 
+/** Like actingRole(), for what the account role `service` does not allow either. */
+export function grantedRole(actor: Actor, database: string): number {
+  const holders = actor.holders?.map((one) =>
+    isAdministrator(one.role) ? one : { ...one, role: 'none' as const },
+  )
+  return actingRole({ ...actor, role: 'none', holders }, database)
+}
+
 /** Equal for actors that have the same privileges in any one schema. */
 export function privilegeKey({ role, holders }: Actor): string {
   return holders === undefined ? role : holders.map((one) => `${one.role} ${one.privileges.oid}`).join()

@@ -1,7 +1,6 @@
 /** CREATE, ALTER and DROP for functions and procedures (F1). */
 
 import { errorOf } from '../../api/command-error.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
@@ -13,13 +12,7 @@ import { withoutPauses } from '../../sql/expression/pauses.ts'
 import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
-import {
-  ROOT_AUTHOR,
-  type RoutineDefinition,
-  type RoutineSetting,
-  SERVICE_AUTHOR,
-  SERVICE_ROLE,
-} from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, type RoutineDefinition, type RoutineSetting } from '../../sql/schema/objects.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
 import { authorOf } from '../authorize-change.ts'
@@ -32,17 +25,6 @@ import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { checkedRoutine } from './routine-check.ts'
-
-/** F25: a dump names these roles, so that restoring it gives no routine more privileges than it had. */
-const OWNERS: ReadonlyMap<string, number> = new Map([
-  ['root', ROOT_AUTHOR],
-  [SERVICE_ROLE, SERVICE_AUTHOR],
-])
-const OWNER_IGNORED = {
-  severity: 'WARNING',
-  code: '01000',
-  message: `the owner is unchanged: only an administrator can change it, and only to root or ${SERVICE_ROLE}`,
-} as const
 
 /** Q11: an unquoted body of this many characters is checked in time slices. */
 const LONG_BODY = 2_000
@@ -103,9 +85,7 @@ export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, targ
   checkNotOfExtension(call.definitions, after)
   const message = `Altered ${word} ${routineLabel(call.definitions, old)}`
   if (after !== old) return changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
-  const isIgnored = change.kind === 'owner' && OWNERS.get(change.to.text) !== old.author
-  const outcome = messageResult(message, isIgnored ? OWNER_IGNORED : undefined)
-  confirmSchema(host, call, (definitions) => definitions.objectByOid(old.oid), outcome, done)
+  confirmSchema(host, call, (definitions) => definitions.objectByOid(old.oid), messageResult(message), done)
 }
 
 export const dropRoutine: RunnerOf<'drop routine'> = (
@@ -123,17 +103,13 @@ export const dropRoutine: RunnerOf<'drop routine'> = (
 }
 
 function altered(call: StatementCall, old: RoutineDefinition, change: RoutineChange): RoutineDefinition {
-  const { definitions, session, actor } = call
+  const { definitions, session } = call
   if (change.kind === 'options')
     return withAttributes(
       { ...old, settings: routineSettings(session, old.settings, change.settings) },
       change.attributes,
     )
   const { text, at } = change.to
-  if (change.kind === 'owner') {
-    const author = OWNERS.get(text) ?? old.author
-    return author === old.author || !isAtLeast(actor.role, 'dba') ? old : { ...old, author }
-  }
   const after =
     change.kind === 'rename'
       ? { ...old, name: text }

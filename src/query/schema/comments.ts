@@ -1,13 +1,11 @@
-/** COMMENT ON, and the statements that are accepted without effect (P26). */
+/** COMMENT ON (P26). */
 
 import { limits } from '../../protocol/limits.ts'
-import { findRelation } from '../../sql/binder/find-table.ts'
-import { type Commented, databaseNamed, schemaNamed, withComment } from '../../sql/ddl/comments.ts'
+import { type Commented, withComment } from '../../sql/ddl/comments.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { AVAILABLE_EXTENSIONS } from '../../sql/schema/extensions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { lookUpIndex, lookUpPrimaryKey } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
@@ -34,17 +32,4 @@ function replacing(after: Commented): Partial<SchemaChange> {
   return isTable(after)
     ? { tables: [replaced(after, nextVersion(after))] }
     : { objects: [{ oid: after.oid, after }] }
-}
-
-/** Objects have no owners, so all that is checked is that the object exists. */
-export const owner: RunnerOf<'owner'> = (_host, call, { target, ifExists }, done) => {
-  if (target.kind === 'schema') schemaNamed(call, target.name)
-  else if (target.kind === 'database') databaseNamed(call, target.name)
-  else if (
-    'namespace' in target.name &&
-    !ifExists &&
-    !(lookUpIndex(call, target.name) ?? lookUpPrimaryKey(call, target.name))
-  )
-    findRelation(call, target.name)
-  done(messageResult('OWNER TO has no effect'))
 }

@@ -4,6 +4,7 @@
  * for each other. No other session can name a part of the copy, so the lock on its name protects them all.
  */
 
+import type { Actor } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
 import { type LockRequest, nameLock, privateTableLock } from '../../engine/locks/lock-request.ts'
 import { StageWriter } from '../../engine/write-plans/stage.ts'
@@ -17,23 +18,28 @@ import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { foldName } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
+import { OWNERSHIP } from '../../sql/privileges/role-privileges.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
-import { hasDatabase } from '../../sql/schema/namespace-names.ts'
+import { canonicalDatabase, hasDatabase } from '../../sql/schema/namespace-names.ts'
+import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { sequenceOf } from '../../sql/schema/sequence-counter.ts'
 import { storedFileIn } from '../../sql/types/file-ref.ts'
 import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { authorizedChange } from '../authorize-change.ts'
 import type { TransactionCall } from '../call.ts'
+import { databaseDenial } from '../privileges/denials.ts'
+import { allows, isAdministrator, refreshed } from '../privileges/holders.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { sendStages } from '../write-sets/staging.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 
 /** `call` has a transaction of its own, which has just begun. */
-export function copyDatabase(call: TransactionCall, template: Name, name: string): WorkStep {
+export function copyDatabase(call: TransactionCall, template: Name, database: DatabaseDefinition): WorkStep {
   const run = workOf(call)
   const { host, reads } = run
   const { transaction } = call
@@ -56,6 +62,7 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
     const { definitions } = applied
     if (!hasDatabase(definitions, template.text))
       throw new SqlFailure('UNKNOWN_DATABASE', [template.text], template.at)
+    authorizeTemplate(refreshed(call.actor, definitions), canonicalDatabase(template.text))
     const source = new DatabaseTemplate(definitions, { ...call.environment, database: template.text }, (id) =>
       applied.rowsOf(id),
     )
@@ -70,9 +77,9 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
       reads.schemaIds.borrow(needed, run.call.options, (block) =>
         'kind' in block
           ? done({ kind: 'error', error: block })
-          : scheduled(run, () => draftCopy(call, name, { source, counters }, block))(done),
+          : scheduled(run, () => draftCopy(call, database, { source, counters }, block))(done),
       )
-    return inSequence([lock(run, [nameLock('', foldName(name))]), copy])
+    return inSequence([lock(run, [nameLock('', foldName(database.name))]), copy])
   }
 
   const takeSnapshot: WorkStep = (done) =>
@@ -82,6 +89,12 @@ export function copyDatabase(call: TransactionCall, template: Name, name: string
           done(error && { kind: 'error', error }),
         )
   return inSequence([takeSnapshot, lazily(readTemplate)])
+}
+
+/** F27: the copy has all that the template has, whatever its access level. Throws SqlFailure. */
+function authorizeTemplate(actor: Actor, template: string): void {
+  if (!allows(actor, isAdministrator, (privileges) => (privileges.onDatabase(template) & OWNERSHIP) !== 0))
+    throw databaseDenial(actor.user, template, OWNERSHIP)
 }
 
 /** The template at the snapshot. */
@@ -94,7 +107,7 @@ interface TemplateState {
 /** Drafts the definitions, and returns the step that stages the records. Throws SqlFailure. */
 function draftCopy(
   call: TransactionCall,
-  name: string,
+  database: DatabaseDefinition,
   { source, counters }: TemplateState,
   block: IdBlock,
 ): WorkStep {
@@ -103,10 +116,11 @@ function draftCopy(
   const { group } = run.host
   const { definitions } = group.state.tables
   const { firstOid } = block
+  const { name } = database
   if (definitions.database(name) !== null) throw new SqlFailure('DATABASE_EXISTS', [name])
   const draft = SchemaDraft.EMPTY.withBlock(definitions, block).with(
     definitions,
-    source.copy(name, firstOid),
+    authorizedChange({ ...call, definitions }, source.copy(database, firstOid), null),
     call.options.note,
     Math.floor(group.logTimeMs()),
   )

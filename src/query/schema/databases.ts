@@ -14,8 +14,9 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
-import type { RunnerOf } from '../call.ts'
-import { messageResult, refusedWith } from '../runtime/outcome.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
@@ -25,13 +26,19 @@ import { inSchemaTransaction } from './own-transaction.ts'
 const EMPTY_TEMPLATES = ['template0', 'template1']
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
-export const createDatabase: RunnerOf<'create database', ReadDeps> = (
-  host,
-  call,
-  { name: { text: name, at }, locale, template },
-  done,
-  { reads },
-) => {
+/** `access` has the owner that the statement names. */
+export function createDatabase(
+  host: QueryHost,
+  call: StatementCall,
+  {
+    name: { text: name, at },
+    locale,
+    template,
+    access,
+  }: SyntaxOf<'create database'> & Pick<DatabaseDefinition, 'access'>,
+  done: StatementCallback,
+  { reads }: ReadDeps,
+): void {
   const { definitions } = call
   // An export may have a database named template1, which takes the place of the built-in one.
   if (hasDatabase(definitions, name) && !isBuiltInTemplate(definitions, name))
@@ -45,6 +52,7 @@ export const createDatabase: RunnerOf<'create database', ReadDeps> = (
     namespace: '',
     name,
     dialect: 'postgres',
+    ...(access && { access }),
   }
   const after = {
     name: namespaceName(name, PUBLIC_SCHEMA),
@@ -73,7 +81,7 @@ export const createDatabase: RunnerOf<'create database', ReadDeps> = (
     host,
     reads,
     call,
-    (own, end) => copyDatabase(own, template, name)((failure) => end(failure ?? answer)),
+    (own, end) => copyDatabase(own, template, database)((failure) => end(failure ?? answer)),
     done,
   )
 }

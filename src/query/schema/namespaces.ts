@@ -33,7 +33,7 @@ import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -42,8 +42,14 @@ import { dropTables } from './tables.ts'
 
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
-export const createNamespace: RunnerOf<'create namespace'> = (host, call, statement, done) => {
-  const { name, ifNotExists } = statement
+/** `access` has the owner that the statement names. */
+export function createNamespace(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'create namespace'> & Pick<Properties, 'access'>,
+  done: StatementCallback,
+): void {
+  const { name, ifNotExists, access } = statement
   const find = (definitions: Definitions): NamespaceDefinition | null =>
     lookUpNamespace({ ...call, definitions }, name.text)
   const known = find(call.definitions)
@@ -52,7 +58,7 @@ export const createNamespace: RunnerOf<'create namespace'> = (host, call, statem
   )
   if (known !== null && ifNotExists) return confirmSchema(host, call, find, created, done)
   checkNewName(call, name)
-  const properties = namespaceOptions({}, statement.options)
+  const properties = { ...namespaceOptions({}, statement.options), ...(access && { access }) }
   const apply = (change: NamespaceReplacement): void =>
     changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
   if (call.environment.dialect !== 'classic' || foldName(name.text) !== PUBLIC_SCHEMA)
@@ -124,7 +130,7 @@ export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to
   const busy = members.filter(isTable).find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   // `default` stays, and keeps its OID.
-  const { oid, isDropped: _, ...properties } = known
+  const { oid, isDropped: _, databaseAccess: _databaseAccess, ...properties } = known
   const made = creation(
     call,
     to.text,
@@ -192,7 +198,7 @@ export function dropNamespaces(
   )
 }
 
-function contentsOf(
+export function contentsOf(
   definitions: Definitions,
   { name }: Pick<NamespaceDefinition, 'name'>,
 ): readonly (NamespaceMember | SchemaObject)[] {
@@ -254,8 +260,8 @@ function creation(
 }
 
 /** `classic` relies on `default`, so it is only marked. */
-function removal(known: NamespaceDefinition): NamespaceReplacement {
-  const { comment: _, ...rest } = known
+export function removal(known: NamespaceDefinition): NamespaceReplacement {
+  const { comment: _, access: _access, ...rest } = known
   return replacement(known, known.name === DEFAULT_NAMESPACE ? { ...rest, isDropped: true } : null)
 }
 

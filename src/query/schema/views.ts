@@ -18,7 +18,6 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import { authorOf } from '../authorize-change.ts'
@@ -137,8 +136,6 @@ function listed(views: readonly ViewDefinition[]): string {
 function altered(call: StatementCall, view: ViewDefinition, change: ViewChange): ViewDefinition {
   const { dialect } = call.environment
   const { to } = change
-  if (change.kind === 'service owner')
-    return view.author === undefined ? view : { ...view, author: SERVICE_AUTHOR }
   if (change.kind === 'rename column') {
     const columns = sourceColumns(view)
     const column = matchName(columns, change.column.text, dialect)

@@ -13,6 +13,7 @@ import type { StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import { ADMINISTRATION_ROWS } from './rows/administration.ts'
 import { DATA_ROWS } from './rows/data.ts'
+import { ROLE_ROWS } from './rows/roles.ts'
 import { SCHEMA_ROWS } from './rows/schema.ts'
 import { SESSION_ROWS } from './rows/session.ts'
 import {
@@ -23,7 +24,13 @@ import {
   type StatementSpec,
 } from './spec.ts'
 
-const ROWS: StatementRows = { ...DATA_ROWS, ...SESSION_ROWS, ...SCHEMA_ROWS, ...ADMINISTRATION_ROWS }
+const ROWS: StatementRows = {
+  ...DATA_ROWS,
+  ...SESSION_ROWS,
+  ...SCHEMA_ROWS,
+  ...ROLE_ROWS,
+  ...ADMINISTRATION_ROWS,
+}
 
 /** All have their fields in one order, which keeps reading them fast. */
 const SPECS = new Map(

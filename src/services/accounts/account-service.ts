@@ -33,7 +33,7 @@ import {
   type ScramVerifier,
 } from '../../engine/accounts/account.ts'
 import { type AuditNote, encodeNote } from '../../engine/accounts/audit.ts'
-import { accountChange, tokenKeyChange } from '../../engine/accounts/commands.ts'
+import { accountChange, takesRoleName, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { decodeTokenKeys, KEY_SIGNS_MS, TOKEN_KEYS, type TokenKey } from '../../engine/accounts/token-keys.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
@@ -64,6 +64,7 @@ const HASH_MAY_HAVE_TWIN =
   'use <password or resetpass'
 const NO_SCRAM =
   'a password that was set by its hash does not work on the PostgreSQL port; set it with >password'
+const ROLE_EXISTS = 'a role has this name; run ALTER ROLE … LOGIN to give it an account'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
 const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; use >password until then`
 const { changeAccount, changeTokenKeys, countLogin, writeRecord } = internalCommands
@@ -170,6 +171,8 @@ export class AccountService implements Accounts, EffectsListener {
         if (++edits > EDITS_MAX) return done({ code: 'CONTENDED' })
         const draft = edit(before)
         if (typeof draft === 'string') return done({ text: draft })
+        if (takesRoleName(this.#options.group.state.tables.definitions, before, draft.account))
+          return done({ text: ROLE_EXISTS })
         const rules = this.#options.passwordRules?.()
         const broken = rules === undefined ? null : passwordProblem(rules, before, draft)
         if (broken !== null) return done({ text: broken })

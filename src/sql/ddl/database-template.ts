@@ -28,7 +28,7 @@ import {
   schemaName,
 } from '../schema/namespace-names.ts'
 import { objectKindOf, oidsOfObject } from '../schema/object-kinds.ts'
-import type { SchemaObject } from '../schema/objects.ts'
+import type { DatabaseDefinition, SchemaObject } from '../schema/objects.ts'
 import { oidsOfTable } from '../schema/oids.ts'
 import { schemasOf } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
@@ -92,7 +92,8 @@ export class DatabaseTemplate {
   }
 
   /** The change that creates a copy. Throws SqlFailure. */
-  copy(database: string, firstOid: number): SchemaChange {
+  copy(created: DatabaseDefinition, firstOid: number): SchemaChange {
+    const database = created.name
     const definitions = this.#definitions
     const moved = (namespace: string): string => namespaceName(database, schemaName(definitions, namespace))
     const copied = <T extends Definition>(definition: T): T => {
@@ -104,7 +105,7 @@ export class DatabaseTemplate {
       return { ...(renumbered(definition, newOid) as T), namespace: moved(definition.namespace) }
     }
     const namespaces = this.#namespaces.map(
-      ({ oid = 0, isDropped: _, options, ...rest }): NamespaceDefinition => {
+      ({ oid = 0, isDropped: _, databaseAccess: _access, options, ...rest }): NamespaceDefinition => {
         const { [PUBLIC_ALIAS]: _alias, ...kept } = options
         const own = { name: moved(rest.name), oid: this.oidInCopy(oid, firstOid), revision: 1, createdMs: 0 }
         return { ...rest, ...own, dialect: 'postgres', options: kept }
@@ -117,13 +118,7 @@ export class DatabaseTemplate {
       )
       return { ...object, sources }
     })
-    objects.push({
-      kind: 'database',
-      oid: firstOid + this.#ranks.size,
-      namespace: '',
-      name: database,
-      dialect: 'postgres',
-    })
+    objects.push({ ...created, oid: firstOid + this.#ranks.size })
     return {
       namespaces: namespaces.map((after) => ({ name: after.name, before: 0, after })),
       tables: this.tables.map((table) => ({
@@ -187,8 +182,8 @@ function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
 
 const OID_FIELDS: ReadonlySet<string> = new Set(['oid', 'typeOid', 'parent', 'arrayOid', 'owner', 'routine'])
 
-/** These hold SQL values, whose contents are up to the user. */
-const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'values', 'initial'])
+/** These hold SQL values, whose contents are up to the user, or roles, which all databases share. */
+const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'values', 'initial', 'access'])
 
 function withNewConstants(stored: StoredExpression, newOid: (oid: number) => number): StoredExpression {
   const values = [...stored.values]

@@ -56,7 +56,6 @@ export function withTypeName<Type extends UserTypeDefinition>(
   change: TypeNameChange,
   resolution: NameResolution,
 ): Type {
-  if (change.kind === 'no effect') return type
   const { text, at } = change.to
   const [namespace, name] =
     change.kind === 'rename'

@@ -25,6 +25,7 @@ import { objectErrors } from './subjects/objects.ts'
 import { parameterErrors } from './subjects/parameters.ts'
 import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
+import { roleErrors } from './subjects/roles.ts'
 import { routineCallErrors } from './subjects/routine-calls.ts'
 import { routineErrors } from './subjects/routines.ts'
 import { searchValueErrors } from './subjects/search-values.ts'
@@ -75,6 +76,7 @@ const forms = {
   ...sessionErrors,
   ...protocolErrors,
   ...accountErrors,
+  ...roleErrors,
   ...routineCallErrors,
   ...routineErrors,
   ...copyErrors,

@@ -13,7 +13,6 @@ import { parseTiming } from './foreign-keys.ts'
 import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
-import { takeOwner } from './schema-objects.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
@@ -106,7 +105,12 @@ function takeWithoutEffect(reader: TokenReader): boolean {
     reader.name('an index name')
     return true
   }
-  if (!reader.take('reset')) return takeOwner(reader) || WITHOUT_EFFECT.some((words) => reader.takeAll(words))
+  // F25: among other actions, OWNER TO has no effect.
+  if (reader.takeAll('owner to')) {
+    reader.anyName('a role name')
+    return true
+  }
+  if (!reader.take('reset')) return WITHOUT_EFFECT.some((words) => reader.takeAll(words))
   const [option] = parseTableSettings(reader)
   return option === undefined || reader.unsupported(`RESET (${option.name})`, 'use SET (…)', option.at)
 }

@@ -1,21 +1,21 @@
-/** Grammar of the statements about databases, comments and owners, which the `postgres` dialect adds. */
+/** Grammar of the statements about databases and comments, which the `postgres` dialect adds. */
 
-import { SERVICE_ROLE } from '../schema/objects.ts'
 import { parseExtensionStatement } from './extensions.ts'
+import { TEXT } from './lexer.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
+import type { RoleName } from './role-syntax.ts'
+import { parseRoleName } from './roles.ts'
 import { parseRoutineName } from './routine-signatures.ts'
 import { withoutEffect } from './schema-objects.ts'
 import type { StatementSyntax } from './syntax.ts'
-import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseTriggerName } from './triggers.ts'
 
 /** The values of each option of CREATE DATABASE that describe what every database is. */
 const C_LOCALE = /^(c|posix|c\.utf-?8|default)$/i
 const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
-  ['owner', /^/],
   ['encoding', /^(utf-?8|unicode|default)$/i],
   ['locale', C_LOCALE],
   ['lc_collate', C_LOCALE],
@@ -31,7 +31,6 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
 const ABSENT_KINDS = ['policy', 'rule', 'aggregate', 'statistics', 'publication']
-const OWNED = ['table', 'view', 'schema', 'database']
 
 /** Returns null if another statement follows. */
 export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | null {
@@ -63,18 +62,24 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
     reader.expect('to')
     return { kind: 'alter schema', name, to: reader.namespace(), at }
   }
-  return reader.is('alter') && OWNED.includes(reader.peek()) ? parseOwner(reader, at) : null
+  return null
 }
 
 function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSyntax {
   const name = reader.name('a database name')
   let locale = ''
   let template: Name | null = null
+  let owner: RoleName | undefined
   reader.take('with')
   while (!reader.isEnd()) {
     const position = reader.at
     const option = reader.takeAll('connection limit') ? 'connection limit' : reader.anyName('an option').text
     reader.take('=')
+    if (option === 'owner') {
+      if (reader.kind === TEXT) owner = { at: reader.at, text: reader.quoted() }
+      else if (!reader.take('default')) owner = parseRoleName(reader)
+      continue
+    }
     if (option === 'template') {
       template = reader.take('default')
         ? null
@@ -92,28 +97,7 @@ function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSynt
     const hint = 'every database has the encoding UTF8 and the collation C, and can be a template'
     reader.unsupported(`CREATE DATABASE with ${option.toUpperCase()} ${value}`, hint, position)
   }
-  return { kind: 'create database', name, locale, template, at }
-}
-
-/** ALTER kind name OWNER TO role. Returns null, and consumes nothing, for any other action. */
-function parseOwner(reader: TokenReader, at: number): NameStatementSyntax | null {
-  const kind = reader.peek() as 'table' | 'view' | 'schema' | 'database'
-  reader.moveTo(at + 2)
-  const ifExists = reader.takeAll('if exists')
-  const target: ObjectName =
-    kind === 'table' || kind === 'view'
-      ? { kind, name: parseTableTarget(reader) }
-      : { kind, name: reader.namespace() }
-  if (reader.takeAll('owner to') && reader.peek() !== ',') {
-    const to = reader.anyName('a role name')
-    // F26: of these objects, only a view can belong to that role. pg_dump writes ALTER TABLE for it.
-    if (to.text === SERVICE_ROLE && 'namespace' in target.name)
-      return { kind: 'alter view', view: target.name, ifExists, change: { kind: 'service owner', to }, at }
-    return { kind: 'owner', target, ifExists, at }
-  }
-  if (kind === 'database') reader.unsupported(`ALTER DATABASE … ${reader.word.toUpperCase()}`)
-  reader.moveTo(at)
-  return null
+  return { kind: 'create database', name, locale, template, ...(owner && { owner }), at }
 }
 
 function parseObjectName(reader: TokenReader): ObjectName {

@@ -2,6 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Name, Positioned, QuerySyntax } from './query-syntax.ts'
+import type { RoleName } from './role-syntax.ts'
 import type { RoutineName } from './routine-syntax.ts'
 
 /** The object of COMMENT ON or OWNER TO. For a column, constraint or trigger, `name` is that of its table. */
@@ -30,7 +31,7 @@ export interface CreateViewSyntax extends Positioned {
 }
 
 export type ViewChange =
-  | { readonly kind: 'rename' | 'set schema' | 'service owner'; readonly to: Name }
+  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
   | { readonly kind: 'rename column'; readonly column: Name; readonly to: Name }
 
 export type NameStatementSyntax = Positioned &
@@ -56,13 +57,18 @@ export type NameStatementSyntax = Positioned &
         readonly name: Name
         readonly locale: string
         readonly template: Name | null
+        readonly owner?: RoleName
       }
     | { readonly kind: 'drop database'; readonly name: Name; readonly ifExists: boolean }
     | { readonly kind: 'alter schema'; readonly name: Name; readonly to: Name }
     /** An empty text removes the comment. */
     | { readonly kind: 'comment'; readonly target: ObjectName; readonly text: string }
-    /** P26: it has no effect. */
-    | { readonly kind: 'owner'; readonly target: ObjectName; readonly ifExists: boolean }
+    | {
+        readonly kind: 'owner'
+        readonly target: ObjectName
+        readonly ifExists: boolean
+        readonly to: RoleName
+      }
     /** The name is qualified with the schema of WITH SCHEMA. */
     | { readonly kind: 'create extension'; readonly name: QualifiedName; readonly ifNotExists: boolean }
     /** Without a schema it is UPDATE, which has no effect: an extension has only one version. */

@@ -2,6 +2,7 @@
 
 import { parseOptions } from './options.ts'
 import type { Name } from './query-syntax.ts'
+import { parseRoleName } from './roles.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -10,19 +11,20 @@ import type { TokenReader } from './token-reader.ts'
 export function parseCreateNamespace(reader: TokenReader, at: number): StatementSyntax {
   const isSchema = reader.expectOne(['namespace', 'schema']) === 'schema'
   const ifNotExists = reader.takeAll('if not exists')
-  if (isSchema && reader.take('authorization')) {
+  const isOfRole = isSchema && reader.take('authorization')
+  if (isOfRole) {
     if (reader.dialect === 'classic') reader.unsupported('AUTHORIZATION', '', reader.at - 1)
     if (['current_role', 'current_user', 'session_user'].includes(reader.word))
       reader.unsupported(`a schema that is named after ${reader.word.toUpperCase()}`, 'give its name')
   }
   const name = reader.namespace()
   const options = isSchema ? [{ name: 'compatibility', value: 'postgresql', at }] : []
-  // P26: objects have no owners.
-  if (reader.dialect === 'postgres' && reader.take('authorization')) reader.anyName('a role name')
+  const isNamed = reader.dialect === 'postgres' && reader.take('authorization')
+  const owner = isNamed ? parseRoleName(reader) : isOfRole && name
   if (reader.dialect === 'postgres' && (reader.is('create') || reader.is('grant')))
     reader.unsupported('CREATE SCHEMA with its contents', 'send each statement separately')
   if (reader.take('with') || reader.take('options')) options.push(...parseOptions(reader))
-  return { kind: 'create namespace', name, ifNotExists, options, at }
+  return { kind: 'create namespace', name, ifNotExists, options, ...(owner && { owner }), at }
 }
 
 /** Called after ALTER. */

@@ -47,10 +47,7 @@ export type AttributeChange =
   | { readonly kind: 'rename'; readonly name: Name; readonly to: Name }
 
 /** What can be done to any user-defined type. */
-export type TypeNameChange =
-  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
-  /** OWNER TO. */
-  | { readonly kind: 'no effect' }
+export type TypeNameChange = { readonly kind: 'rename' | 'set schema'; readonly to: Name }
 
 export type UserTypeChange =
   | TypeNameChange

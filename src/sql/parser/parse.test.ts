@@ -158,7 +158,7 @@ describe('parsing of SQL', () => {
     }
     for (const [text, expected] of Object.entries(cases)) {
       const { statement } = only(text)
-      assert.ok('options' in statement, text)
+      assert.ok('options' in statement && Array.isArray(statement.options), text)
       assert.deepEqual(
         statement.options.map(({ name, value }) => `${name}=${value}`),
         expected,

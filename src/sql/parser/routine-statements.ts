@@ -141,7 +141,6 @@ function parseStandardBody(reader: TokenReader): Body | null {
 
 function parseChange(reader: TokenReader): RoutineChange {
   if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
-  if (reader.takeAll('owner to')) return { kind: 'owner', to: reader.anyName('a role name') }
   if (reader.kindAt(2) !== TEXT && reader.takeAll('set schema'))
     return { kind: 'set schema', to: reader.namespace() }
   if (reader.is('depends') || reader.is('no')) reader.unsupported('DEPENDS ON EXTENSION')

@@ -63,7 +63,7 @@ export interface CreateRoutineSyntax
 
 export type RoutineChange =
   | (RoutineOptions & { readonly kind: 'options' })
-  | { readonly kind: 'rename' | 'set schema' | 'owner'; readonly to: Name }
+  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
 
 export type RoutineStatementSyntax =
   | CreateRoutineSyntax

@@ -50,16 +50,9 @@ function parseSequenceChange(reader: TokenReader): SequenceChange {
   if (reader.takeAll('set logged') || reader.takeAll('set unlogged')) return { kind: 'options', options: {} }
   if (reader.is('set')) reader.unsupported(`ALTER SEQUENCE … SET ${reader.peek().toUpperCase()}`)
   if (reader.isEnd()) reader.fail('an option is expected')
-  return { kind: 'options', options: takeOwner(reader) ? {} : parseSequenceOptions(reader) }
+  return { kind: 'options', options: parseSequenceOptions(reader) }
 }
 
 export function withoutEffect(tag: string, at: number): StatementSyntax {
   return { kind: 'no effect', tag, at }
-}
-
-/** P26: OWNER TO has no effect. */
-export function takeOwner(reader: TokenReader): boolean {
-  if (!reader.takeAll('owner to')) return false
-  reader.anyName('a role name')
-  return true
 }

@@ -9,6 +9,7 @@ import { parseDatabaseStatement } from './databases.ts'
 import { parseInnerWrite, parseWrite } from './dml.ts'
 import { parseExpression } from './expressions.ts'
 import { parseSetConstraints } from './foreign-keys.ts'
+import { parsePrivilegeStatement } from './grants.ts'
 import { parseCreateIndex } from './indexes.ts'
 import { parseLockTable } from './lock-table.ts'
 import { parseMaintenance } from './maintenance.ts'
@@ -16,6 +17,7 @@ import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from '.
 import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
+import { parseRoleStatement } from './roles.ts'
 import { parseRoutineStatement } from './routine-statements.ts'
 import { inSessionIfTemporary } from './routines.ts'
 import { parseObjectStatement } from './schema-objects.ts'
@@ -102,6 +104,8 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const session =
     reader.dialect === 'postgres'
       ? (parseSessionStatement(reader) ??
+        parseRoleStatement(reader) ??
+        parsePrivilegeStatement(reader) ??
         inSessionIfTemporary(parseRoutineStatement(reader)) ??
         parseObjectStatement(reader) ??
         parseTypeStatement(reader))

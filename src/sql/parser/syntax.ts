@@ -21,6 +21,7 @@ import type {
   QuerySyntax,
   WriteSyntax,
 } from './query-syntax.ts'
+import type { RoleName, RoleStatementSyntax } from './role-syntax.ts'
 import type { RoutineStatementSyntax } from './routine-syntax.ts'
 import type { SessionAction, SettingChange } from './session-syntax.ts'
 
@@ -249,6 +250,7 @@ export type StatementSyntax = Positioned &
   (
     | { readonly kind: 'select'; readonly query: QuerySyntax }
     | WriteSyntax
+    | RoleStatementSyntax
     /** EXECUTE AS USER 'alice' (…), and … AS USER 'alice'. `user` is the index of the name's literal. */
     | {
         readonly kind: 'execute as'
@@ -337,6 +339,7 @@ export type StatementSyntax = Positioned &
       }
     | {
         readonly kind: 'create namespace'
+        readonly owner?: RoleName
         readonly name: Name
         readonly ifNotExists: boolean
         readonly options: readonly OptionSyntax[]

@@ -6,8 +6,7 @@ import type { TokenReader } from './token-reader.ts'
 
 type Hints = Readonly<Record<string, string>>
 
-const ACCOUNTS =
-  'set roles with CREATE USER or ALTER USER … SET ROLE, and grant access to keys with ACL SETUSER'
+const ACCOUNTS = 'use the postgres dialect for roles and grants, and ACL SETUSER for access to keys'
 const VIEWS = 'use CREATE VIEW, or fill a table with INSERT … SELECT'
 const CODE = 'implement the logic in your application'
 const CHANNELS = 'use Redis pub/sub channels'
@@ -22,7 +21,7 @@ const LISTS = 'use a CHECK constraint to restrict a column to a list of values'
 /** Unsupported object types for CREATE, ALTER and DROP. */
 const OBJECTS: Hints = {
   role: ACCOUNTS,
-  group: ACCOUNTS,
+  group: 'use CREATE ROLE and GRANT in the postgres dialect',
   owned: ACCOUNTS,
   policy: ACCOUNTS,
   'default privileges': ACCOUNTS,
@@ -78,8 +77,8 @@ const STATEMENTS: Hints = {
   grant: ACCOUNTS,
   revoke: ACCOUNTS,
   'set role': ACCOUNTS,
-  'set session authorization': ACCOUNTS,
-  'reset session authorization': ACCOUNTS,
+  'set session authorization': 'use SET ROLE in the postgres dialect',
+  'reset session authorization': 'use RESET ROLE in the postgres dialect',
   refresh: VIEWS,
   call: 'use the dialect postgres',
   do: CODE,

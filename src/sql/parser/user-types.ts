@@ -10,7 +10,6 @@ import type {
   UserTypeChange,
 } from './object-syntax.ts'
 import type { Name } from './query-syntax.ts'
-import { takeOwner } from './schema-objects.ts'
 import type { DomainChange, StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -56,7 +55,6 @@ function withType(reader: TokenReader, name: Name): AttributeSyntax {
 }
 
 function parseNameChange(reader: TokenReader): TypeNameChange | null {
-  if (takeOwner(reader)) return { kind: 'no effect' }
   if (reader.takeAll('set schema')) return { kind: 'set schema', to: reader.namespace() }
   return reader.takeAll('rename to') ? { kind: 'rename', to: reader.name() } : null
 }

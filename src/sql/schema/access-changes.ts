@@ -1,7 +1,7 @@
 /** What replicas need to know of owners and grants (F2, F24): when they change, and which roles they name. */
 
 import { type Access, PUBLIC_ROLE } from './access.ts'
-import type { Definitions, NamespaceDefinition, TableDefinition } from './definition.ts'
+import { type Definitions, type NamespaceDefinition, type TableDefinition, triggersOf } from './definition.ts'
 import type { SchemaObject } from './objects.ts'
 
 export type AnyDefinition = NamespaceDefinition | TableDefinition | SchemaObject
@@ -36,5 +36,6 @@ export function rolesNamedIn(definition: AnyDefinition, definitions: Definitions
     ...(access?.grants?.flatMap(({ grantee, grantor }) => [grantee, grantor]) ?? []),
   ])
   if ('author' in definition && definition.author !== undefined) named.push(definition.author)
+  if ('triggers' in definition) named.push(...triggersOf(definition).map(({ author }) => author))
   return [...new Set(named)].filter((oid) => definitions.objectByOid(oid)?.kind === 'role')
 }

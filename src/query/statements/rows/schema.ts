@@ -2,10 +2,11 @@
 
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
+import { withNamedOwner } from '../../roles/named-owner.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, alterTable, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
-import { comment, owner } from '../../schema/comments.ts'
+import { comment } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
@@ -46,7 +47,10 @@ export const SCHEMA_ROWS = {
     byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
-    run: createDatabase,
+    run: (host, call, statement, done, services) =>
+      withNamedOwner(host, call, statement.owner, done, (own, end) =>
+        createDatabase(host, call, { ...statement, ...own }, end, services),
+      ),
   },
   'drop database': {
     role: ['dba', 'DROP DATABASE'],
@@ -61,7 +65,10 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     tag: 'CREATE SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
-    run: createNamespace,
+    run: (host, call, statement, done) =>
+      withNamedOwner(host, call, statement.owner, done, (own, end) =>
+        createNamespace(host, call, { ...statement, ...own }, end),
+      ),
   },
   'alter namespace': {
     role: ['dba', 'namespace operations'],
@@ -286,12 +293,6 @@ export const SCHEMA_ROWS = {
           ? [{ name: target.name, use: 'alter' }]
           : [],
     run: comment,
-  },
-  owner: {
-    role: ['service', 'change owners'],
-    changes: 'untracked',
-    tag: ({ target }) => `ALTER ${target.kind.toUpperCase()}`,
-    run: owner,
   },
   describe: {
     role: ['dba', 'DESCRIBE commands'],

@@ -1,0 +1,188 @@
+/** GRANT and REVOKE on objects, and ALTER DEFAULT PRIVILEGES (F24). */
+
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { databaseNamed, schemaNamed } from '../../sql/ddl/comments.ts'
+import { findRoutine, routineWord } from '../../sql/ddl/routine-names.ts'
+import { userTypeNamed } from '../../sql/ddl/type-names.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { GrantTarget } from '../../sql/parser/role-syntax.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { changedGrants, isSameGrants, namedPrivileges } from '../../sql/privileges/grant-lists.ts'
+import { OWNERSHIP, type RolePrivileges, roleByOid } from '../../sql/privileges/role-privileges.ts'
+import { ALL_OF, defaultGrants, type Securable } from '../../sql/privileges/securable.ts'
+import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import { isOwned, isTable } from '../../sql/schema/definition.ts'
+import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
+import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
+import { routinesIn } from '../../sql/schema/routines.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { isService } from '../privileges/holders.ts'
+import { roleMayRead } from '../privileges/object-access.ts'
+import { AccessChange, type OwnedObject, warning } from './access-change.ts'
+import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
+import { liveDefaults } from './role-dependents.ts'
+import { type FoundRole, newRole, withRoles } from './role-lookup.ts'
+
+export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = (host, call, { kind, action, target }, done) => {
+  if (target.kind !== 'database') checkConnected(call)
+  const objects = [...new Set(objectsOf(call, target))]
+  const own = ownRole(call)
+  const unreachable = own && objects.find((object) => privilegesOn(own.privileges, object) === 0)
+  if (own && unreachable) throw denialOn(own, unreachable)
+  withRoles(host, call, action.grantees, done, (roles) => {
+    const found = action.grantees.map((name) => roles.get(name, true))
+    const grantees = found.map(({ oid }) => oid)
+    const change = new AccessChange(call)
+    let notice: ErrorReport | undefined
+    for (const object of objects) {
+      const securable = change.securable(object)
+      const wanted = namedPrivileges(action, securable.kind)
+      const [grantor, privileges] = grantorOf(own?.privileges, securable, wanted)
+      const name = typeof object === 'string' ? object : object.name
+      if (privileges !== wanted && (privileges === 0 || action.privileges !== null)) {
+        const outcome = action.isRevoke ? 'could be revoked' : 'were granted'
+        const amount = privileges === 0 ? 'no' : 'not all'
+        notice ??= warning(
+          `${amount} privileges ${outcome} for "${name}"`,
+          action.isRevoke ? '01006' : '01007',
+        )
+      }
+      const keeper = action.isRevoke ? found.find((role) => keepsAccess(call, role, object)) : undefined
+      if (keeper !== undefined)
+        notice ??= warning(`the account role of ${keeper.name} still gives access to "${name}"`)
+      const grants = changedGrants(securable.grants, securable.owner, {
+        ...action,
+        grantees,
+        grantor,
+        privileges,
+      })
+      if (securable.isDefault ? privileges !== 0 : !isSameGrants(grants, securable.grants))
+        change.set(object, { grants })
+    }
+    change.propose(host, kind.toUpperCase(), notice, done)
+  })
+}
+
+/** As in PostgreSQL: the owner, or else the one role that can pass on most of `wanted`. Also returns what it can. */
+function grantorOf(
+  own: RolePrivileges | undefined,
+  securable: Securable,
+  wanted: number,
+): readonly [grantor: number, privileges: number] {
+  const { owner, grants, database } = securable
+  if (own === undefined || (own.directlyOn(securable) & OWNERSHIP) !== 0) return [owner, wanted]
+  const options = new Map([[own.oid, 0]])
+  for (const { grantee, options: held } of grants)
+    if (own.hasPrivilegesOf(grantee, database))
+      options.set(grantee, (options.get(grantee) ?? 0) | (held & wanted))
+  const count = (mask: number): number => mask.toString(2).replaceAll('0', '').length
+  return [...options].reduce((best, other) => (count(other[1]) > count(best[1]) ? other : best))
+}
+
+function keepsAccess(
+  { definitions }: StatementCall,
+  { oid, accountRole }: FoundRole,
+  object: OwnedObject,
+): boolean {
+  const isTableOrView =
+    typeof object !== 'string' && 'kind' in object && (isTable(object) || object.kind === 'view')
+  if (!isTableOrView) return isService(accountRole)
+  return oid === PUBLIC_ROLE
+    ? isTable(object) && roleMayRead('user', definitions, object)
+    : roleMayRead(accountRole, definitions, object)
+}
+
+/** The canonical name. Throws SqlFailure. */
+export function ownedDatabase(call: StatementCall, name: Name): string {
+  const database = canonicalDatabase(name.text)
+  if (databaseNamed(call, name) !== null || database === DEFAULT_DATABASE) return database
+  throw new SqlFailure('BUILT_IN_TEMPLATE', [], name.at)
+}
+
+function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObject[] {
+  const { definitions } = call
+  switch (target.kind) {
+    case 'database':
+      return target.names.map((name) => ownedDatabase(call, name))
+    case 'schema':
+      return target.names.map((name) => schemaNamed(call, name))
+    case 'type':
+      return target.names.map((name) => userTypeNamed(call, name))
+    case 'routine':
+      return target.names.map((name) => {
+        if (name.name.namespace !== 'pg_temp') return findRoutine(call, name)
+        throw new SqlFailure('NOT_SUPPORTED', ['a privilege on a temporary function', ''], name.name.at)
+      })
+    case 'all':
+      return [...new Set(target.names.map((name) => schemaNamed(call, name)))].flatMap(
+        ({ name, oid = 0 }): readonly OwnedObject[] => {
+          const { of } = target
+          if (of !== 'table' && of !== 'sequence')
+            return routinesIn(definitions, oid).filter(
+              (routine) => of === 'routine' || of === routineWord(routine),
+            )
+          return definitions
+            .membersOf(name)
+            .filter(({ kind }) => (of === 'table' ? kind === 'shared' || kind === 'view' : kind === of))
+        },
+      )
+    default:
+      return target.names.map((name) => {
+        const found = findRelation(call, name)
+        if (target.kind === 'sequence' && found.kind !== 'sequence')
+          throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''], name.at)
+        if (found.kind !== 'system' && !(isTable(found) && isOwned(found))) return found
+        const what = `a privilege on the ${found.kind.toUpperCase()} table ${found.name}`
+        throw new SqlFailure('NOT_SUPPORTED', [what, 'only the account role decides who may use it'], name.at)
+      })
+  }
+}
+
+export const alterDefaultPrivileges: RunnerOf<'default privileges'> = (host, call, statement, done) => {
+  const { definitions, environment } = call
+  const { of: kind, action, at } = statement
+  if (kind === 'schema' && statement.schemas.length > 0)
+    throw new SqlFailure(
+      'INVALID_GRANT',
+      ['cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS'],
+      at,
+    )
+  const database = databaseOid(definitions, environment.database)
+  const namespaces =
+    statement.schemas.length === 0
+      ? [0]
+      : new Set(statement.schemas.map((name) => schemaNamed(call, name).oid ?? 0))
+  const privileges = namedPrivileges(action, kind)
+  const own = ownRole(call)
+  const names = statement.roles.length > 0 ? statement.roles : [{ text: '', keyword: 'current', at } as const]
+  withRoles(host, call, [...names, ...action.grantees], done, (roles) => {
+    const grantees = action.grantees.map((name) => roles.get(name, true).oid)
+    const change = new AccessChange(call)
+    for (const creator of names.map((name) => roles.get(name))) {
+      const { oid, name } = creator
+      checkMember(own, creator)
+      const known = roleByOid(definitions, oid) ?? (oid === ROOT_AUTHOR ? newRole(oid, name, null) : null)
+      if (known === null) throw new SqlFailure('RESERVED_ROLE', [name], at)
+      let defaults = liveDefaults(definitions, change.current(known))
+      for (const namespace of namespaces) {
+        const old = defaults.find(
+          (one) => one.database === database && one.namespace === namespace && one.kind === kind,
+        )
+        const toPublic = kind === 'routine' || kind === 'type' ? ALL_OF[kind] : 0
+        const builtIn = namespace === 0 ? defaultGrants(kind, oid, toPublic) : []
+        const grants = changedGrants(old?.grants ?? builtIn, oid, {
+          ...action,
+          grantees,
+          grantor: oid,
+          privileges,
+        })
+        const others = defaults.filter((one) => one !== old)
+        defaults = isSameGrants(grants, builtIn) ? others : [...others, { database, namespace, kind, grants }]
+      }
+      change.put({ ...known, defaults })
+    }
+    change.propose(host, 'ALTER DEFAULT PRIVILEGES', undefined, done)
+  })
+}

@@ -1,0 +1,253 @@
+/** OWNER TO, REASSIGN OWNED and DROP OWNED (F25). */
+
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { schemaNamed } from '../../sql/ddl/comments.ts'
+import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
+import { findRoutine } from '../../sql/ddl/routine-names.ts'
+import { userTypeNamed } from '../../sql/ddl/type-names.ts'
+import { DEFAULT_DATABASE, ROLES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ObjectName } from '../../sql/parser/name-syntax.ts'
+import type { RoleName } from '../../sql/parser/role-syntax.ts'
+import { supportedGrants } from '../../sql/privileges/grant-lists.ts'
+import { OWNERSHIP, RolePrivileges } from '../../sql/privileges/role-privileges.ts'
+import { accessWithOwner, DATABASE_OWNER_ROLE, maskOf } from '../../sql/privileges/securable.ts'
+import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import { type Definitions, isOwned, isTable, type NamespaceDefinition } from '../../sql/schema/definition.ts'
+import { canonicalDatabase, databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, schemasOf } from '../../sql/schema/resolver.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import type { DeniedRole } from '../privileges/denials.ts'
+import { authorizeChangeByGrants } from '../privileges/granted-changes.ts'
+import { allows, isAdministrator, isService } from '../privileges/holders.ts'
+import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
+import { replaced } from '../schema/change-schema.ts'
+import { contentsOf, removal } from '../schema/namespaces.ts'
+import { AccessChange, type OwnedObject, warning } from './access-change.ts'
+import { ownedDatabase } from './grants.ts'
+import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
+import { liveDefaults } from './role-dependents.ts'
+import { BUILT_IN_ROLES, type FoundRole, MONITOR_ROLE, roleText, withRoles } from './role-lookup.ts'
+
+const CREATE = maskOf('create')
+/** These hold SQL values and expressions, or what a domain has lent to a table. */
+const WITHOUT_AUTHORS: ReadonlySet<string> = new Set(['expression', 'values', 'initial', 'type'])
+
+/** F26: a copy of a definition in which `to` has written what `from` had. */
+function withAuthor<Part>(part: Part, from: number, to: number): Part {
+  if (Array.isArray(part)) return part.map((item) => withAuthor(item, from, to)) as Part
+  if (typeof part !== 'object' || part?.constructor !== Object || 'copyOf' in part) return part
+  const entries = Object.entries(part).map(([field, value]) => {
+    if (field === 'author') return [field, value === from ? to : value]
+    return [field, WITHOUT_AUTHORS.has(field) ? value : withAuthor(value, from, to)]
+  })
+  return Object.fromEntries(entries) as Part
+}
+
+function transfer(definitions: Definitions, change: AccessChange, target: OwnedObject, to: number): void {
+  const securable = change.securable(target)
+  if (securable.owner === to) return
+  const { owner, grants } = accessWithOwner(securable, to)
+  if (typeof target === 'string' || !('kind' in target))
+    return change.set(target, { owner: to, ...(grants && { grants }) })
+  const after = withAuthor(change.current(target), securable.owner, to)
+  change.put(after)
+  if (after.kind === 'routine') checkNotOfExtension(definitions, after)
+  if (after.kind !== 'routine' || grants !== undefined)
+    change.set(target, { ...(after.kind !== 'routine' && owner && { owner }), ...(grants && { grants }) })
+  if (!isTable(target)) return
+  for (const sequence of definitions.membersOf(target.namespace))
+    if (sequence.kind === 'sequence' && sequence.owner?.oid === target.oid)
+      transfer(definitions, change, sequence, to)
+}
+
+/** Null for an index, which belongs to its table, and for a missing object under IF EXISTS. Throws SqlFailure. */
+function ownedObject(call: StatementCall, target: ObjectName, ifExists: boolean): OwnedObject | null {
+  if (target.kind === 'routine') return findRoutine(call, target)
+  if (!('namespace' in target.name))
+    return target.kind === 'schema' ? schemaNamed(call, target.name) : ownedDatabase(call, target.name)
+  const { kind, name } = target
+  if (kind === 'type' || kind === 'domain') return userTypeNamed(call, name)
+  const isIndex = (lookUpIndex(call, name) ?? lookUpPrimaryKey(call, name)) !== null
+  return lookUpRelation(call, name) === null && (ifExists || isIndex) ? null : findRelation(call, name)
+}
+
+/** As in PostgreSQL, only an administrator can give a role what it could not have created. Throws SqlFailure. */
+function checkNewOwner(call: StatementCall, own: DeniedRole, target: OwnedObject, to: FoundRole): void {
+  const { definitions } = call
+  checkMember(own, to)
+  if (typeof target === 'string') {
+    if (own.privileges.definition?.createsDatabases !== true)
+      throw new SqlFailure('CREATEDB_ONLY', [own.name])
+    return
+  }
+  const [role, container] =
+    'kind' in target
+      ? [
+          { name: to.name, privileges: RolePrivileges.of(definitions, to.oid) },
+          definitions.namespace(target.namespace, 'postgres') as NamespaceDefinition,
+        ]
+      : [own, databaseOf(target.name)]
+  if ((privilegesOn(role.privileges, container) & CREATE) === 0) throw denialOn(role, container, CREATE)
+}
+
+/** The OID under which `role` owns `target`; null if it cannot. What an account role allows belongs to no account. */
+function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number | null {
+  const kind = typeof target === 'string' ? 'database' : 'kind' in target ? target.kind : 'schema'
+  if (
+    kind === 'system' ||
+    kind === 'user' ||
+    kind === 'stream' ||
+    oid === PUBLIC_ROLE ||
+    oid === MONITOR_ROLE
+  )
+    return null
+  if (oid === DATABASE_OWNER_ROLE) return kind === 'schema' ? oid : null
+  if (oid === SERVICE_AUTHOR) return kind === 'routine' ? oid : null
+  return isAdministrator(accountRole)
+    ? ROOT_AUTHOR
+    : kind === 'routine' && isService(accountRole)
+      ? SERVICE_AUTHOR
+      : oid
+}
+
+export const changeOwner: RunnerOf<'owner'> = (host, call, { target: name, ifExists, to }, done) => {
+  const { actor, environment } = call
+  if (!isService(actor.role) && name.kind !== 'database') checkConnected(call)
+  const target = ownedObject(call, name, ifExists)
+  const ignore = (reason: string): void => {
+    const message = `the owner is unchanged: ${reason}`
+    done(messageResult(message, warning(message)))
+  }
+  if (target === null) return done(messageResult('OWNER TO has no effect'))
+  if (environment.clusterVersion < ROLES_LEVEL) return ignore('the upgrade of the cluster is not finished')
+  if (!allows(actor, isAdministrator, (privileges) => (privilegesOn(privileges, target) & OWNERSHIP) !== 0)) {
+    if (isService(actor.role)) return ignore('only an administrator or the owner can change it')
+    throw denialOn(ownRole(call) as DeniedRole, target)
+  }
+  const own = ownRole(call)
+  const run = (role: FoundRole | null): void => {
+    if (role === null) return ignore(`role "${roleText(call, to)}" does not exist`)
+    const change = new AccessChange(call)
+    const member = typeof target !== 'string' && 'kind' in target ? target : null
+    const owner = ownerOid(role, target)
+    if (own !== null) checkNewOwner(call, own, target, role)
+    // F26: a dump names kvorum_service as the owner of a view that a service has written.
+    if (member?.kind === 'view' && role.oid === SERVICE_AUTHOR) {
+      if (member.author !== undefined) change.put({ ...member, author: SERVICE_AUTHOR })
+    } else if (owner === null || (own !== null && owner !== role.oid))
+      return ignore(`role "${role.name}" cannot own this object`)
+    else if (member?.kind === 'sequence' && member.owner !== undefined) {
+      if (change.securable(member).owner !== owner)
+        return ignore('the sequence of a column belongs to the owner of its table')
+    } else transfer(call.definitions, change, target, owner)
+    change.propose(host, 'Owner changed', undefined, done)
+  }
+  withRoles(host, call, [to], done, (roles) => run(roles.find(to)), true)
+}
+
+/** The objects of the session's database that have an owner, and all databases. */
+function allObjects(call: StatementCall): readonly OwnedObject[] {
+  const { definitions } = call
+  const databases = definitions.objects.flatMap(({ kind, name }) => (kind === 'database' ? name : []))
+  const members = schemasOf(call).flatMap((schema) => [schema, ...contentsOf(definitions, schema)])
+  const hasOwner = (object: (typeof members)[number]): boolean =>
+    !('kind' in object) ||
+    (object.kind !== 'topic' && object.kind !== 'extension' && !(isTable(object) && isOwned(object)))
+  return [DEFAULT_DATABASE, ...databases, ...members.filter(hasOwner)]
+}
+
+/** `then` gets the OIDs of `names`, and the role `to` if there is one. */
+function withOldOwners(
+  host: QueryHost,
+  call: StatementCall,
+  [names, to]: readonly [readonly RoleName[], RoleName?],
+  done: StatementCallback,
+  then: (oids: ReadonlySet<number>, to: FoundRole | undefined, own: DeniedRole | null) => void,
+): void {
+  const own = ownRole(call)
+  const database = canonicalDatabase(call.environment.database)
+  withRoles(host, call, to ? [...names, to] : names, done, (roles) => {
+    const old = names.map((name) => roles.get(name))
+    const heir = to && roles.get(to)
+    for (const { name, oid } of heir ? [...old, heir] : old)
+      if (own !== null && !own.privileges.hasPrivilegesOf(oid, database))
+        throw new SqlFailure('MEMBER_ONLY', [name, own.name])
+    const builtIn = old.find(({ name, oid }) => BUILT_IN_ROLES.get(name) === oid)
+    if (builtIn !== undefined)
+      throw new SqlFailure('OBJECT_REQUIRED', [`the objects of role ${builtIn.name}`, 'the database system'])
+    then(new Set(old.map(({ oid }) => oid)), heir, own)
+  })
+}
+
+export const reassignOwned: RunnerOf<'reassign owned'> = (host, call, { roles, to }, done) =>
+  withOldOwners(host, call, [roles, to], done, (oids, heir, own) => {
+    const change = new AccessChange(call)
+    for (const object of allObjects(call)) {
+      if (heir === undefined || !oids.has(change.securable(object).owner)) continue
+      const owner = ownerOid(heir, object)
+      if (owner === null || (own !== null && owner !== heir.oid))
+        throw new SqlFailure('INVALID_GRANT', [`role "${heir.name}" cannot own these objects`], to.at)
+      transfer(call.definitions, change, object, owner)
+    }
+    change.propose(host, 'REASSIGN OWNED', undefined, done)
+  })
+
+export const dropOwned: RunnerOf<'drop owned'> = (host, call, { roles, isCascade, at }, done) =>
+  withOldOwners(host, call, [[...roles]], done, (oids, _heir, own) => {
+    const { definitions, environment, actor } = call
+    const change = new AccessChange(call)
+    const all = allObjects(call)
+    const owned = all
+      .filter((object) => typeof object !== 'string')
+      .filter((object) => oids.has(change.securable(object).owner))
+    const schemas = owned.filter((object) => !('kind' in object)) as NamespaceDefinition[]
+    const members = new Set(owned.filter((object) => 'kind' in object))
+    for (const schema of schemas) {
+      const others = contentsOf(definitions, schema).filter((member) => !members.has(member))
+      if (others.length > 0 && !isCascade)
+        throw new SqlFailure('HAS_DEPENDENTS', [
+          `schema ${schema.name}`,
+          `${others[0]?.name} belongs to another role`,
+        ])
+      for (const member of others) members.add(member)
+    }
+    const tables = [...members].filter(isTable).map((table) => replaced(table, null))
+    const objects = [...members].flatMap((member) =>
+      isTable(member) ? [] : { oid: member.oid, after: null },
+    )
+    const dropped = {
+      namespaces: schemas.map(removal),
+      ...withDependents(definitions, { tables, objects }, isCascade),
+    }
+    if (own !== null) authorizeChangeByGrants(actor, dropped, definitions, 0, at)
+    for (const object of all) {
+      const { owner, grants } = change.securable(object)
+      // As with REVOKE, a role that is no administrator changes only the grants of its own objects.
+      if (oids.has(owner) || (own !== null && (privilegesOn(own.privileges, object) & OWNERSHIP) === 0))
+        continue
+      const kept = grants.filter(({ grantee }) => !oids.has(grantee))
+      if (kept.length < grants.length) change.set(object, { grants: supportedGrants(kept, owner) })
+    }
+    const database = databaseOid(definitions, environment.database)
+    for (const role of definitions.objects) {
+      if (role.kind !== 'role' || (own !== null && !own.privileges.isMemberOf(role.oid))) continue
+      const isAffected = ({ grantee }: { readonly grantee: number }): boolean => oids.has(grantee)
+      if (
+        !role.defaults.some(
+          (one) => one.database === database && (oids.has(role.oid) || one.grants.some(isAffected)),
+        )
+      )
+        continue
+      const defaults = liveDefaults(definitions, role).flatMap((one) => {
+        if (one.database !== database) return one
+        const grants = one.grants.filter((grant) => !isAffected(grant))
+        return oids.has(role.oid) || (grants.length === 0 && one.namespace !== 0) ? [] : { ...one, grants }
+      })
+      change.put({ ...role, defaults })
+    }
+    change.propose(host, 'DROP OWNED', undefined, done, dropped)
+  })

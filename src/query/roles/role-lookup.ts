@@ -1,0 +1,170 @@
+/** Role lookup (F24): finds the roles that a statement names. An account gets its role object when it is first named. */
+
+import { nameProblem } from '../../api/accounts.ts'
+import { actorOf } from '../../api/actor.ts'
+import { errorOf } from '../../api/command-error.ts'
+import { type Account, ownerOf, type SqlRole, sqlRoleOf } from '../../engine/accounts/account.ts'
+import { limits } from '../../protocol/limits.ts'
+import { ROLES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { RoleName } from '../../sql/parser/role-syntax.ts'
+import { DATABASE_OWNER_ROLE } from '../../sql/privileges/securable.ts'
+import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import { ROOT_AUTHOR, type RoleDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
+import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { isAdministrator, isService } from '../privileges/holders.ts'
+import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { changeSchema } from '../schema/change-schema.ts'
+import { dependentOf } from './role-dependents.ts'
+
+export const MONITOR_ROLE = 3373
+export const BUILT_IN_ROLES: ReadonlyMap<string, number> = new Map([
+  ['public', PUBLIC_ROLE],
+  ['root', ROOT_AUTHOR],
+  [SERVICE_ROLE, SERVICE_AUTHOR],
+  ['pg_database_owner', DATABASE_OWNER_ROLE],
+  ['pg_monitor', MONITOR_ROLE],
+])
+
+export interface FoundRole {
+  readonly name: string
+  readonly oid: number
+  /** That of its account, if it has one. */
+  readonly accountRole: SqlRole
+}
+
+/** The roles of one statement. */
+export interface NamedRoles {
+  /** Null if there is no such role. */
+  find(name: RoleName): FoundRole | null
+  /** Throws SqlFailure if there is no such role. Only a grantee can be PUBLIC. */
+  get(name: RoleName, mayBePublic?: boolean): FoundRole
+}
+
+/** The accounts that have not been dropped. */
+export type NamedAccounts = ReadonlyMap<string, Account>
+
+export function roleText({ actor, options }: StatementCall, { text, keyword }: RoleName): string {
+  if (keyword === undefined) return text
+  return keyword === 'current' ? actor.user : (actorOf(options.principal)?.user ?? '')
+}
+
+export function newRole(oid: number, name: string, account: Account | null): RoleDefinition {
+  const attributes = { inherits: true, createsDatabases: false, bypassesRowSecurity: false }
+  const own = {
+    kind: 'role',
+    oid,
+    namespace: '',
+    name,
+    dialect: 'postgres',
+    memberships: [],
+    defaults: [],
+  } as const
+  return { ...own, ...attributes, ...(account && { account: ownerOf(account) }) }
+}
+
+/** The role of a dropped account gives up its name. It stays only if objects depend on it. */
+export function vacatedName(definitions: Definitions, name: string): readonly ObjectReplacement[] {
+  const role = definitions.role(name)
+  if (role === null) return []
+  const hasMembers = definitions.objects.some(
+    (other) => other.kind === 'role' && other.memberships.some((one) => one.role === role.oid),
+  )
+  const isNeeded = hasMembers || dependentOf(definitions, role.oid) !== null
+  return [{ oid: role.oid, after: isNeeded ? { ...role, name: `${name} (dropped ${role.oid})` } : null }]
+}
+
+/** `then` runs with the newest schema in `call`, and may throw SqlFailure. */
+export function withAccounts(
+  host: QueryHost,
+  call: StatementCall,
+  names: readonly RoleName[],
+  done: StatementCallback,
+  then: (accounts: NamedAccounts) => void,
+): void {
+  if (call.environment.clusterVersion < ROLES_LEVEL) return done(refusedWith('UPGRADING'))
+  const texts = [...new Set(names.map((name) => roleText(call, name)))]
+  const unread = texts.filter((text) => nameProblem(text) === null)
+  const accounts = new Map<string, Account>()
+  const next = (): void => {
+    const name = unread.pop()
+    if (name === undefined) return finish()
+    host.accounts.read(name, call.options, (account, code) => {
+      if (code !== null) return done(refusedWith(code))
+      if (account?.droppedMs === 0) accounts.set(name, account)
+      next()
+    })
+  }
+  const finish = (): void => {
+    if (call.tables.definitions !== call.definitions) return done({ kind: 'again' })
+    try {
+      then(accounts)
+    } catch (error) {
+      done({ kind: 'error', error: errorOf(host, error) })
+    }
+  }
+  // Any error of `then` is final, so it needs a read barrier even if no account is read.
+  if (unread.length > 0) next()
+  else host.group.readBarrier(call.options, (code) => (code === null ? finish() : done(refusedWith(code))))
+}
+
+/**
+ * Like withAccounts(). If an account lacks its role object, the statement adds that and starts again. `areOwners` spares
+ * the accounts of administrators, whose objects belong to root.
+ */
+export function withRoles(
+  host: QueryHost,
+  call: StatementCall,
+  names: readonly RoleName[],
+  done: StatementCallback,
+  then: (roles: NamedRoles) => void,
+  areOwners = false,
+): void {
+  const { definitions, actor } = call
+  withAccounts(host, call, names, done, (accounts) => {
+    const isRoot = (account: Account | undefined): boolean =>
+      areOwners && isAdministrator(account?.role ?? 'none')
+    const unknown = [...accounts.values()].filter(
+      (one) => !isRoot(one) && definitions.role(one.name)?.account !== ownerOf(one),
+    )
+    if (unknown.length > 0) {
+      if (!isService(actor.role) && definitions.objects.length + unknown.length > limits.sqlObjects / 2)
+        throw new SqlFailure('SCHEMA_LIMIT', [
+          'objects for roles below service',
+          'half of the cluster limit',
+          'sqlObjects',
+        ])
+      const objects = unknown.flatMap((account, at) => {
+        const after = newRole(definitions.nextOid + at, account.name, account)
+        return [...vacatedName(definitions, account.name), { oid: after.oid, after }]
+      })
+      return changeSchema(host, withoutRecord(call), { objects, isAuthorized: true }, done, () =>
+        done({ kind: 'again' }),
+      )
+    }
+    const find = (written: RoleName): FoundRole | null => {
+      const name = roleText(call, written)
+      const account = accounts.get(name)
+      const builtIn = account === undefined ? BUILT_IN_ROLES.get(name) : undefined
+      const oid = isRoot(account) ? ROOT_AUTHOR : (builtIn ?? definitions.role(name)?.oid)
+      return oid === undefined ? null : { name, oid, accountRole: account ? sqlRoleOf(account) : 'none' }
+    }
+    then({
+      find,
+      get: (name, mayBePublic = false) => {
+        const found = find(name)
+        if (found !== null && (mayBePublic || found.oid !== PUBLIC_ROLE)) return found
+        throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
+      },
+    })
+  })
+}
+
+/** For a step that is not the statement's own change: it is not audited, and does not answer a retry. */
+export function withoutRecord(call: StatementCall): StatementCall {
+  const { note: _, ...options } = call.options
+  return { ...call, options, record: null }
+}

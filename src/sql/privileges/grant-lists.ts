@@ -1,0 +1,87 @@
+/** The effect of GRANT and REVOKE on a list of grants (F24). */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { GrantAction } from '../parser/role-syntax.ts'
+import { type AccessKind, type Grant, PUBLIC_ROLE } from '../schema/access.ts'
+import { ALL_OF, maskOf, mergedGrants } from './securable.ts'
+
+/** One statement's change of one object's grants. */
+export interface GrantChange extends Pick<GrantAction, 'isRevoke' | 'isOption' | 'isCascade'> {
+  readonly grantees: readonly number[]
+  readonly grantor: number
+  readonly privileges: number
+}
+
+/** The mask of the privileges that a statement names. Throws SqlFailure if objects of `kind` lack one. */
+export function namedPrivileges({ privileges }: GrantAction, kind: AccessKind): number {
+  const invalid = privileges?.find((each) => (maskOf(each) & ALL_OF[kind]) === 0)
+  if (invalid === undefined) return privileges === null ? ALL_OF[kind] : maskOf(...privileges)
+  const noun = kind === 'routine' ? 'function' : kind
+  throw new SqlFailure('INVALID_GRANT', [`invalid privilege type ${invalid.toUpperCase()} for ${noun}`])
+}
+
+/** Throws SqlFailure. */
+export function changedGrants(
+  grants: readonly Grant[],
+  owner: number,
+  change: GrantChange,
+): readonly Grant[] {
+  const { grantees, grantor, privileges, isOption } = change
+  if (!change.isRevoke) {
+    if (isOption && grantees.includes(PUBLIC_ROLE))
+      throw new SqlFailure('INVALID_GRANT', ['grant options can only be granted to roles'])
+    const options = isOption ? privileges : 0
+    const merged = mergedGrants([
+      ...grants,
+      ...grantees.map((grantee) => ({ grantee, grantor, privileges, options })),
+    ])
+    if (merged.length <= limits.sqlGrants) return merged
+    throw new SqlFailure('SCHEMA_LIMIT', ['grants on one object', `${limits.sqlGrants}`, 'sqlGrants'])
+  }
+  const revoked = mergedGrants(
+    grants.map((grant) =>
+      grant.grantor === grantor && grantees.includes(grant.grantee)
+        ? {
+            ...grant,
+            privileges: grant.privileges & ~(isOption ? 0 : privileges),
+            options: grant.options & ~privileges,
+          }
+        : grant,
+    ),
+  )
+  const supported = supportedGrants(revoked, owner)
+  if (change.isCascade || isSameGrants(supported, revoked)) return supported
+  throw new SqlFailure('DEPENDENT_PRIVILEGES')
+}
+
+/** Keeps what a chain of grant options leads to from the owner. Grants that only support each other end too. */
+export function supportedGrants(grants: readonly Grant[], owner: number): readonly Grant[] {
+  const options = new Map([[owner, ~0]])
+  // The loop also visits the roles that it adds. Each is added at most once for each privilege.
+  const grantors = [owner]
+  for (const grantor of grantors) {
+    for (const grant of grants) {
+      const known = options.get(grant.grantee) ?? 0
+      const added = grant.grantor === grantor ? grant.options & (options.get(grantor) ?? 0) & ~known : 0
+      if (added === 0) continue
+      options.set(grant.grantee, known | added)
+      grantors.push(grant.grantee)
+    }
+  }
+  return mergedGrants(
+    grants.map((grant) => {
+      const mask = options.get(grant.grantor) ?? 0
+      return { ...grant, privileges: grant.privileges & mask, options: grant.options & mask }
+    }),
+  )
+}
+
+export function isSameGrants(a: readonly Grant[], b: readonly Grant[]): boolean {
+  const texts = (grants: readonly Grant[]): string =>
+    grants
+      .map(({ grantee, grantor, privileges, options }) => [grantee, grantor, privileges, options].join())
+      .sort()
+      .join(' ')
+  return a.length === b.length && texts(a) === texts(b)
+}
