@@ -134,7 +134,7 @@ export const changeOwner: RunnerOf<'owner'> = (host, call, { target: name, ifExi
     const change = new AccessChange(call)
     const member = typeof target !== 'string' && 'kind' in target ? target : null
     const owner = ownerOid(role, target)
-    if (own !== null) checkNewOwner(call, own, target, role)
+    if (own !== null && role.oid !== change.securable(target).owner) checkNewOwner(call, own, target, role)
     // F26: a dump names kvorum_service as the owner of a view that a service has written.
     if (member?.kind === 'view' && role.oid === SERVICE_AUTHOR) {
       if (member.author !== undefined) change.put({ ...member, author: SERVICE_AUTHOR })

@@ -1,4 +1,4 @@
-/** Role lookup (F24): finds the roles that a statement names. An account gets its role object when it is first named. */
+/** Finds the roles that a statement names (F24). An account gets its role object when it is first named. */
 
 import { nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
@@ -112,8 +112,8 @@ export function withAccounts(
 }
 
 /**
- * Like withAccounts(). If an account lacks its role object, the statement adds that and starts again. `areOwners` spares
- * the accounts of administrators, whose objects belong to root.
+ * Like withAccounts(). If an account lacks its role object, the statement adds that and starts again. `areOwners`
+ * spares the accounts of administrators, whose objects belong to root.
  */
 export function withRoles(
   host: QueryHost,

@@ -32,6 +32,9 @@ export function changedGrants(
     if (isOption && grantees.includes(PUBLIC_ROLE))
       throw new SqlFailure('INVALID_GRANT', ['grant options can only be granted to roles'])
     const options = isOption ? privileges : 0
+    if (options !== 0 && grantor !== owner)
+      for (const grantee of grantees)
+        checkNotCircular(grants, owner, { grantee, grantor, privileges, options })
     const merged = mergedGrants([
       ...grants,
       ...grantees.map((grantee) => ({ grantee, grantor, privileges, options })),
@@ -53,6 +56,17 @@ export function changedGrants(
   const supported = supportedGrants(revoked, owner)
   if (change.isCascade || isSameGrants(supported, revoked)) return supported
   throw new SqlFailure('DEPENDENT_PRIVILEGES')
+}
+
+/** The grantor must have the options without the help of the grantee. */
+function checkNotCircular(grants: readonly Grant[], owner: number, added: Grant): void {
+  const others = grants.filter(({ grantee }) => grantee !== added.grantee)
+  const held = supportedGrants(others, owner).reduce(
+    (mask, { grantee, options }) => (grantee === added.grantor ? mask | options : mask),
+    0,
+  )
+  if ((added.options & ~held) !== 0)
+    throw new SqlFailure('INVALID_GRANT', ['grant options cannot be granted back to your own grantor'])
 }
 
 /** Keeps what a chain of grant options leads to from the owner. Grants that only support each other end too. */
