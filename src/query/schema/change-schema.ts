@@ -59,7 +59,10 @@ export function changeSchema(
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
     checkTypeUsers(call, change)
   } catch (error) {
-    return done({ kind: 'error', error: errorOf(host, error) })
+    const outcome = { kind: 'error', error: errorOf(host, error) } as const
+    // F24: this node may not have applied a GRANT yet.
+    if (call.actor.holders === undefined) return done(outcome)
+    return confirmSchema(host, call, ({ rulesEpoch }) => rulesEpoch, outcome, done)
   }
   const busy = busyDependency(definitions, change)
   if (busy !== undefined) return waitForTable(host, call, busy, done)

@@ -10,6 +10,7 @@
 import type { StatementError } from '../../api/sql.ts'
 import { SEQUENCE_GENERATIONS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
@@ -28,8 +29,9 @@ import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { refreshed } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
-import { failed } from '../runtime/outcome.ts'
+import { failed, refusedWith } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { type DrawOutcome, drawValues, lockSequences } from './draw-values.ts'
 import { SEQUENCES_MAX } from './tentative-sequences.ts'
@@ -66,6 +68,7 @@ export class QuerySequences implements WaitingSequences {
   /** How many values an attempt has tried to reserve with setval(). The next one draws them at once. */
   readonly #ranges = new Map<number, number>()
   #draws = 0
+  #isFresh = false
 
   constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, mayRetry: boolean) {
     this.#host = host.hosts.meta
@@ -81,7 +84,7 @@ export class QuerySequences implements WaitingSequences {
       // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
       const most = avoidsGap || this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
       const count = this.#ranges.get(oid) ?? Math.min(most, 2 * (block?.size ?? 0) || 1)
-      block = yield* this.#draw(this.#sequenceOf(oid, SEQUENCE_USES.nextval), { count })
+      block = yield* this.#draw(yield* this.#sequenceOf(oid, SEQUENCE_USES.nextval), { count })
     }
     const counter = advanced(block.sequence, block.counter)
     if (counter === null) throw exhausted(block.sequence)
@@ -94,7 +97,7 @@ export class QuerySequences implements WaitingSequences {
 
   /** The new value may have been computed from the counter that the query saw, so that one must still hold. */
   *set(oid: number, counter: SequenceCounter): Pauses {
-    const sequence = this.#sequenceOf(oid, SEQUENCE_USES.setval)
+    const sequence = yield* this.#sequenceOf(oid, SEQUENCE_USES.setval)
     const { name, min, max } = sequence
     if (counter.value < min || counter.value > max)
       throw new SqlFailure('SEQUENCE_BOUNDS', [`${counter.value}`, name, `${min}`, `${max}`])
@@ -114,7 +117,7 @@ export class QuerySequences implements WaitingSequences {
   }
 
   *read(oid: number): Pauses<SequenceCounter> {
-    const sequence = this.#sequenceOf(oid, SEQUENCE_USES.currval)
+    const sequence = yield* this.#sequenceOf(oid, SEQUENCE_USES.currval)
     return (this.#blocks.get(oid) ?? (yield* this.#draw(sequence, {}))).counter
   }
 
@@ -128,11 +131,20 @@ export class QuerySequences implements WaitingSequences {
     this.#blocks.clear()
     if (draws.length === 0) done()
     else drawValues(this.#host, this.#call, draws, () => done())
-  }
+  };
 
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
-  #sequenceOf(oid: number, needed: number): SequenceDefinition {
-    const { actor, definitions } = this.#call
+  *#sequenceOf(oid: number, needed: number): Pauses<SequenceDefinition> {
+    const { definitions, options, control, executor } = this.#call
+    // F24: a query without tables has had no read barrier, and a draw does not compare the rules epoch.
+    if (this.#call.actor.holders !== undefined && !this.#isFresh && control.outer?.isFresh !== true) {
+      const code = yield* this.#requests.send<ErrorCode | null>((done) =>
+        this.#host.group.readBarrier(options, done),
+      )
+      if (code !== null) throw this.#requests.stop(refusedWith(code))
+      this.#isFresh = true
+    }
+    const actor = refreshed(this.#call.actor, executor.newestDefinitions)
     const sequence = sequenceOf(definitions, oid)
     authorizeSequenceUse(actor, definitions, sequence, needed)
     return sequence
