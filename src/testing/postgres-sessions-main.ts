@@ -1,15 +1,17 @@
-/** `npm run postgres:transactions -- [count] [first seed]`: compares generated transactions with PostgreSQL. */
+/** `npm run postgres:transactions` and `postgres:privileges`, with `-- [count] [first seed]`. */
 
 import { must } from '../lib/assert.ts'
+import { privilegeDifference } from './postgres/random-privileges.ts'
 import { transactionDifference } from './postgres/random-transactions.ts'
 import { startReferenceServer } from './postgres/reference-server.ts'
 
-const [count = 100, first = 1] = process.argv.slice(2).map(Number)
+const differenceOf = process.argv[2] === 'privileges' ? privilegeDifference : transactionDifference
+const [count = 100, first = 1] = process.argv.slice(3).map(Number)
 const server = must(await startReferenceServer(), 'installation of PostgreSQL')
 let differing = 0
 try {
   for (let seed = first; seed < first + count; seed++) {
-    const difference = await transactionDifference(server, seed)
+    const difference = await differenceOf(server, seed)
     if (difference === null) continue
     differing++
     process.stdout.write(`${difference}\n\n`)

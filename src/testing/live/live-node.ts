@@ -22,6 +22,10 @@ export class LiveNode {
     return this.#node.options()
   }
 
+  principalOf(name: string): ReturnType<SqlNode['principalOf']> {
+    return this.#node.principalOf(name)
+  }
+
   rows(text: string): ReturnType<SqlNode['rows']> {
     return this.#node.rows(text)
   }

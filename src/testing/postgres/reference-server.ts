@@ -6,7 +6,7 @@ import { WireClient } from './wire-client.ts'
 export interface ReferenceServer {
   /** Runs `use` with a connection to a new database. Like ours, it is named `kvorum` and is owned by `root`. */
   withDatabase<T>(
-    use: (client: WireClient, connect: () => Promise<WireClient>) => Promise<T>,
+    use: (client: WireClient, connect: (user?: string) => Promise<WireClient>) => Promise<T>,
     ctype?: string,
   ): Promise<T>
   stop(): void
@@ -28,7 +28,8 @@ export async function startReferenceServer(): Promise<ReferenceServer | null> {
       await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
       const locale = ctype === undefined ? '' : `TEMPLATE template0 LC_CTYPE '${ctype}'`
       await admin.query(`CREATE DATABASE kvorum OWNER root ${locale}`)
-      const connect = (): Promise<WireClient> => WireClient.open(to, { user: 'root', database: 'kvorum' })
+      const connect = (user = 'root'): Promise<WireClient> =>
+        WireClient.open(to, { user, database: 'kvorum' })
       const client = await connect()
       try {
         return await use(client, connect)
