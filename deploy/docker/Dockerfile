@@ -1,7 +1,8 @@
 # The image of a Kvorum node. Build it from the repository root:
 #   docker build -f deploy/docker/Dockerfile -t kvorum .
 # The first stage builds the package that `npm publish` would publish. The second contains that package, its locked
-# runtime dependencies and nc. The node writes only to /data. /data/storage is a mount point for a shared volume.
+# runtime dependencies, nc and pg_isready. The node writes only to /data or, in place of PostgreSQL's image, to that
+# image's volume. /data/storage is a mount point for a shared volume.
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /src
@@ -27,26 +28,40 @@ LABEL org.opencontainers.image.title="Kvorum" \
       org.opencontainers.image.version="0.1.0" \
       org.opencontainers.image.base.name="docker.io/library/node:24-bookworm-slim"
 # A fixed mmap threshold makes glibc return large freed blocks to the system. By default, glibc keeps raising it.
+# KVORUM_INITDB also makes the node honor the POSTGRES_* variables.
 ENV NODE_ENV=production \
     MALLOC_MMAP_THRESHOLD_=131072 \
     KVORUM_HOST=0.0.0.0 \
-    KVORUM_DATA=/data
+    KVORUM_DATA=/data \
+    KVORUM_INITDB=/docker-entrypoint-initdb.d
 # Wrap nc with -N, so that `echo "GET k" | nc localhost 8080` exits after the reply, as it does in the images of the
-# systems that Kvorum replaces.
+# systems that Kvorum replaces. Take only pg_isready from PostgreSQL's client package, which would also install Perl.
+# Its wrapper defaults to TCP, because the node has no Unix socket, and to root, whom every cluster has.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends netcat-openbsd \
- && rm -rf /var/lib/apt/lists/* \
+ && apt-get install -y --no-install-recommends netcat-openbsd libpq5 \
+ && cd /tmp \
+ && apt-get download postgresql-client-15 \
+ && dpkg-deb --fsys-tarfile postgresql-client-15_*.deb \
+  | tar -x -C / ./usr/lib/postgresql/15/bin/pg_isready ./usr/share/doc/postgresql-client-15/copyright \
+ && rm -rf /var/lib/apt/lists/* /tmp/*.deb \
+ && printf '%s\n' '#!/bin/sh' 'export PGHOST="${PGHOST:-127.0.0.1}" PGUSER="${PGUSER:-root}"' \
+      'exec /usr/lib/postgresql/15/bin/pg_isready "$@"' > /usr/local/bin/pg_isready \
  && printf '#!/bin/sh\nexec /usr/bin/nc.openbsd -N "$@"\n' > /usr/local/bin/nc \
- && chmod +x /usr/local/bin/nc
+ && chmod +x /usr/local/bin/nc /usr/local/bin/pg_isready
 COPY --from=build /app /app
 COPY --from=build --chown=1000:1000 /app/data /data
-RUN ln -s /app/bin/kvorum.js /usr/local/bin/kvorum \
+# A new named volume takes the owner of its mount point. PostgreSQL's is not declared as a volume, because an anonymous
+# one there would hide a volume at /var/lib/postgresql.
+RUN install -d -o 1000 -g 1000 /var/lib/postgresql /var/lib/postgresql/data \
+ && mkdir /docker-entrypoint-initdb.d \
+ && ln -s /app/bin/kvorum.js /usr/local/bin/kvorum \
  && ln -s /app/bin/kalam-cli.js /usr/local/bin/kalam-cli
 USER 1000:1000
 WORKDIR /data
 VOLUME /data
 # The Redis port, the HTTP port (which also accepts the other client protocols) and the peer port. The PostgreSQL port
-# is open only with KVORUM_POSTGRES_PORT=5432, and the Sentinel port only with KVORUM_SENTINEL_PORT=26379.
+# is open only with KVORUM_POSTGRES_PORT=5432 or POSTGRES_PASSWORD, and the Sentinel port only with
+# KVORUM_SENTINEL_PORT=26379.
 EXPOSE 5432 6379 8080 9090 26379
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=10s --start-period=30s --retries=3 CMD ["node", "/app/bin/kvorum.js", "health"]

@@ -2,13 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { type Command, Option } from 'commander'
-import {
-  ConfigError,
-  type ConfigSources,
-  type NodeConfig,
-  type ResolvedConfig,
-  resolveConfig,
-} from '../server/config.ts'
+import { ConfigError, type ConfigSources, type ResolvedConfig, resolveConfig } from '../server/config.ts'
 import { envName, type Setting, settingRows } from '../server/config-settings.ts'
 import { EVICTION_FLAGS } from '../server/config-sources.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
@@ -69,11 +63,13 @@ async function startNode(
   hasClientTlsFlag: boolean,
 ): Promise<void> {
   const flags = flagsOf(options)
-  const config = configure(flags)
+  const { config, image } = configure(flags)
   if (hasClientTlsFlag && config.tlsCert === '')
     note('warning: TLS is OFF. --tls is a client option; a node requires --tls-cert, --tls-key and --tls-ca')
   const { runNode } = await import('../server/main.ts')
-  runNode(config, () => resolve(flags), flags.config ?? process.env.KVORUM_CONFIG ?? '')
+  const initializer = image && new (await import('./initdb/initialize.ts')).Initializer(config, image)
+  if (initializer === undefined) await (await import('./initdb/data-volume.ts')).forbidDiscarding(config.data)
+  runNode(config, () => resolve(flags), flags.config ?? process.env.KVORUM_CONFIG ?? '', null, initializer)
   printConsoleUrl(config)
 }
 
@@ -95,13 +91,14 @@ function resolve(flags: Readonly<Record<string, string>>): ResolvedConfig {
   return withStoredNodeId(resolveConfig(sourcesOf(flags)))
 }
 
-function configure(flags: Readonly<Record<string, string>>): NodeConfig {
+function configure(flags: Readonly<Record<string, string>>): ResolvedConfig {
   try {
-    const { config, origins, warnings } = resolve(flags)
+    const resolved = resolve(flags)
+    const { config, origins, warnings } = resolved
     for (const warning of warnings) note(`warning: ${warning}`)
     if (origins.nodeId === config.data)
       note(`Starting as ${config.nodeId}, the node ID stored in ${visibleText(config.data)}`)
-    return config
+    return resolved
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw usageError(error.message, 'kvorum start --help, or kvorum config check')

@@ -57,8 +57,11 @@ export interface GivenSetting {
 export type GivenTexts = ReadonlyMap<NodeSettingName, GivenSetting>
 
 const ENV_PREFIX = 'KVORUM_'
-/** Variables with our prefix that configure the CLI, not a node. */
+/** Only the container image sets it: the directory with the SQL files for a new cluster (postgres-image.ts). */
+export const INITDB_VARIABLE = 'KVORUM_INITDB'
+/** Variables with our prefix that are not settings of a node. */
 const OTHER_VARIABLES = [
+  INITDB_VARIABLE,
   'KVORUM_CONFIG',
   'KVORUM_URL',
   'KVORUM_NODE',
@@ -265,7 +268,7 @@ function givenText(
   const flag = `--${setting.flag}`
   if (text !== undefined) return { text, name: flag, from: flag }
   return (
-    envText(setting, sources, warnings) ??
+    variableText(envName(setting.flag), setting.secret, sources, warnings) ??
     rustLogText(setting, sources) ??
     file.get(fileKey(setting.flag)) ??
     null
@@ -278,11 +281,18 @@ function rustLogText({ flag }: Setting<unknown>, { env }: ConfigSources): GivenS
   return level === null ? null : { text: level, name: 'RUST_LOG', from: 'RUST_LOG' }
 }
 
-/** An empty variable counts as unset, because that is how Compose files leave a value open. */
-function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: string[]): GivenSetting | null {
-  const name = envName(setting.flag)
+/**
+ * Reads a variable or, with `hasFile`, the file that its _FILE form names. An empty variable counts as unset, because
+ * that is how Compose files leave a value open.
+ */
+export function variableText(
+  name: string,
+  hasFile: boolean,
+  sources: ConfigSources,
+  warnings: string[],
+): GivenSetting | null {
   const text = sources.env[name] ?? ''
-  const path = setting.secret ? (sources.env[`${name}_FILE`] ?? '') : ''
+  const path = hasFile ? (sources.env[`${name}_FILE`] ?? '') : ''
   if (text !== '' && path !== '') throw new Error(`Both ${name} and ${name}_FILE are set: use only one`)
   if (path === '') return text === '' ? null : { text, name, from: name }
   const source = `${path} (${name}_FILE)`

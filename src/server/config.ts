@@ -27,6 +27,7 @@ import {
 } from './config-sources.ts'
 import { dnsNameIn, formatBytes } from './config-values.ts'
 import { leastMemory, planMemory } from './memory-plan.ts'
+import { type PostgresImage, withPostgresImage } from './postgres-image.ts'
 import { isS3Url, prefixesOverlap, withoutUser } from './s3/s3-settings.ts'
 
 export type { NodeConfig } from './config-settings.ts'
@@ -66,6 +67,8 @@ export interface ResolvedConfig {
   readonly warnings: readonly string[]
   /** The source of each value, e.g. 'k.toml:3' or 'default'. */
   readonly origins: Readonly<Record<NodeSettingName, string>>
+  /** Present if the node replaces a container of PostgreSQL. */
+  readonly image?: PostgresImage
 }
 
 export interface ExaminedConfig {
@@ -86,11 +89,12 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
 export function examineConfig(sources: ConfigSources): ExaminedConfig {
   const problems: string[] = []
   const warnings: string[] = []
-  const given = readSources(sources, { problems, warnings })
+  const diagnostics = { problems, warnings }
+  const { given, image } = withPostgresImage(readSources(sources, diagnostics), sources, diagnostics)
   const values: Record<string, unknown> = {}
   for (const [name, setting] of settingRows()) {
     const own = given.get(name)
-    values[name] = own === undefined ? setting.fallback : readValue(setting, own, { problems, warnings })
+    values[name] = own === undefined ? setting.fallback : readValue(setting, own, diagnostics)
   }
   if (problems.length > 0) return { resolved: null, problems }
   const read = values as unknown as TableValues
@@ -106,6 +110,10 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
   )
   const { config } = forms
   checkTogether(config, problems)
+  if (image !== null && !config.hasPeerPort && config.cluster.length > 0)
+    problems.push(
+      'With POSTGRES_* variables, the HTTP port is closed until the cluster is initialized: set --peer-port',
+    )
   warnings.push(
     ...forms.warnings,
     ...exposedSecrets(sources),
@@ -114,7 +122,8 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
     ...unusedBackupSettings(config, (name) => given.get(name)?.name),
   )
   const derived = { ...forms.derived, ...fitted.derived }
-  return { resolved: { config, warnings, origins: originsOf(given, derived, readings) }, problems }
+  const origins = originsOf(given, derived, readings)
+  return { resolved: { config, warnings, origins, ...(image !== null && { image }) }, problems }
 }
 
 /**

@@ -8,10 +8,12 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isatty } from 'node:tty'
 import type { BackupPlan } from '../api/backup-plan.ts'
+import type { Executor } from '../api/execute.ts'
 import type { MachineMetrics } from '../api/machine-metrics.ts'
 import { type Frontends, openFrontends } from '../frontends/frontends.ts'
 import type { Credentials } from '../frontends/security/credentials.ts'
 import { defaultFrontendConfig } from '../frontends/settings/config.ts'
+import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import { bracketed, formatHostPort, parseHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -57,6 +59,15 @@ export interface Embedding {
   readonly onListening: (node: Node, frontends: Frontends) => void
 }
 
+/** Hooks for a container that replaces PostgreSQL's (cli/initdb/). If one rejects, the node does not start. */
+export interface NodeInitializer {
+  readonly trustsPostgresClients: boolean
+  /** Called before the data directory is opened. */
+  prepare(logger: Logger): Promise<void>
+  /** Called before the client ports are opened. */
+  run(node: Executor, clock: Clock, logger: Logger): Promise<void>
+}
+
 export interface RunningNode {
   readonly logger: Logger
   /** R17. With `now`, leadership is not transferred first. */
@@ -72,8 +83,9 @@ export function runNode(
   read: LiveParts['read'],
   configFile = '',
   embedding: Embedding | null = null,
+  initializer: NodeInitializer | null = null,
 ): RunningNode {
-  return new NodeProcess(config, read, configFile, embedding).start()
+  return new NodeProcess(config, read, configFile, embedding, initializer).start()
 }
 
 class NodeProcess {
@@ -82,6 +94,7 @@ class NodeProcess {
   /** An absolute path, or ''. */
   readonly #configFile: string
   readonly #embedding: Embedding | null
+  readonly #initializer: NodeInitializer | null
   readonly #log: NodeLog
   readonly #clock = new RealClock()
   #node: Node | null = null
@@ -93,7 +106,14 @@ class NodeProcess {
   /** The log went to a terminal that has been closed. */
   #isLogLost = false
 
-  constructor(config: NodeConfig, read: LiveParts['read'], configFile: string, embedding: Embedding | null) {
+  constructor(
+    config: NodeConfig,
+    read: LiveParts['read'],
+    configFile: string,
+    embedding: Embedding | null,
+    initializer: NodeInitializer | null,
+  ) {
+    this.#initializer = initializer
     this.#embedding = embedding
     this.#config = config
     this.#read = read
@@ -111,12 +131,17 @@ class NodeProcess {
     // With --memory, accept more frequent garbage collections to use less memory.
     if (this.#config.memory !== 0) collectWithin(this.#config.memory)
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal(signal))
+    void this.#prepareAndOpen()
+    return { logger: this.#log.logger, shutDown: (reason, now) => this.#shutDown(reason, now) }
+  }
+
+  async #prepareAndOpen(): Promise<void> {
     try {
+      if (this.#initializer !== null) await this.#initializer.prepare(this.#log.logger)
       this.#open()
     } catch (error) {
       this.#failToStart(error as Error)
     }
-    return { logger: this.#log.logger, shutDown: (reason, now) => this.#shutDown(reason, now) }
   }
 
   /** Throws if the certificate or the S3 settings cannot be used. */
@@ -179,6 +204,10 @@ class NodeProcess {
     const { password, previousPassword } = live.config
     const { logger } = this.#log
     try {
+      if (this.#initializer !== null) {
+        await this.#initializer.run(node, this.#clock, logger)
+        if (this.#isShuttingDown) return
+      }
       const frontends = await openFrontends({
         executor: node,
         clock: this.#clock,
@@ -187,6 +216,7 @@ class NodeProcess {
           ...this.#config,
           password,
           previousPassword,
+          trustsPostgresClients: this.#initializer?.trustsPostgresClients ?? false,
           parameters: frontendParameters(this.#config),
           configFile: this.#configFile,
           commandTimeoutMs: 2 * this.#config.holdMs,

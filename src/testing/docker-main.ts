@@ -7,6 +7,7 @@ import { compose } from './docker/compose.ts'
 import { docker, whyNoDocker } from './docker/docker-cli.ts'
 import { kalamdb } from './docker/kalamdb.ts'
 import * as upkeep from './docker/operations.ts'
+import { postgresImage } from './docker/postgres-image.ts'
 import * as scenarios from './docker/scenarios.ts'
 import * as scripts from './docker/scripts.ts'
 
@@ -25,6 +26,7 @@ const ORDER: Readonly<Record<string, () => Promise<scenarios.ScenarioMetrics>>> 
   documents: upkeep.documents,
   'cluster-script': scripts.clusterScript,
   volumes: scenarios.volumes,
+  'postgres-image': postgresImage,
   kalamdb: () => kalamdb(0),
   'kalamdb-shards': () => kalamdb(4),
 }

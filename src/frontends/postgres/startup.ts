@@ -167,6 +167,7 @@ export class Startup {
     )
     if (typeof found === 'string') throw loginFailure(found, user)
     if ('principal' in found) return found
+    if (this.#frontend.config.trustsPostgresClients) return this.#logIn(user, () => true)
     const input = this.#input
     const exchange = new ScramExchange(this.#socket)
     this.#sendAuthentication(Authentication.sasl, `${exchange.mechanisms.join('\0')}\0\0`)

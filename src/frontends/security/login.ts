@@ -30,7 +30,7 @@ export interface AuthContext {
 }
 
 /** The names of root, which has no account. */
-const ROOT_NAMES: readonly string[] = ['default', 'root']
+export const ROOT_NAMES: readonly string[] = ['default', 'root']
 
 /**
  * Calls `done` with the identity or the error, possibly synchronously. `peer` is the client's 'address:port'.

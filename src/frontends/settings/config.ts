@@ -73,6 +73,8 @@ export interface FrontendConfig {
   readonly tlsHandshakeMs: number
   /** How long a PostgreSQL client may take from connecting to being logged in, in milliseconds. */
   readonly postgresLoginMs: number
+  /** PostgreSQL clients log in to any account without its password, like `trust` in pg_hba.conf. */
+  readonly trustsPostgresClients: boolean
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
@@ -136,4 +138,5 @@ export const defaultFrontendConfig: FrontendConfig = {
   httpSmallReplyBytes: limits.httpSmallReplyBytes,
   tlsHandshakeMs: 10_000,
   postgresLoginMs: 20_000,
+  trustsPostgresClients: false,
 }

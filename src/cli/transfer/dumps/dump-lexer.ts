@@ -66,6 +66,11 @@ export class DumpLexer {
     return this.#spans[0]?.line ?? this.#open?.span.line ?? null
   }
 
+  /** Whether the last line ended within a quote or comment. */
+  get isInQuote(): boolean {
+    return this.#open !== null
+  }
+
   /** Returns the statements that the line completes. Throws BadInput. */
   add(text: string, line: number): LexedStatement[] {
     if (this.#text.length > RECORD_LENGTH_MAX)

@@ -245,7 +245,7 @@ function nameOf(token: DumpToken | undefined): string {
 }
 
 /** A name with unusual characters is written as -reuse-previous=on "dbname='…'". */
-function connectedDatabase(argument: string): string {
+export function connectedDatabase(argument: string): string {
   const [token] = tokensOf(argument.replace(/^-reuse-previous=\S+\s+/, ''), 'PostgreSQL')
   const name = token?.kind === 'name' ? nameOf(token) : (/^[^\s;]*/.exec(argument)?.[0] ?? '')
   const given = /^dbname='(.*)'$/s.exec(name)?.[1]?.replace(/\\(.)/gs, '$1') ?? name

@@ -1,0 +1,196 @@
+/** Tests of nodes that start with the environment of the container image and the variables of PostgreSQL's. */
+import assert from 'node:assert/strict'
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { describe, test } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { must } from '../../lib/assert.ts'
+import { freePorts } from '../../testing/free-ports.ts'
+import { lacksExecutables, type RunResult, runExecutable } from '../../testing/processes/executables.ts'
+import { NodeProcess } from '../../testing/processes/node-process.ts'
+import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
+import { until } from '../../testing/processes/wait.ts'
+
+type Files = Readonly<Record<string, string | Buffer>>
+type Variables = Readonly<Record<string, string>>
+
+const PASSWORD = "it's a \\secret"
+const SHOP = { POSTGRES_USER: 'Shop-1', POSTGRES_PASSWORD: PASSWORD, POSTGRES_DB: 'my shop' }
+const COUNTED = 'CREATE TABLE IF NOT EXISTS runs (n int); INSERT INTO runs VALUES (1);\n'
+const STALLS = `${COUNTED}\\echo halfway\nSELECT pg_sleep(100);`
+
+interface Containers {
+  readonly nodes: readonly NodeProcess[]
+  readonly first: NodeProcess
+  /** Writes files into the directory of initialization files. */
+  write(files: Files): Promise<void>
+}
+
+function withContainers(
+  size: number,
+  env: Variables,
+  use: (all: Containers) => Promise<void>,
+): Promise<void> {
+  return withTemporaryFolder('initdb', async (folder) => {
+    const base = await freePorts(4 * size)
+    const names = Array.from({ length: size }, (_, at) => `n${at}`)
+    const members = names.map((name, at) => `${name}=127.0.0.1:${base + 4 * at + 2}`).join(',')
+    const nodes = names.map((name, at) => {
+      const [redisPort, data] = [base + 4 * at, join(folder, name)]
+      const ports = { redisPort, httpPort: redisPort + 1, peerPort: redisPort + 2 }
+      const own = {
+        KVORUM_INITDB: join(folder, 'init'),
+        KVORUM_NODE_ID: name,
+        KVORUM_REDIS_PORT: String(ports.redisPort),
+        KVORUM_HTTP_PORT: String(ports.httpPort),
+        KVORUM_PEER_PORT: String(ports.peerPort),
+        PGPORT: String(redisPort + 3),
+        PGDATA: data,
+        ...(size > 1 && { KVORUM_CLUSTER: members, KVORUM_CLUSTER_SECRET: 'between the nodes' }),
+      }
+      const launch = { flags: {}, words: [], env: { ...own, ...env } }
+      return new NodeProcess({ name, host: '127.0.0.1', data, ...ports, ...launch })
+    })
+    const write = async (files: Files): Promise<void> => {
+      for (const [name, content] of Object.entries(files)) {
+        await mkdir(dirname(join(folder, 'init', name)), { recursive: true })
+        await writeFile(join(folder, 'init', name), content)
+      }
+    }
+    try {
+      await use({ nodes, first: must(nodes[0], 'node'), write })
+    } finally {
+      await Promise.all(nodes.map((node) => node.kill()))
+    }
+  })
+}
+
+/** Runs a client of PostgreSQL, by default as POSTGRES_USER. */
+function client(node: NodeProcess, name: string, words: string[], env: Variables = {}): Promise<RunResult> {
+  const { PGPORT = '', POSTGRES_USER = 'postgres', POSTGRES_DB = POSTGRES_USER } = node.options.env ?? {}
+  const login = { PGUSER: POSTGRES_USER, PGDATABASE: POSTGRES_DB, PGPASSWORD: PASSWORD }
+  return runExecutable(name, words, { env: { PGHOST: '127.0.0.1', PGPORT, ...login, ...env } })
+}
+
+async function sql(node: NodeProcess, text: string, env: Variables = {}): Promise<string> {
+  const { stdout, stderr } = await client(node, 'psql', ['-XAtwc', text], env)
+  return (stdout + stderr).trim()
+}
+
+async function refusal(node: NodeProcess): Promise<string> {
+  const before = node.output.length
+  node.start()
+  assert.equal(await node.exited(), 1)
+  return node.output.slice(before)
+}
+
+function stalled(nodes: readonly NodeProcess[]): Promise<NodeProcess> {
+  for (const node of nodes) node.start()
+  return until('a file is half done', () => nodes.find(({ output }) => output.includes('halfway')) ?? null)
+}
+
+const options = { concurrency: 3, skip: lacksExecutables('psql', 'pg_dump', 'pg_isready') ?? false }
+
+describe("in place of PostgreSQL's image", options, () => {
+  test('a node runs files as people save them, once, and its own dump restores', () =>
+    withContainers(1, SHOP, async ({ first, write }) => {
+      const rows = Array.from({ length: 20_000 }, (_, at) => `${at + 10}\trow ${at}\n`).join('')
+      await write({
+        '1.sql':
+          '\uFEFFCREATE TABLE t (id int PRIMARY KEY, v text);\r\nCOPY t FROM stdin;\r\n1\té;\r\n\\.\r\n' +
+          'BEGIN; DELETE FROM t; ROLLBACK;\r\nINSERT INTO t VALUES (2, current_user) -- no semicolon',
+        '2.sql.gz': gzipSync(`COPY t (id, v) FROM stdin;\n${rows}\\.\n${COUNTED}`),
+        'a.sql': "SELECT 'CREATE DATABASE other'\\gexec\n\\c other\n\\ir parts/table.sql\n",
+        'parts/table.sql': 'CREATE TABLE elsewhere AS SELECT 7 AS n;',
+        'B.sql': '\\connect "other" root\nINSERT INTO elsewhere VALUES (length(current_user));',
+        'README.md': 'not SQL',
+      })
+      await first.restart()
+      assert.equal(await sql(first, 'SELECT v FROM t WHERE id < 10 ORDER BY id'), 'é;\nShop-1')
+      const asRoot = { PGUSER: 'root', PGDATABASE: 'other' }
+      assert.equal(await sql(first, 'SELECT n FROM elsewhere ORDER BY n', asRoot), '4\n7')
+      assert.match(await sql(first, 'SELECT 1', { PGPASSWORD: 'wrong' }), /password authentication failed/)
+      assert.match(first.output, /initdb_file_ignored.*README\.md/)
+      await first.kill()
+      await first.restart()
+      assert.equal(await sql(first, 'SELECT count(*) FROM runs'), '1')
+      const dump = (await client(first, 'pg_dump', [])).stdout
+      assert.doesNotMatch(first.output, /secret/)
+      await withContainers(1, SHOP, async (copy) => {
+        await copy.write({ 'dump.sql': dump })
+        await copy.first.restart()
+        assert.equal(await sql(copy.first, 'SELECT count(*) FROM t'), '20002')
+      })
+    }))
+
+  test('a single node lets nobody in, and starts afresh, until its files have succeeded', () =>
+    withContainers(1, { POSTGRES_PASSWORD: PASSWORD }, async ({ first, write }) => {
+      await write({ 'init.sql': STALLS })
+      await stalled([first])
+      assert.equal((await client(first, 'pg_isready', [])).status, 2)
+      await assert.rejects(first.connect(PASSWORD), /ECONNREFUSED|refused/i)
+      await first.kill()
+      const failures = {
+        'SELECT * FROM missing;':
+          /init\.sql:2: relation .*missing.* does not exist.*start the container again/,
+        'BEGIN; DELETE FROM runs;': /a transaction is still open/,
+        'COPY runs FROM stdin;\n2\n': /init\.sql:2: the data of COPY has no end marker/,
+      }
+      for (const [text, message] of Object.entries(failures)) {
+        await write({ 'init.sql': COUNTED + text })
+        assert.match(await refusal(first), message)
+      }
+      await write({ 'init.sql': COUNTED })
+      await first.restart()
+      assert.equal((await client(first, 'pg_isready', [])).status, 0)
+      assert.equal(await sql(first, 'SELECT count(*), current_user FROM runs'), '1|postgres')
+    }))
+
+  test('what clients wrote to a partly initialized node is never discarded', () =>
+    withContainers(1, SHOP, async ({ first, write }) => {
+      await write({ 'init.sql': STALLS })
+      await (await stalled([first])).kill()
+      const own = new NodeProcess({ ...first.options, words: ['--insecure', '--data', first.options.data] })
+      await own.restart().finally(() => own.kill())
+      await write({ 'init.sql': COUNTED })
+      assert.match(await refusal(first), /n0 stopped while it ran .*init\.sql/)
+    }))
+
+  test("PostgreSQL's files and shell scripts are refused before anything is written", () =>
+    withContainers(1, SHOP, async ({ first, write }) => {
+      const { data } = first.options
+      await write({ '../n0/PG_VERSION': '16\n', 'users.sh': 'psql' })
+      assert.match(await refusal(first), /contains the files of PostgreSQL/)
+      await rm(join(data, 'PG_VERSION'))
+      assert.match(await refusal(first), /users\.sh: shell scripts are not supported/)
+      assert.deepEqual(await readdir(data), [])
+    }))
+
+  test('with trust, no account needs its password', () =>
+    withContainers(1, { POSTGRES_HOST_AUTH_METHOD: 'trust' }, async ({ first, write }) => {
+      await write({ 'init.sql': "CREATE USER ann WITH PASSWORD 'tea' ROLE dba" })
+      await first.restart()
+      for (const PGUSER of ['postgres', 'ann', 'root'])
+        assert.equal(await sql(first, 'SELECT current_user', { PGUSER, PGPASSWORD: '' }), PGUSER)
+    }))
+
+  test('three nodes initialize once', () =>
+    withContainers(3, { ...SHOP, POSTGRES_USER: 'root' }, async ({ nodes, write }) => {
+      await write({ 'init.sql': `SELECT pg_sleep(0.5); ${COUNTED}` })
+      const count = async (node: NodeProcess): Promise<string> => {
+        await node.restart()
+        return sql(node, 'SELECT count(*) FROM runs')
+      }
+      assert.deepEqual(await Promise.all(nodes.map(count)), ['1', '1', '1'])
+      assert.equal(nodes.filter(({ output }) => output.includes('"initdb_file"')).length, 1)
+    }))
+
+  test('no node of a cluster serves after a crash within a file', () =>
+    withContainers(3, SHOP, async ({ nodes, write }) => {
+      await write({ 'init.sql': STALLS })
+      const runner = await stalled(nodes)
+      await runner.kill()
+      assert.match(await refusal(runner), /stopped while it ran .*init\.sql.*delete the volumes of all nodes/)
+      for (const node of nodes) assert.doesNotMatch(node.output, /"listening"/)
+    }))
+})

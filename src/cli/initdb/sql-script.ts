@@ -1,0 +1,130 @@
+/**
+ * The SQL files of /docker-entrypoint-initdb.d. Each runs as in `psql -v ON_ERROR_STOP=1`: in a session of its own,
+ * statement by statement. An import would not do, because it ignores transactions and session settings.
+ */
+import { existsSync, readdirSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import type { Logger } from '../../lib/logger.ts'
+import { END_MARKER } from '../../sql/copy/copy-format.ts'
+import { BadInput } from '../transfer/bad-input.ts'
+import { DumpLexer, type LexedStatement } from '../transfer/dumps/dump-lexer.ts'
+import { connectedDatabase, isCopyFromStdin } from '../transfer/dumps/postgres-dump.ts'
+import { ImportInput } from '../transfer/files/input.ts'
+import { type InputLine, linesOf, textOf } from '../transfer/files/text.ts'
+import type { ScriptSession } from './script-session.ts'
+
+const COPY_CHUNK_LENGTH = 64 * 1024
+const INCLUDE_DEPTH_MAX = 16
+/** These only guard psql or change its output. The file's own encoding is detected. */
+const WITHOUT_EFFECT =
+  /^\\(?:(?:un)?restrict|encoding|timing|pset|x|set (?:ON_ERROR_STOP|ECHO|QUIET|VERBOSITY))(?:\s|$)/
+
+export interface ScriptTarget {
+  readonly user: string
+  readonly database: string
+}
+
+export type OpenScriptSession = (target: ScriptTarget) => Promise<ScriptSession>
+
+/** Returns the names of the files to run, in order. Throws if PostgreSQL's image would run one that we cannot. */
+export async function listScripts(directory: string, onIgnored: (path: string) => void): Promise<string[]> {
+  const names = existsSync(directory) ? readdirSync(directory).filter((name) => !name.startsWith('.')) : []
+  const scripts: string[] = []
+  // The shell of PostgreSQL's image sorts in the locale en_US.
+  for (const name of names.sort(new Intl.Collator('en').compare)) {
+    const path = join(directory, name)
+    if (name.endsWith('.sh'))
+      throw new Error(`Cannot run ${path}: shell scripts are not supported. Move its SQL into a .sql file`)
+    if (/\.sql\.(?:xz|zst)$/.test(name))
+      throw new Error(`Cannot run ${path}: decompress it, or compress it with gzip`)
+    if (/\.sql(?:\.gz)?$/.test(name)) {
+      await (await ImportInput.open(path)).close()
+      scripts.push(name)
+    } else onIgnored(path)
+  }
+  return scripts
+}
+
+/** Rejects with the file and line of the first error. The statement is left out, because it may hold a password. */
+export async function runScript(
+  path: string,
+  target: ScriptTarget,
+  open: OpenScriptSession,
+  logger: Logger,
+): Promise<void> {
+  let session = await open(target)
+  const checkCommitted = (): void => {
+    if (session.isInTransaction) throw new Error('a transaction is still open, and would be lost: add COMMIT')
+  }
+
+  const command = async (text: string, lexer: DumpLexer, files: readonly string[]): Promise<void> => {
+    const [, name = '', argument = ''] = /^\\(\S*)\s*(.*?)[\s;]*$/s.exec(text) ?? []
+    if (name === 'c' || name === 'connect') {
+      checkCommitted()
+      const words = argument.replace(/^-reuse-previous=\S+\s+/, '').match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []
+      const [database, user] = words.map((word) => (word === '-' ? undefined : connectedDatabase(bare(word))))
+      target = { database: database ?? target.database, user: user ?? target.user }
+      const previous = session
+      session = await open(target)
+      previous.close()
+    } else if (name === 'gexec') {
+      const statements: string[] = []
+      for (const query of lexer.end()) await session.run(query.text, undefined, (one) => statements.push(one))
+      for (const statement of statements) await session.run(statement)
+    } else if (/^(?:i|ir|include|include_relative)$/.test(name)) {
+      if (files.length > INCLUDE_DEPTH_MAX) throw new Error('the files include each other')
+      await runFile([resolve(dirname(files[0] as string), bare(argument)), ...files])
+    } else if (name === 'echo') logger.info(bare(argument), { event: 'initdb_notice' })
+    else if (!WITHOUT_EFFECT.test(text))
+      throw new Error(`psql's command \\${name} is not supported: replace it with plain SQL`)
+  }
+
+  /** Runs the first of `files`. The others have included it. */
+  const runFile = async (files: readonly string[]): Promise<void> => {
+    const input = await ImportInput.open(files[0] as string)
+    const lines = eachLine(input)
+    const lexer = new DumpLexer('PostgreSQL')
+    let line = 0
+    const run = async (statement: LexedStatement): Promise<void> => {
+      line = statement.line
+      if (statement.text.startsWith('\\')) await command(statement.text, lexer, files)
+      else await session.run(statement.text, isCopyFromStdin(statement) ? copyData(lines) : undefined)
+    }
+    try {
+      for await (const { text, position } of lines)
+        for (const statement of lexer.add(text, position)) await run(statement)
+      if (lexer.isInQuote)
+        throw new BadInput('a quote or comment is not closed', '', lexer.pendingLine ?? line)
+      for (const statement of lexer.end()) await run(statement)
+      if (files.length === 1) checkCommitted()
+    } catch (error) {
+      const at = (error instanceof BadInput && error.position) || line
+      throw new Error(`${input.name}${at === 0 ? '' : `:${at}`}: ${(error as Error).message}`)
+    } finally {
+      await input.close()
+    }
+  }
+
+  await runFile([path]).finally(() => session.close())
+}
+
+function bare(word: string): string {
+  return word.replace(/^'(.*)'$/s, '$1')
+}
+
+async function* eachLine(input: ImportInput): AsyncGenerator<InputLine> {
+  for await (const batch of linesOf(textOf(input.chunks(), undefined))) yield* batch as readonly InputLine[]
+}
+
+/** Takes the lines up to the end marker. Without one the file is probably truncated, so no row is committed. */
+async function* copyData(lines: AsyncIterator<InputLine>): AsyncGenerator<string> {
+  for (let chunk = ''; ; ) {
+    const { done, value } = await lines.next()
+    if (done === true) throw new Error(`the data of COPY has no end marker ${END_MARKER}`)
+    if (value.text === END_MARKER || value.text === `${END_MARKER}\r`) return yield chunk
+    chunk += `${value.text}\n`
+    if (chunk.length < COPY_CHUNK_LENGTH) continue
+    yield chunk
+    chunk = ''
+  }
+}

@@ -1,0 +1,64 @@
+/** Tests of the settings that follow from the variables of PostgreSQL's image. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { must } from '../lib/assert.ts'
+import { type ResolvedConfig, resolveConfig } from './config.ts'
+
+type Texts = Readonly<Record<string, string>>
+
+const IMAGE = { KVORUM_HOST: '0.0.0.0', KVORUM_DATA: '/data', KVORUM_INITDB: '/docker-entrypoint-initdb.d' }
+const WITH_PASSWORD = { ...IMAGE, POSTGRES_PASSWORD: 'tea' }
+
+function resolved(env: Texts, files: Texts = {}, flags: Texts = {}): ResolvedConfig {
+  return resolveConfig({ flags, env, readFile: (path) => must(files[path], path) })
+}
+
+test('a password is enough for a single node, and the names have the defaults of PostgreSQL', () => {
+  const { config, image } = resolved(WITH_PASSWORD)
+  assert.deepEqual([config.password, config.postgresPort, config.insecure], ['tea', 5432, false])
+  assert.deepEqual([image?.user, image?.database, image?.isTrusting], ['postgres', 'postgres', false])
+  assert.equal(resolved({ ...WITH_PASSWORD, POSTGRES_USER: 'shop' }).image?.database, 'shop')
+  assert.match(config.clusterSecret, /^[\da-f]{64}$/)
+  assert.equal(resolved(WITH_PASSWORD).config.clusterSecret, config.clusterSecret)
+})
+
+test('a cluster still requires its secret, and no node starts with an empty password', () => {
+  const cluster = 'node1=a:9090,node2=b:9090,node3=c:9090'
+  assert.throws(() => resolved({ ...WITH_PASSWORD, KVORUM_CLUSTER: cluster }), /without --cluster-secret/)
+  assert.throws(() => resolved({ ...IMAGE, POSTGRES_PASSWORD: '' }), /Set POSTGRES_PASSWORD/)
+})
+
+test('each _FILE form loses its line ending, and excludes the plain form', () => {
+  const files = { '/u': 'ann\n', '/p': 'tea\r\n', '/d': '\uFEFFshop\n' }
+  const env = { ...IMAGE, POSTGRES_USER_FILE: '/u', POSTGRES_PASSWORD_FILE: '/p', POSTGRES_DB_FILE: '/d' }
+  const { config, image } = resolved(env, files)
+  assert.deepEqual([image?.user, config.password, image?.database], ['ann', 'tea', 'shop'])
+  for (const name of ['POSTGRES_USER', 'POSTGRES_PASSWORD', 'POSTGRES_DB'])
+    assert.throws(() => resolved({ ...env, [name]: 'x' }, files), new RegExp(`Both ${name} and ${name}_FILE`))
+})
+
+test('the data goes to a volume', () => {
+  const dataWith = (mount: string, env: Texts = {}): string => {
+    const mounts = ['/', '/data', mount].map((path) => `2 1 8:1 /v ${path} rw - ext4 /dev/sda rw\n`).join('')
+    return resolved({ ...WITH_PASSWORD, ...env }, { '/proc/self/mountinfo': mounts }).config.data
+  }
+  assert.equal(dataWith('/var/lib/postgresql/data'), '/var/lib/postgresql/data')
+  assert.equal(dataWith('/var/lib/postgresql'), '/var/lib/postgresql/data')
+  assert.equal(dataWith('/var/lib/postgres'), '/data')
+  assert.equal(dataWith('/pg', { PGDATA: '/pg/main' }), '/pg/main')
+  assert.equal(dataWith('/pg', { PGDATA: '/pg/main', KVORUM_DATA: '/own' }), '/own')
+})
+
+test('the variables change nothing outside the image, or with a password or insecure setting', () => {
+  const theirs = { POSTGRES_PASSWORD: 'tea', POSTGRES_HOST_AUTH_METHOD: 'trust', PGDATA: '/pg' }
+  const files = { '/k.toml': 'insecure = true' }
+  const cases: readonly (readonly [env: Texts, flags: Texts])[] = [
+    [{}, {}],
+    [{ ...IMAGE, KVORUM_PASSWORD: 'own', KVORUM_CLUSTER_SECRET: 'own' }, {}],
+    [{ ...IMAGE, KVORUM_INSECURE: 'true' }, {}],
+    [IMAGE, { insecure: 'true' }],
+    [IMAGE, { config: '/k.toml' }],
+  ]
+  for (const [env, flags] of cases)
+    assert.deepEqual(resolved({ ...env, ...theirs }, files, flags), resolved(env, files, flags))
+})
