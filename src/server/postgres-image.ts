@@ -1,6 +1,6 @@
 /**
  * Compatibility with the `postgres` container image: its environment variables become settings that every other source
- * overrides. They count only inside Kvorum's image, and only if the node has no password or insecure setting of its own.
+ * overrides. They count only in our image, and only if the node has no password or insecure setting of its own.
  */
 import { randomBytes } from 'node:crypto'
 import type { NodeSettingName } from './config-settings.ts'

@@ -22,7 +22,7 @@ export function checkVolume(data: string): void {
   // The images of PostgreSQL 18 and later keep their files in /var/lib/postgresql/VERSION/docker.
   const versions = namesIn(parent).filter((name) => /^\d+$/.test(name))
   const theirs = [
-    ...[data, ...namesIn(data).map((name) => join(data, name))].filter((path) =>
+    ...[parent, data, ...namesIn(data).map((name) => join(data, name))].filter((path) =>
       existsSync(join(path, 'PG_VERSION')),
     ),
     ...versions.map((name) => join(parent, name, 'docker')).filter((path) => existsSync(path)),

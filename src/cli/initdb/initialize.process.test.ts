@@ -133,6 +133,7 @@ describe("in place of PostgreSQL's image", options, () => {
       const failures = {
         'SELECT * FROM missing;':
           /init\.sql:2: relation .*missing.* does not exist.*start the container again/,
+        "CREATE USER ann WITH 'secret';": /init\.sql:2: syntax error at a string/,
         'BEGIN; DELETE FROM runs;': /a transaction is still open/,
         'COPY runs FROM stdin;\n2\n': /init\.sql:2: the data of COPY has no end marker/,
       }
@@ -144,9 +145,10 @@ describe("in place of PostgreSQL's image", options, () => {
       await first.restart()
       assert.equal((await client(first, 'pg_isready', [])).status, 0)
       assert.equal(await sql(first, 'SELECT count(*), current_user FROM runs'), '1|postgres')
+      assert.doesNotMatch(first.output, /secret/)
     }))
 
-  test('what clients wrote to a partly initialized node is never discarded', () =>
+  test('a node that has served clients is never discarded, and resumes only between files', () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       await write({ 'init.sql': STALLS })
       await (await stalled([first])).kill()
@@ -154,6 +156,13 @@ describe("in place of PostgreSQL's image", options, () => {
       await own.restart().finally(() => own.kill())
       await write({ 'init.sql': COUNTED })
       assert.match(await refusal(first), /n0 stopped while it ran .*init\.sql/)
+      // No signal can be timed to land between two files, so write the record that it would leave.
+      await own.restart()
+      const progress = JSON.stringify({ node: 'n0', finished: ['init.sql'] })
+      await own.command('SET', 'kvorum:initdb', progress).finally(() => own.kill())
+      await write({ 'next.sql': 'INSERT INTO runs VALUES (10)' })
+      await first.restart()
+      assert.equal(await sql(first, 'SELECT sum(n) FROM runs'), '11')
     }))
 
   test("PostgreSQL's files and shell scripts are refused before anything is written", () =>

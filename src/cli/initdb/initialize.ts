@@ -34,8 +34,8 @@ import {
   endInitialization,
   isUninitialized,
 } from './data-volume.ts'
-import { ScriptSession } from './script-session.ts'
-import { listScripts, type OpenScriptSession, runScript } from './sql-script.ts'
+import { InitSession } from './init-session.ts'
+import { listScripts, type OpenInitSession, runScript } from './sql-script.ts'
 
 const KEY = 'kvorum:initdb'
 const POLL_MS = 200
@@ -134,7 +134,7 @@ export class Initializer implements NodeInitializer {
     }
   }
 
-  async #createAccountAndDatabase(connect: OpenScriptSession): Promise<void> {
+  async #createAccountAndDatabase(connect: OpenInitSession): Promise<void> {
     const { user, database } = this.#image
     const run = async (as: string, variable: string, statement: string): Promise<void> => {
       const session = await connect({ user: as, database: DEFAULT_DATABASE })
@@ -196,8 +196,8 @@ class ClusterAccess {
     return value ? JSON.parse(value) : null
   }
 
-  readonly connect: OpenScriptSession = async ({ user, database }) =>
-    ScriptSession.open(this.#node, this.#logger, await this.#principal(user), database)
+  readonly connect: OpenInitSession = async ({ user, database }) =>
+    InitSession.open(this.#node, this.#logger, await this.#principal(user), database)
 
   close(): void {
     this.#node.closeSession(this.#session)

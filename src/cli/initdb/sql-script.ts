@@ -11,7 +11,7 @@ import { DumpLexer, type LexedStatement } from '../transfer/dumps/dump-lexer.ts'
 import { connectedDatabase, isCopyFromStdin } from '../transfer/dumps/postgres-dump.ts'
 import { ImportInput } from '../transfer/files/input.ts'
 import { type InputLine, linesOf, textOf } from '../transfer/files/text.ts'
-import type { ScriptSession } from './script-session.ts'
+import type { InitSession } from './init-session.ts'
 
 const COPY_CHUNK_LENGTH = 64 * 1024
 const INCLUDE_DEPTH_MAX = 16
@@ -24,7 +24,7 @@ export interface ScriptTarget {
   readonly database: string
 }
 
-export type OpenScriptSession = (target: ScriptTarget) => Promise<ScriptSession>
+export type OpenInitSession = (target: ScriptTarget) => Promise<InitSession>
 
 /** Returns the names of the files to run, in order. Throws if PostgreSQL's image would run one that we cannot. */
 export async function listScripts(directory: string, onIgnored: (path: string) => void): Promise<string[]> {
@@ -49,7 +49,7 @@ export async function listScripts(directory: string, onIgnored: (path: string) =
 export async function runScript(
   path: string,
   target: ScriptTarget,
-  open: OpenScriptSession,
+  open: OpenInitSession,
   logger: Logger,
 ): Promise<void> {
   let session = await open(target)

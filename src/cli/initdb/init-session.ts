@@ -1,11 +1,11 @@
-/** ScriptSession: a PostgreSQL session inside the node's process, which needs no open port. */
+/** InitSession: a PostgreSQL session inside the node's process, which needs no open port. */
 import type { Executor, Principal, Session } from '../../api/execute.ts'
 import type { CopyReceiver, RunOutput, SqlConnection } from '../../api/sql-connection.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 
-export class ScriptSession {
+export class InitSession {
   readonly #executor: Executor
   readonly #logger: Logger
   readonly #session: Session
@@ -16,13 +16,13 @@ export class ScriptSession {
     logger: Logger,
     principal: Principal,
     database: string,
-  ): Promise<ScriptSession> {
+  ): Promise<InitSession> {
     const session = executor.openSession()
     const client = { address: '', isRootOpen: false, isSecure: false, processId: 0, settings: new Map() }
     const ignored = { terminate(): void {}, onLockWait(): void {}, onNotification(): void {} }
     return new Promise((resolve, reject) =>
       executor.sql.connect({ session, principal, database, ...client, ...ignored }, (connection, error) => {
-        if (connection !== null) return resolve(new ScriptSession(executor, logger, session, connection))
+        if (connection !== null) return resolve(new InitSession(executor, logger, session, connection))
         executor.closeSession(session)
         reject(errorOf(error as ErrorReport))
       }),
@@ -46,6 +46,14 @@ export class ScriptSession {
    */
   run(text: string, input?: AsyncIterable<string>, onText?: (text: string) => void): Promise<void> {
     return new Promise((resolve, reject) => {
+      // A syntax error quotes the token at which it occurs, which may be a password.
+      const fail = (error: ErrorReport): void =>
+        reject(
+          errorOf({
+            ...error,
+            message: error.message.replace(/ at or near "(?:e?'|\$).*/is, ' at a string'),
+          }),
+        )
       let width = 0
       let hasEnded = false
       let wake = (): void => {}
@@ -82,7 +90,7 @@ export class ScriptSession {
           hasEnded = true
           wake()
           if (error === null) resolve()
-          else reject(errorOf(error))
+          else fail(error)
         },
       }
       this.#connection.query(text, output)
@@ -96,5 +104,5 @@ export class ScriptSession {
 }
 
 function errorOf({ code, message, hint }: ErrorReport): Error {
-  return Object.assign(new Error(`${message} (SQLSTATE ${code})${hint ? `. ${hint}` : ''}`), { code })
+  return Object.assign(new Error(`${message} (SQLSTATE ${code}${hint ? `; ${hint}` : ''})`), { code })
 }
