@@ -252,7 +252,7 @@ test('an account is a member of its own role only, and cannot count the connecti
   const text = `SET ROLE ann; SELECT current_setting('role'), pg_has_role('ann', 'MEMBER'),
     pg_has_role('root', 'MEMBER'), max(numbackends) FROM pg_stat_database`
   assert.deepEqual(await rowsOf(ann, text), [['ann', 't', 'f', null]])
-  assert.match(JSON.stringify(await ann.query('SET ROLE root')), /0A000/)
+  assert.match(JSON.stringify(await ann.query('SET ROLE root')), /42501/)
 })
 
 test('only a session with a socket has addresses, a port and a connection limit', async () => {

@@ -4,15 +4,16 @@ import { type ColumnStatistics, GROWING_DISTINCT, statisticsKey } from '../../sq
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { mayRead } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, columnsOf } from './objects.ts'
 
 export function* columnStatisticsRows(objects: CatalogObjects): Generator<SystemRow> {
-  const { estimates, environment } = objects.reader
+  const { estimates, environment, actor, definitions } = objects.reader
   for (const relation of objects.relations()) {
     const { member, index, namespace, name } = relation
     const statistics = member.kind === 'shared' ? estimates?.statisticsOf?.(member.id, false) : null
-    if (statistics == null) continue
+    if (statistics == null || !mayRead(actor, definitions, member)) continue
     for (const [at, column] of columnsOf(relation).entries()) {
       if (index !== undefined && index.columns[at] !== 0) continue
       const found = statistics.columns.get(index === undefined ? column.id : statisticsKey(index, at))

@@ -3,6 +3,7 @@
 import { isTable, type NamespaceMember, triggersOf } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { isUserType } from '../../sql/schema/objects.ts'
+import { sharesDatabase } from '../privileges/holders.ts'
 import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
@@ -24,6 +25,16 @@ export function schemaDescriptions(objects: CatalogObjects, namespace: string): 
   const { oid = 0, comment } = objects.reader.definitions.namespace(namespace, 'postgres') ?? {}
   const text = comment ?? (objects.schemaName(namespace) === PUBLIC_SCHEMA ? 'standard public schema' : null)
   return text === null ? [] : [{ catalog: 'pg_namespace', oid, column: 0, text }]
+}
+
+/** A role that has only grants sees the comments of its own databases. */
+export function databaseComment(
+  { reader: { definitions, actor } }: CatalogObjects,
+  oid: number,
+): string | null {
+  const database = definitions.objectByOid(oid)
+  if (database?.kind !== 'database') return null
+  return actor.role !== 'none' || sharesDatabase(actor, database.name) ? (database.comment ?? null) : null
 }
 
 export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectDescription[] => {

@@ -9,6 +9,7 @@ import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { shownOwner } from './access.ts'
 import { type CatalogObjects, cached, ROOT_OID } from './objects.ts'
 
 export const UUID_FUNCTION = 'uuid_generate_v4'
@@ -35,7 +36,8 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
   const { definitions, environment } = objects.reader
   for (const name of EXTENSION_NAMES) {
     const found = installedExtension(definitions, environment.database, name)
-    if (found !== null) yield { ...row(found.oid, name, found.namespace), extrelocatable: true }
+    if (found !== null && objects.maySee(found))
+      yield { ...row(found.oid, name, found.namespace), extowner: shownOwner(found), extrelocatable: true }
   }
   if ([...objects.members()].some(callsUuidFunction))
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects)), extrelocatable: true }

@@ -12,12 +12,14 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
+import { roleName } from '../../sql/schema/role-names.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { tablePrivilegeRows } from './access.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
@@ -26,14 +28,17 @@ import {
   columnsOf,
   constrainedColumns,
   hasDefault,
+  ROOT_OID,
 } from './objects.ts'
 import type { CatalogRows, RowParts } from './pg-catalog.ts'
+import { applicableRoleRows, enabledRoleRows } from './roles.ts'
 import { standardTriggerRows } from './trigger-rows.ts'
 import { COLLATIONS, domainChecks } from './type-rows.ts'
 
 export const informationSchemaRows: Readonly<
   Record<Exclude<keyof typeof INFORMATION_SCHEMA_COLUMNS, EmptyCatalogName>, CatalogRows>
 > = {
+  applicable_roles: applicableRoleRows,
   attributes,
   character_sets: () => [{ character_set_name: 'UTF8', character_repertoire: 'UCS', form_of_use: 'UTF8' }],
   check_constraints: checks,
@@ -48,9 +53,11 @@ export const informationSchemaRows: Readonly<
   constraint_table_usage: constraintTables,
   domain_constraints: domainConstraints,
   domains,
+  enabled_roles: enabledRoleRows,
   key_column_usage: keyColumns,
   referential_constraints: foreignKeys,
   parameters,
+  role_table_grants: (objects) => tablePrivilegeRows(objects, false),
   routine_column_usage: (objects) => routineUsage(objects, 'column'),
   routine_routine_usage: (objects) => routineUsage(objects, 'routine'),
   routine_sequence_usage: (objects) => routineUsage(objects, 'sequence'),
@@ -59,6 +66,7 @@ export const informationSchemaRows: Readonly<
   schemata,
   sequences,
   table_constraints: constraints,
+  table_privileges: (objects) => tablePrivilegeRows(objects, true),
   tables,
   triggers: standardTriggerRows,
   user_defined_types: compositeTypes,
@@ -117,8 +125,14 @@ function yesOrNo(isTrue: boolean): string {
 
 function* schemata(objects: CatalogObjects): Generator<RowParts> {
   const catalog_name = objects.reader.environment.database
-  for (const name of objects.namespaces())
-    yield { catalog_name, schema_name: objects.schemaName(name), schema_owner: 'root' }
+  const { definitions } = objects.reader
+  for (const name of objects.namespaces()) {
+    const schema_owner = roleName(
+      definitions,
+      definitions.namespace(name, 'postgres')?.access?.owner ?? ROOT_OID,
+    )
+    yield { catalog_name, schema_name: objects.schemaName(name), schema_owner }
+  }
 }
 
 function* tables(objects: CatalogObjects): Generator<RowParts> {

@@ -38,7 +38,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
-import { type DomainDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
+import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import {
   isVisible,
   lookUp,
@@ -64,18 +64,11 @@ import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
 import { authorizeTypeName } from '../authorization.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { descriptionsOf, schemaDescriptions } from './descriptions.ts'
+import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
-import {
-  type CatalogIndex,
-  CatalogObjects,
-  DATABASE_OWNER,
-  indexesOf,
-  ROOT_OID,
-  relationsOf,
-} from './objects.ts'
-import { hasPrivilege } from './privileges.ts'
-import { roleOid } from './roles.ts'
+import { type CatalogIndex, CatalogObjects, indexesOf, relationsOf } from './objects.ts'
+import { PrivilegeInquiry } from './privileges.ts'
+import { RoleDirectory } from './role-directory.ts'
 import { RoutineLookup } from './routine-lookup.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
 import { printStored, printTriggerCondition } from './stored-text.ts'
@@ -95,6 +88,8 @@ export function nodeTree(
 export class SchemaLookup implements CatalogLookup {
   readonly #objects: CatalogObjects
   readonly #routines: RoutineLookup
+  #directory: RoleDirectory | undefined
+  #inquiry: PrivilegeInquiry | undefined
   /** Where unqualified names are looked up. */
   #searched: readonly NamespaceDefinition[] | undefined
 
@@ -130,20 +125,18 @@ export class SchemaLookup implements CatalogLookup {
         return objects.namespaceOid(found.name)
       throw new SqlFailure('SCHEMA_NOT_FOUND', [name.name])
     }
-    const oid = this.#roles().find((role) => role.name === name.name)?.oid
+    const oid = this.#roles.oidOf(name.name)
     if (oid !== undefined) return oid
-    throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name.name)}`, ''])
+    throw new SqlFailure('ROLE_NOT_IN_CATALOG', [name.name])
   }
 
-  /** The other accounts are in the store, which an expression cannot wait for. */
-  #roles(): readonly { readonly oid: number; readonly name: string }[] {
-    const { user } = this.#objects.reader.actor
-    return [
-      { oid: ROOT_OID, name: 'root' },
-      DATABASE_OWNER,
-      { oid: SERVICE_AUTHOR, name: SERVICE_ROLE },
-      { oid: roleOid(user), name: user },
-    ]
+  get #roles(): RoleDirectory {
+    this.#directory ??= new RoleDirectory(this.#objects.reader)
+    return this.#directory
+  }
+
+  roleName(oid: number): string | null {
+    return this.#roles.nameOf(oid)
   }
 
   #typeNamed(text: string): number {
@@ -198,8 +191,10 @@ export class SchemaLookup implements CatalogLookup {
       case 'regproc':
       case 'regprocedure':
         return this.#routines.nameOf(variant, oid)
-      default:
-        return this.#roles().find((role) => role.oid === oid)?.name ?? null
+      default: {
+        const name = this.roleName(oid)
+        return name && quoteIdentifier(name)
+      }
     }
   }
 
@@ -259,10 +254,7 @@ export class SchemaLookup implements CatalogLookup {
       owner === null
         ? [...objects.namespaces()].find((name) => objects.namespaceOid(name) === oid)
         : undefined
-    if (catalog === 'pg_database') {
-      const database = objects.reader.definitions.objectByOid(oid)
-      return database?.kind === 'database' ? (database.comment ?? null) : null
-    }
+    if (catalog === 'pg_database') return databaseComment(objects, oid)
     const described =
       owner !== null
         ? descriptionsOf(owner)
@@ -434,7 +426,8 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   hasPrivilege(question: PrivilegeQuestion): boolean | null {
-    return hasPrivilege(question, this.#objects, this)
+    this.#inquiry ??= new PrivilegeInquiry(this.#objects, this.#roles, (objects) => new SchemaLookup(objects))
+    return this.#inquiry.answer(question)
   }
 
   viewText(oid: number, isPretty: boolean): string | null {

@@ -1,5 +1,6 @@
 /** CatalogObjects: the relations, types and constraints of one database that a user may see, in PostgreSQL's terms. */
 
+import type { Actor } from '../../api/actor.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
@@ -8,6 +9,7 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import type { EstimateSource } from '../../sql/planner/statistics.ts'
+import { OWNERSHIP } from '../../sql/privileges/role-privileges.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
 import {
@@ -55,7 +57,7 @@ import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
-import { allows, isService } from '../privileges/holders.ts'
+import { allows, isAdministrator, isService, privilegeKey } from '../privileges/holders.ts'
 import { mayExecute, maySee, mayUseType } from '../privileges/object-access.ts'
 
 export type CatalogReader = Pick<
@@ -63,10 +65,8 @@ export type CatalogReader = Pick<
   'definitions' | 'environment' | 'actor' | 'session' | 'tables'
 > & { readonly estimates?: EstimateSource }
 
-/** Root owns every object, except the code of services. */
+/** Root owns the built-in objects. */
 export const ROOT_OID = ROOT_AUTHOR
-/** As in PostgreSQL, this role owns the schema `public`. It stands for the owner of the database. */
-export const DATABASE_OWNER = { oid: 6_171, name: 'pg_database_owner' } as const
 /** Column defaults have no OIDs, so they are numbered from here on. */
 export const FIRST_DEFAULT_OID = 0x8000_0000
 export const SYSTEM_SCHEMAS = [PG_CATALOG, POSTGRES_INFORMATION_SCHEMA]
@@ -185,7 +185,7 @@ export class CatalogObjects {
     return routine !== null && this.#maySeeRoutine(routine) ? routine : null
   }
 
-  /** An account sees the routines that it may call, unless they depend on a table or view that it may not see. */
+  /** A role sees its own routines, and those that it may call, unless they depend on something that it may not see. */
   #maySeeRoutine(routine: RoutineDefinition): boolean {
     const { definitions, environment, actor } = this.reader
     const isHidden = ({ oid }: Dependency): boolean => {
@@ -193,6 +193,8 @@ export class CatalogObjects {
       return used !== null && isMember(used) && !this.maySee(used)
     }
     if (databaseOf(routine.namespace) !== canonicalDatabase(environment.database)) return false
+    if (allows(actor, isAdministrator, (privileges) => (privileges.on(routine) & OWNERSHIP) !== 0))
+      return true
     return mayExecute(actor, routine, true) && !routine.dependsOn.some(isHidden)
   }
 
@@ -251,6 +253,19 @@ export class CatalogObjects {
       children.some((child) => this.maySee(child))
     )
   }
+}
+
+/** Equal for actors that see the same in one schema. F2: the grants may be newer than a transaction's schema. */
+export function visibilityKey({ actor }: Pick<CatalogReader, 'actor'>): string {
+  return `${privilegeKey(actor)} ${actor.holders?.[0]?.privileges.definitions.epoch}`
+}
+
+/** F26: the cursors and the activity of a session are not for code whose author could not impersonate its account. */
+export function seesSession({ isConfined, holders: [current, ...authors] = [] }: Actor): boolean {
+  return (
+    !isConfined &&
+    authors.every(({ role, privileges }) => isService(role) || privileges === current?.privileges)
+  )
 }
 
 const defaultOids = new WeakMap<Definitions, Map<number, number>>()

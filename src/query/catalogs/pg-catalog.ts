@@ -1,20 +1,27 @@
 /** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
 
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import { securableDatabase } from '../../sql/privileges/securable.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isLiveColumn, isTable, ownChecks } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
-import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { mayUseSequence, SEQUENCE_USES } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { aclOf, aclOfObject, defaultAclRows, ownerName, schemaSecurable, shownOwner } from './access.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
 import { dependencyRows } from './dependencies.ts'
-import { descriptionsOf, type ObjectDescription, schemaDescriptions } from './descriptions.ts'
+import {
+  databaseComment,
+  descriptionsOf,
+  type ObjectDescription,
+  schemaDescriptions,
+} from './descriptions.ts'
 import { availableExtensionRows, extensionRows } from './extensions.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import {
@@ -24,14 +31,15 @@ import {
   type CatalogRelation,
   columnsOf,
   constrainedColumns,
-  DATABASE_OWNER,
   databasesOf,
   hasDefault,
   indexesOf,
   ROOT_OID,
+  seesSession,
 } from './objects.ts'
 import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
 import { checkSchemaName } from './portability.ts'
+import { groupRows, memberRows } from './roles.ts'
 import { languageRows, routineRows } from './routine-rows.ts'
 import { TEXT_SEARCH_ROWS, textSearchDescriptions } from './text-search-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
@@ -80,12 +88,13 @@ export const pgCatalogRows: Readonly<
     })),
   pg_attrdef: defaults,
   pg_attribute: attributes,
+  pg_auth_members: memberRows,
   pg_available_extensions: availableExtensionRows,
   pg_class: classes,
   pg_collation: collations,
   pg_constraint: constraints,
   pg_cursors: ({ reader }) =>
-    (reader.actor.isConfined ? [] : [...reader.session.connection.cursors()]).map(
+    (seesSession(reader.actor) ? [...reader.session.connection.cursors()] : []).map(
       ([name, { portal, openedMs }]) => ({
         name,
         statement: portal.text,
@@ -94,10 +103,12 @@ export const pgCatalogRows: Readonly<
       }),
     ),
   pg_database: databases,
+  pg_default_acl: defaultAclRows,
   pg_depend: dependencyRows,
   pg_description: descriptions,
   pg_enum: enumRows,
   pg_extension: extensionRows,
+  pg_group: groupRows,
   pg_index: indexes,
   pg_indexes: indexView,
   pg_language: languageRows,
@@ -132,27 +143,30 @@ export const pgCatalogRows: Readonly<
 }
 
 function* namespaces(objects: CatalogObjects): Generator<SystemRow> {
-  const owner = DATABASE_OWNER.name
-  const ofPublic = { nspowner: DATABASE_OWNER.oid, nspacl: [`${owner}=UC/${owner}`, `=U/${owner}`] }
   for (const name of objects.namespaces()) {
     const nspname = objects.schemaName(name)
     if (name !== PG_CATALOG) checkSchemaName(objects.reader.session, nspname)
-    const owned = nspname === PUBLIC_SCHEMA ? ofPublic : { nspowner: ROOT_OID }
+    const schema = schemaSecurable(objects, name)
+    const owned = { nspowner: schema?.owner ?? ROOT_OID, nspacl: schema && aclOf(objects.reader, schema) }
     yield { oid: objects.namespaceOid(name), nspname, ...owned }
   }
 }
 
 function* databases({ reader }: CatalogObjects): Generator<SystemRow> {
   const locale = { encoding: UTF8, datlocprovider: 'c', datcollate: 'C', datctype: 'C' }
-  const rest = { datdba: ROOT_OID, datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
-  for (const { oid, name } of databasesOf(reader))
-    yield { oid, datname: name, datistemplate: oid === TEMPLATE_DATABASE_OID, ...locale, ...rest }
+  const rest = { datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
+  for (const { oid, name } of databasesOf(reader)) {
+    const database = securableDatabase(reader.definitions, canonicalDatabase(name))
+    const owned = { datdba: database.owner, datacl: aclOf(reader, database, true) }
+    yield { oid, datname: name, datistemplate: oid === TEMPLATE_DATABASE_OID, ...owned, ...locale, ...rest }
+  }
 }
 
-function* databaseComments({ reader }: CatalogObjects): Generator<SystemRow> {
-  for (const object of reader.definitions.objects)
-    if (object.kind === 'database' && object.comment !== undefined)
-      yield { objoid: object.oid, classoid: CATALOG_OIDS.pg_database, description: object.comment }
+function* databaseComments(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { oid } of databasesOf(objects.reader)) {
+    const description = databaseComment(objects, oid)
+    if (description !== null) yield { objoid: oid, classoid: CATALOG_OIDS.pg_database, description }
+  }
 }
 
 /** Only a standby server has these conflicts, and no node is one. */
@@ -176,7 +190,8 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relname: name,
       relnamespace: objects.namespaceOid(namespace),
       reltype: kind !== 'i' && isTypeOwner(member) ? typeIdentity(member).oid : 0,
-      relowner: (member.kind === 'view' && member.author) || ROOT_OID,
+      relowner: shownOwner(member),
+      relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
       relam:
         kind === 'r'
           ? ACCESS_METHODS.heap
@@ -377,7 +392,7 @@ function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
     yield {
       schemaname: objects.schemaName(member.namespace),
       sequencename: member.name,
-      sequenceowner: 'root',
+      sequenceowner: ownerName(objects, member),
       data_type: oidOfType(member.type),
       start_value: integerOf(member.start),
       min_value: integerOf(member.min),
@@ -459,7 +474,7 @@ function* tableView(objects: CatalogObjects): Generator<SystemRow> {
     yield {
       schemaname: objects.schemaName(namespace),
       tablename: name,
-      tableowner: 'root',
+      tableowner: ownerName(objects, member),
       hasindexes,
       hastriggers,
     }
@@ -468,10 +483,15 @@ function* tableView(objects: CatalogObjects): Generator<SystemRow> {
 
 function* viewView(objects: CatalogObjects): Generator<SystemRow> {
   const lookup = new SchemaLookup(objects)
-  for (const { oid, kind, namespace, name } of objects.relations()) {
+  for (const { oid, kind, namespace, name, member } of objects.relations()) {
     if (kind !== 'v') continue
     const definition = lookup.viewText(oid, false)
-    yield { schemaname: objects.schemaName(namespace), viewname: name, viewowner: 'root', definition }
+    yield {
+      schemaname: objects.schemaName(namespace),
+      viewname: name,
+      viewowner: ownerName(objects, member),
+      definition,
+    }
   }
 }
 

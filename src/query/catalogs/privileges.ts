@@ -1,19 +1,36 @@
-/** Privilege inquiry: what the current account's role allows, under the names of PostgreSQL's privileges. */
+/**
+ * Privilege inquiry: has_table_privilege() and its kin. For the current role, they count its account role too. Other
+ * accounts are in the store, which an expression cannot wait for, so for those only ownership and grants count.
+ */
 
-import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import type { Actor } from '../../api/actor.ts'
+import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeKind, PrivilegeQuestion } from '../../sql/expression/catalog-lookup.ts'
+import type { RolePrivileges } from '../../sql/privileges/role-privileges.ts'
+import {
+  maskOf,
+  type Securable,
+  securableDatabase,
+  securableOf,
+  securableSchema,
+} from '../../sql/privileges/securable.ts'
+import { type Privilege, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { isOwned, isTable } from '../../sql/schema/definition.ts'
-import { DEFAULT_DATABASE_OID, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
-import { type CatalogObjects, columnsOf } from './objects.ts'
-import { roleOid } from './roles.ts'
+import { canonicalDatabase, hasDatabase } from '../../sql/schema/namespace-names.ts'
+import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
+import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
+import { typeOwnerOf } from '../../sql/schema/user-types.ts'
+import { usesGrantsIn } from '../authorization.ts'
+import { allows, asAuthor, isAdministrator } from '../privileges/holders.ts'
+import { CatalogObjects, columnsOf, databasesOf, SYSTEM_SCHEMAS } from './objects.ts'
+import { administers, type RoleDirectory } from './role-directory.ts'
 
-/** The lowest role that has each privilege on an object that it can see. */
-type Holders = Readonly<Record<string, AccountRole>>
+/** The lowest account role that has each privilege on an object that it can see. */
+type LowestRoles = Readonly<Record<string, SqlRole>>
 
-const OF_COLUMN: Holders = { SELECT: 'user', INSERT: 'service', UPDATE: 'service', REFERENCES: 'service' }
-const HOLDERS: Readonly<Record<PrivilegeKind, Holders>> = {
+const OF_COLUMN: LowestRoles = { SELECT: 'user', INSERT: 'service', UPDATE: 'service', REFERENCES: 'service' }
+const LOWEST_ROLES: Readonly<Record<PrivilegeKind, LowestRoles>> = {
   table: { ...OF_COLUMN, DELETE: 'service', TRUNCATE: 'dba', TRIGGER: 'dba' },
   any_column: OF_COLUMN,
   column: OF_COLUMN,
@@ -21,71 +38,184 @@ const HOLDERS: Readonly<Record<PrivilegeKind, Holders>> = {
   schema: { USAGE: 'user', CREATE: 'service' },
   database: { CONNECT: 'user', CREATE: 'dba', TEMPORARY: 'user', TEMP: 'user' },
   function: { EXECUTE: 'user' },
+  type: { USAGE: 'user' },
   role: { MEMBER: 'dba', USAGE: 'dba' },
 }
-/** In USER and STREAM tables, every account has these for its own rows. It is also a member of its own role. */
-const ON_OWN = ['INSERT', 'UPDATE', 'DELETE', 'MEMBER', 'USAGE']
-const GRANT_OPTION = ' WITH GRANT OPTION'
+/** In USER and STREAM tables, every account has these for its own rows. */
+const ON_OWN_ROWS = ['INSERT', 'UPDATE', 'DELETE']
 
-export function hasPrivilege(
-  question: PrivilegeQuestion,
-  objects: CatalogObjects,
-  lookup: CatalogLookup,
-): boolean | null {
-  const { kind, user, privileges } = question
-  const { actor } = objects.reader
-  if (user !== null && user !== actor.user)
-    throw new SqlFailure('NOT_SUPPORTED', ["asking for another user's privileges", 'read system.users'])
-  const found = findObject(question, objects, lookup)
-  const required = privileges.split(',').flatMap((written): AccountRole | [] => {
-    const text = written.trim().toUpperCase()
-    const name = text.endsWith(GRANT_OPTION) ? text.slice(0, -GRANT_OPTION.length) : text
-    // PostgreSQL 15 still accepts this former privilege, which nobody has.
-    if (kind === 'table' && name === 'RULE') return []
-    const holder = HOLDERS[kind][name]
-    if (holder === undefined)
-      throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized privilege type: "${written.trim()}"`])
-    return name !== text ? 'dba' : found === 'owned' && ON_OWN.includes(name) ? 'user' : holder
-  })
-  return found === null ? null : required.some((role) => isAtLeast(actor.role, role))
+interface AskedPrivilege {
+  readonly name: string
+  readonly hasOption: boolean
 }
 
-/** As in PostgreSQL, an unknown name is an error, and an unknown number gives null. */
-function findObject(
-  { kind, object, column }: PrivilegeQuestion,
-  objects: CatalogObjects,
-  lookup: CatalogLookup,
-): 'owned' | 'shared' | null {
-  const { definitions, actor } = objects.reader
-  if (kind === 'role') {
+interface AskedObject {
+  /** Null for a built-in object, which every role may use. */
+  readonly securable: Securable | null
+  readonly isVisibleIn: (objects: CatalogObjects) => boolean
+  readonly hasOwnRows?: boolean
+}
+
+export class PrivilegeInquiry {
+  readonly #objects: CatalogObjects
+  readonly #roles: RoleDirectory
+  /** F27: a role is told which objects exist in its database, so there the answer is false instead of an error. */
+  readonly #known: CatalogObjects
+  readonly #lookup: CatalogLookup
+
+  constructor(
+    objects: CatalogObjects,
+    roles: RoleDirectory,
+    lookupOf: (objects: CatalogObjects) => CatalogLookup,
+  ) {
+    const { actor, environment } = objects.reader
+    this.#objects = objects
+    this.#roles = roles
+    this.#known = usesGrantsIn(actor, environment) ? this.#seenBy('dba') : objects
+    this.#lookup = lookupOf(this.#known)
+  }
+
+  answer(question: PrivilegeQuestion): boolean | null {
+    const { kind, user, object } = question
+    const { actor, definitions } = this.#objects.reader
     const oid =
-      typeof object === 'number' ? object : lookup.oidNamed('regrole', `"${object.replaceAll('"', '""')}"`)
-    return oid === roleOid(actor.user) ? 'owned' : 'shared'
+      user === null
+        ? this.#roles.current
+        : user === 'public' && kind !== 'role'
+          ? PUBLIC_ROLE
+          : this.#role(user)
+    const isCurrent = oid === this.#roles.current
+    const asked = isCurrent ? actor : asAuthor(oid, actor, definitions)
+    const isHidden = !isCurrent && oid !== PUBLIC_ROLE && !this.#roles.maySee(oid)
+    if (kind === 'role') {
+      const role = this.#role(object)
+      const answers = askedPrivileges(question).map((one) => this.#hasRole(asked, oid, role, one))
+      return isHidden ? null : answers.includes(true)
+    }
+    const found = this.#find(question)
+    const privileges = askedPrivileges(question)
+    if (found === null || (isHidden && (kind === 'database' || typeof user === 'number'))) return null
+    if (!isCurrent && !found.isVisibleIn(this.#objects)) return null
+    return privileges.some((one) =>
+      allows(
+        asked,
+        (role) => this.#roleHas(role, kind, found, one),
+        (held) => found.securable !== null && isGranted(held, found.securable, one),
+      ),
+    )
   }
-  if (kind === 'database') {
-    if (typeof object === 'number')
-      return object === DEFAULT_DATABASE_OID ||
-        object === TEMPLATE_DATABASE_OID ||
-        definitions.objectByOid(object)?.kind === 'database'
-        ? 'shared'
-        : null
-    if (object === DEFAULT_DATABASE || definitions.database(object) !== null) return 'shared'
-    throw new SqlFailure('UNKNOWN_DATABASE', [object])
+
+  #seenBy(role: SqlRole): CatalogObjects {
+    const { reader, meter } = this.#objects
+    const { user, owner, revision } = reader.actor
+    return new CatalogObjects({ ...reader, actor: { user, owner, revision, role } }, meter)
   }
-  if (kind === 'function') {
-    const oid = typeof object === 'number' ? object : lookup.oidNamed('regprocedure', object)
-    return lookup.nameOf('regproc', oid) === null ? null : 'shared'
+
+  #role(given: string | number): number {
+    return typeof given === 'number' ? given : this.#lookup.oidNamed('regrole', quoted(given))
   }
-  if (kind === 'schema') {
-    if (typeof object === 'number') return lookup.nameOf('regnamespace', object) === null ? null : 'shared'
-    lookup.oidNamed('regnamespace', `"${object.replaceAll('"', '""')}"`)
-    return 'shared'
+
+  #hasRole(asked: Actor, member: number, role: number, { name, hasOption }: AskedPrivilege): boolean {
+    if (member === role && !hasOption) return true
+    const database = canonicalDatabase(this.#objects.reader.environment.database)
+    return allows(asked, isAdministrator, (held) => {
+      if (hasOption) return administers(held, role)
+      if (role === PUBLIC_ROLE || role === ROOT_AUTHOR) return false
+      return held.hasPrivilegesOf(role, database) || (name === 'MEMBER' && held.isMemberOf(role))
+    })
   }
-  const relation = objects.relation(typeof object === 'number' ? object : lookup.oidNamed('regclass', object))
-  if (relation === undefined) return null
-  if (kind === 'column' && !columnsOf(relation).some(({ id, name }) => id === column || name === column)) {
-    if (typeof column === 'number') return null
-    throw new SqlFailure('UNKNOWN_COLUMN', [column, ''])
+
+  #roleHas(
+    role: SqlRole,
+    kind: PrivilegeKind,
+    found: AskedObject,
+    { name, hasOption }: AskedPrivilege,
+  ): boolean {
+    if (hasOption) return isAdministrator(role)
+    const lowest =
+      found.hasOwnRows && ON_OWN_ROWS.includes(name) ? 'user' : (LOWEST_ROLES[kind][name] ?? 'dba')
+    if (found.securable === null && lowest === 'user') return true
+    return isAtLeast(role, lowest) && found.isVisibleIn(this.#seenBy(role))
   }
-  return isTable(relation.member) && isOwned(relation.member) ? 'owned' : 'shared'
+
+  /** As in PostgreSQL, an unknown name is an error, and an unknown number gives null. */
+  #find({ kind, object, column }: PrivilegeQuestion): AskedObject | null {
+    const [known, lookup] = [this.#known, this.#lookup]
+    const { definitions } = known.reader
+    if (kind === 'database') {
+      const all = [...databasesOf(known.reader), { oid: TEMPLATE_DATABASE_OID, name: 'template1' }]
+      const name = typeof object === 'string' ? object : all.find(({ oid }) => oid === object)?.name
+      if (name === undefined) return null
+      if (!hasDatabase(definitions, name)) throw new SqlFailure('UNKNOWN_DATABASE', [name])
+      return { securable: securableDatabase(definitions, canonicalDatabase(name)), isVisibleIn: () => true }
+    }
+    const variant = VARIANTS[kind] ?? 'regclass'
+    const oid =
+      typeof object === 'number'
+        ? object
+        : lookup.oidNamed(variant, kind === 'schema' ? quoted(object) : object)
+    if (lookup.nameOf(variant, oid) === null) return null
+    if (kind === 'schema') {
+      const namespace = definitions.namespaces.find((each) => each.oid === oid)
+      if (namespace === undefined || SYSTEM_SCHEMAS.includes(namespace.name)) return BUILT_IN
+      const isVisibleIn = (objects: CatalogObjects): boolean =>
+        [...objects.namespaces()].includes(namespace.name)
+      return { securable: securableSchema(namespace), isVisibleIn }
+    }
+    if (kind === 'function') {
+      const routine = known.routine(oid)
+      if (routine === null) return BUILT_IN
+      return { securable: securableOf(routine), isVisibleIn: (objects) => objects.routine(oid) !== null }
+    }
+    const relation = known.relation(oid)
+    const member = kind === 'type' ? typeOwnerOf(definitions, oid) : relation?.member
+    if (member == null) return BUILT_IN
+    const isVisibleIn = (objects: CatalogObjects): boolean => objects.maySee(member)
+    // The error would reveal the columns of a hidden table.
+    const checksColumn = kind === 'column' && relation !== undefined && isVisibleIn(this.#objects)
+    if (checksColumn && !columnsOf(relation).some(({ id, name }) => id === column || name === column)) {
+      if (typeof column === 'number') return null
+      throw new SqlFailure('UNKNOWN_COLUMN', [column, ''])
+    }
+    if (member.kind === 'system') return BUILT_IN
+    const securable = securableOf(member)
+    // A row type has no grants of its own.
+    if (kind === 'type' && securable.kind !== 'type') return isVisibleIn(this.#objects) ? BUILT_IN : null
+    return { securable, isVisibleIn, hasOwnRows: isTable(member) && isOwned(member) }
+  }
+}
+
+const BUILT_IN: AskedObject = { securable: null, isVisibleIn: () => true }
+const VARIANTS: Readonly<Partial<Record<PrivilegeKind, 'regnamespace' | 'regprocedure' | 'regtype'>>> = {
+  schema: 'regnamespace',
+  function: 'regprocedure',
+  type: 'regtype',
+}
+
+function quoted(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}
+
+function askedPrivileges({ kind, privileges }: PrivilegeQuestion): AskedPrivilege[] {
+  return privileges.split(',').flatMap((written) => {
+    const text = written.trim().toUpperCase()
+    const name = text.replace(kind === 'role' ? / WITH (GRANT|ADMIN) OPTION$/ : / WITH GRANT OPTION$/, '')
+    // PostgreSQL 15 still accepts this former privilege, which nobody has.
+    if (kind === 'table' && name === 'RULE') return []
+    if (!Object.hasOwn(LOWEST_ROLES[kind], name))
+      throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized privilege type: "${written.trim()}"`])
+    return { name, hasOption: name !== text }
+  })
+}
+
+/** As in PostgreSQL, it does not matter whether the role may use the object's schema and database. */
+function isGranted(held: RolePrivileges, target: Securable, { name, hasOption }: AskedPrivilege): boolean {
+  const { owner, grants, database } = target
+  const mask = maskOf(name === 'TEMP' ? 'temporary' : (name.toLowerCase() as Privilege))
+  if (name === 'CONNECT' && !hasOption) return held.mayConnect(database)
+  if (!hasOption) return (held.directlyOn(target) & mask) !== 0
+  return (
+    held.hasPrivilegesOf(owner, database) ||
+    grants.some(({ grantee, options }) => (options & mask) !== 0 && held.hasPrivilegesOf(grantee, database))
+  )
 }

@@ -1,82 +1,109 @@
 /**
- * The rows of pg_roles, pg_authid, pg_user and pg_shadow. An account that is not an administrator sees only itself
- * and the roles that own objects.
+ * The rows of the catalogs of roles and memberships. An account that is not an administrator reads only its own
+ * account. Any other role that it sees appears as one that cannot log in.
  */
 
-import type { Actor } from '../../api/actor.ts'
 import {
   ACCOUNTS_RANGE,
   type AccountRole,
+  accountOf,
   decodeAccount,
-  isAtLeast,
   nameAt,
+  ownerOf,
 } from '../../engine/accounts/account.ts'
-import { type SchemaObject, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
+import { roleByOid } from '../../sql/privileges/role-privileges.ts'
+import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
+import { roleName } from '../../sql/schema/role-names.ts'
+import { isAdministrator } from '../privileges/holders.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
-import { DATABASE_OWNER, ROOT_OID } from './objects.ts'
+import type { CatalogObjects, CatalogReader } from './objects.ts'
+import { accountOid, RoleDirectory } from './role-directory.ts'
 
-/** Accounts have no OIDs, so one is derived from the name. It is in the upper half, which objects do not reach. */
-export function roleOid(name: string): number {
-  if (name === 'root') return ROOT_OID
-  return (
-    ([...Buffer.from(name)].reduce((hash, byte) => Math.imul(hash ^ byte, 0x0100_0193), 0x811c_9dc5) |
-      0x8000_0000) >>>
-    0
-  )
-}
+/** The catalogs that list accounts, which are in the store. */
+export const ACCOUNT_CATALOGS = ['pg_roles', 'pg_authid', 'pg_user', 'pg_shadow']
 
-function roleRow(oid: number, rolname: string, role: AccountRole, rolcanlogin: boolean): SystemRow {
-  const isAdmin = isAtLeast(role, 'dba')
-  const privileges = { rolsuper: isAdmin, rolcreaterole: isAdmin, rolcreatedb: isAdmin }
-  return {
-    oid,
-    rolname,
-    ...privileges,
-    rolinherit: true,
-    rolcanlogin,
-    rolconnlimit: -1,
-    rolpassword: '********',
-  }
-}
-
-/** Passwords never leave the cluster. */
-function authidRow(...role: Parameters<typeof roleRow>): SystemRow {
-  return { ...roleRow(...role), rolpassword: null }
-}
-
-function userRow(usesysid: number, usename: string, role: AccountRole): SystemRow {
-  const isAdmin = isAtLeast(role, 'dba')
-  return { usename, usesysid, usecreatedb: isAdmin, usesuper: isAdmin, passwd: '********' }
-}
-
-function shadowRow(...user: Parameters<typeof userRow>): SystemRow {
-  return { ...userRow(...user), passwd: null }
-}
-
-function isOfServices(object: SchemaObject): boolean {
-  return 'author' in object && object.author === SERVICE_AUTHOR
-}
-
-/** Returns undefined for the other tables of pg_catalog. */
-export function rolesTable(reader: Actor, table: string): StoredSystemTable | undefined {
-  const rowOf = { pg_roles: roleRow, pg_authid: authidRow, pg_user: userRow, pg_shadow: shadowRow }[
-    table as 'pg_roles'
-  ]
-  if (rowOf === undefined) return undefined
+/** `table` is one of ACCOUNT_CATALOGS. */
+export function rolesTable(reader: CatalogReader, table: string): StoredSystemTable {
+  const { definitions, actor } = reader
   const isOfLogins = table === 'pg_user' || table === 'pg_shadow'
+  // Passwords never leave the cluster.
+  const password = table === 'pg_roles' || table === 'pg_user' ? '********' : null
+  const listed = new Set<number>()
+  const rowOf = (oid: number, name: string, role: AccountRole, mayLogIn: boolean): SystemRow | null => {
+    listed.add(oid)
+    const isAdmin = isAdministrator(role)
+    const {
+      inherits = true,
+      createsDatabases,
+      bypassesRowSecurity = false,
+    } = roleByOid(definitions, oid) ?? {}
+    const createdb = isAdmin || createsDatabases === true
+    if (isOfLogins) {
+      const attributes = { usecreatedb: createdb, usesuper: isAdmin, usebypassrls: bypassesRowSecurity }
+      return mayLogIn ? { usename: name, usesysid: oid, ...attributes, passwd: password } : null
+    }
+    return {
+      oid,
+      rolname: name,
+      rolsuper: isAdmin,
+      rolcreaterole: isAdmin,
+      rolcreatedb: createdb,
+      rolinherit: inherits,
+      rolcanlogin: mayLogIn,
+      rolbypassrls: bypassesRowSecurity,
+      rolconnlimit: -1,
+      rolpassword: password,
+    }
+  }
+  const own = actor.role === 'none' ? accountOf(actor.owner).name : actor.user
   return {
     ranges: () => [ACCOUNTS_RANGE],
-    first: ({ group }) => [
-      rowOf(ROOT_OID, 'root', 'system', true),
-      ...(isOfLogins ? [] : [rowOf(DATABASE_OWNER.oid, DATABASE_OWNER.name, 'user', false)]),
-      ...(!isOfLogins && group.state.tables.definitions.objects.some(isOfServices)
-        ? [rowOf(SERVICE_AUTHOR, SERVICE_ROLE, 'service', false)]
-        : []),
-    ],
+    first: () => [rowOf(ROOT_AUTHOR, 'root', 'system', true) ?? []].flat(),
     rowOf: (_host, { key, value }) => {
-      const { name, role, isOn, droppedMs } = decodeAccount(nameAt(key), value)
-      const isShown = droppedMs === 0 && (isAtLeast(reader.role, 'dba') || name === reader.user)
-      return isShown && (isOn || !isOfLogins) ? rowOf(roleOid(name), name, role, isOn) : null
+      const account = decodeAccount(nameAt(key), value)
+      const { name, role, isOn, droppedMs } = account
+      if (droppedMs !== 0 || !(isAdministrator(actor.role) || name === own)) return null
+      return rowOf(accountOid(definitions, name, ownerOf(account)), name, role, isOn)
+    },
+    *last() {
+      const others = isOfLogins ? [] : new RoleDirectory(reader).list().filter((oid) => !listed.has(oid))
+      for (const oid of others) {
+        yield* [rowOf(oid, roleName(definitions, oid), 'user', false) ?? []].flat()
+        // The next scan of this statement must list it again.
+        listed.delete(oid)
+      }
     },
   }
+}
+
+export function memberRows({ reader }: CatalogObjects): SystemRow[] {
+  return new RoleDirectory(reader)
+    .memberships()
+    .map(({ role, member, grantor, isAdmin }) => ({ roleid: role, member, grantor, admin_option: isAdmin }))
+}
+
+export function groupRows({ reader }: CatalogObjects): SystemRow[] {
+  const { definitions } = reader
+  const roles = new RoleDirectory(reader)
+  const memberships = roles.memberships()
+  return roles
+    .list()
+    .filter((oid) => oid !== ROOT_AUTHOR && roleByOid(definitions, oid)?.account === undefined)
+    .map((oid) => ({
+      groname: roleName(definitions, oid),
+      grosysid: oid,
+      grolist: memberships.flatMap(({ role, member }) => (role === oid ? member : [])),
+    }))
+}
+
+export function applicableRoleRows({ reader }: CatalogObjects): SystemRow[] {
+  return new RoleDirectory(reader).applicable().map(({ member, role, isAdmin }) => ({
+    grantee: roleName(reader.definitions, member),
+    role_name: roleName(reader.definitions, role),
+    is_grantable: isAdmin ? 'YES' : 'NO',
+  }))
+}
+
+export function enabledRoleRows({ reader }: CatalogObjects): SystemRow[] {
+  return new RoleDirectory(reader).enabled().map((role_name) => ({ role_name }))
 }

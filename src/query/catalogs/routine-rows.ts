@@ -4,6 +4,7 @@ import { variadicElementOid } from '../../sql/ddl/routines.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { isInput } from '../../sql/schema/routines.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { aclOfObject } from './access.ts'
 import { nodeTree } from './lookup.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 import { procedureRows } from './type-rows.ts'
@@ -36,6 +37,7 @@ function routineRow(objects: CatalogObjects, routine: RoutineDefinition): System
     proname: routine.name,
     pronamespace: objects.namespaceOid(routine.namespace),
     proowner: routine.author,
+    proacl: aclOfObject(objects, routine),
     prolang: LANGUAGES[routine.language],
     procost: Math.fround(routine.cost),
     prorows: Math.fround(routine.rows),

@@ -1,14 +1,13 @@
 /**
  * CatalogCache (P10): the rows of the catalogs that were last read in full or by many keys. They depend only on the
- * schema, the reader's role and the environment, so an entry is never stale, and never serves a role that may see less.
+ * schema, the reader's privileges and the environment, so an entry is never stale, and never serves a role that may see less.
  */
 
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { systemRowCount } from '../../sql/planner/catalog-estimator.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
-import { privilegeKey } from '../privileges/holders.ts'
-import type { CatalogReader } from './objects.ts'
+import { type CatalogReader, visibilityKey } from './objects.ts'
 
 type Values = readonly Value[]
 
@@ -81,7 +80,7 @@ export class CatalogCache {
   }
 
   #entryOf(table: TableDefinition, { definitions, environment, actor }: CatalogReader): Entry {
-    const role = privilegeKey(actor)
+    const role = visibilityKey({ actor })
     const entry = [...this.#entries].findLast(
       (each) =>
         each.table === table &&

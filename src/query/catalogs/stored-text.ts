@@ -23,8 +23,7 @@ import type { GatewayExpression } from '../../sql/schema/definition-parts.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import { BOOLEAN } from '../../sql/types/sql-type.ts'
-import { privilegeKey } from '../privileges/holders.ts'
-import type { CatalogObjects, CatalogReader } from './objects.ts'
+import { type CatalogObjects, type CatalogReader, visibilityKey } from './objects.ts'
 import { isDump } from './portability.ts'
 
 interface PrintedExpression {
@@ -67,10 +66,10 @@ function printCached(
   const { definitions, environment, actor } = objects.reader
   if (
     printed?.definitions !== definitions ||
-    printed.role !== privilegeKey(actor) ||
+    printed.role !== visibilityKey({ actor }) ||
     !isSameEnvironment(printed.environment, environment)
   )
-    printed = { definitions, environment, role: privilegeKey(actor), texts: new Map() }
+    printed = { definitions, environment, role: visibilityKey({ actor }), texts: new Map() }
   const known = printed.texts.get(stored)
   const forms = known?.table === table ? known.forms : []
   const form = Number(style.isPretty)

@@ -3,7 +3,7 @@
 import { BUILT_IN_TRIGGERS } from '../../sql/schema/built-in-triggers.ts'
 import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
-import type { DomainCheck, DomainDefinition } from '../../sql/schema/objects.ts'
+import { type DomainCheck, type DomainDefinition, isUserType } from '../../sql/schema/objects.ts'
 import { COMPOSITE_OIDS } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { descriptors } from '../../sql/types/descriptors.ts'
@@ -18,6 +18,7 @@ import { categoryOf, isPreferred } from '../../sql/types/postgres/cast-rules.ts'
 import { isHiddenFromProbes, missingTypes } from '../../sql/types/postgres/missing-types.ts'
 import { hasDomain, type SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { aclOfObject, shownOwner } from './access.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
 export const COLLATIONS = { default: 100, C: 950, POSIX: 951 } as const
@@ -100,7 +101,7 @@ function commonColumns(type: SqlType): SystemRow {
 function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
   yield [commonColumns(type), row]
   if (!row.typarray) return
-  const { typarray: oid, oid: typelem = 0, typnamespace = 0, typcollation = 0 } = row
+  const { typarray: oid, oid: typelem = 0, typnamespace = 0, typcollation = 0, typowner = ROOT_OID } = row
   const array = {
     typcategory: 'A',
     typinput: procedureOid('array_in') ?? 0,
@@ -109,7 +110,7 @@ function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
   yield [
     commonColumns({ kind: 'array', element: type }),
     array,
-    { oid, typname: `_${row.typname}`, typnamespace, typtype, typelem, typcollation },
+    { oid, typname: `_${row.typname}`, typnamespace, typowner, typtype, typelem, typcollation },
   ]
 }
 
@@ -138,7 +139,13 @@ export function* typeRows(
   }
   for (const member of objects.members()) {
     const { oid = 0, name: typname } = member
-    const named = { typname, typnamespace: objects.namespaceOid(member.namespace) }
+    const typacl = isUserType(member) ? aclOfObject(objects, member) : null
+    const named = {
+      typname,
+      typnamespace: objects.namespaceOid(member.namespace),
+      typowner: shownOwner(member),
+      typacl,
+    }
     if (member.kind === 'enum') {
       const kind = { typtype: 'e', typcategory: 'E', typinput: procedureOid('enum_in') ?? 0 }
       yield* withArray(member, { ...named, ...kind, oid, typarray: oid + 1 })

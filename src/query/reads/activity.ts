@@ -4,10 +4,11 @@
  * shows a key (P13). The locks of shards are shown as this node has applied them, so that they need no quorum there.
  */
 
+import type { Actor } from '../../api/actor.ts'
 import type { BackendListing, ListedBackend } from '../../api/backends.ts'
 import type { Group } from '../../api/group.ts'
 import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
+import { accountOf, isAtLeast } from '../../engine/accounts/account.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest } from '../../engine/locks/lock-request.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -19,8 +20,8 @@ import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { readInet } from '../../sql/types/inet.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { StatementCall } from '../call.ts'
-import { databasesOf } from '../catalogs/objects.ts'
-import { roleOid } from '../catalogs/roles.ts'
+import { databasesOf, seesSession } from '../catalogs/objects.ts'
+import { accountOid } from '../catalogs/role-directory.ts'
 import { catalogTuple } from '../catalogs/rows.ts'
 import type { QueryHost } from '../host.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
@@ -55,10 +56,21 @@ function zeros(columns: string, pattern: RegExp): SystemRow {
   return Object.fromEntries((columns.match(pattern) ?? []).map((name) => [name, 0]))
 }
 
-type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options' | 'control'>
+type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options' | 'control' | 'session'>
 
-function isVisible({ actor }: Reader, { client }: HolderRecord): boolean {
-  return isAtLeast(actor.role, 'dba') || (client.account === actor.user && !actor.isConfined)
+/** F26: a role of SET ROLE or SECURITY DEFINER is not the account of that name, nor that of the session. */
+function actsAsAccount(actor: Actor): boolean {
+  return seesSession(actor) && (actor.role !== 'none' || actor.user === accountOf(actor.owner).name)
+}
+
+function maySeeClient({ actor, session }: Reader, account: string, processId: number): boolean {
+  if (isAtLeast(actor.role, 'dba')) return true
+  if (actsAsAccount(actor)) return account === actor.user
+  return processId !== 0 && processId === session.processId && seesSession(actor)
+}
+
+function isVisible(reader: Reader, { client }: HolderRecord): boolean {
+  return maySeeClient(reader, client.account, client.processId)
 }
 
 interface GroupHolder {
@@ -165,9 +177,9 @@ export class ClusterActivity implements BackendAccess {
   }
 
   private constructor(host: QueryHost, reader: Reader, { backends, statements }: BackendListing) {
-    const { role, owner, isConfined } = reader.actor
+    const { role, owner } = reader.actor
     this.#statements = statements.filter(
-      ({ identity }) => isAtLeast(role, 'dba') || (identity.owner === owner && !isConfined),
+      ({ identity }) => isAtLeast(role, 'dba') || (identity.owner === owner && actsAsAccount(reader.actor)),
     )
     this.#host = host
     this.#reader = reader
@@ -179,7 +191,7 @@ export class ClusterActivity implements BackendAccess {
   signal(processId: number, action: 'cancel' | 'terminate'): boolean {
     const { actor, options } = this.#reader
     // F26: the signal is sent in the name of the session's account.
-    const outcome = actor.isConfined
+    const outcome = !actsAsAccount(actor)
       ? 'denied'
       : this.#host.backends.signal(processId, action, options.principal)
     if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
@@ -196,9 +208,8 @@ export class ClusterActivity implements BackendAccess {
   }
 
   #visible(): ListedBackend[] {
-    const { actor } = this.#reader
-    return [...this.#backends.values()].filter(
-      ({ user }) => isAtLeast(actor.role, 'dba') || (user === actor.user && !actor.isConfined),
+    return [...this.#backends.values()].filter(({ user, processId }) =>
+      maySeeClient(this.#reader, user, processId),
     )
   }
 
@@ -212,7 +223,7 @@ export class ClusterActivity implements BackendAccess {
     const match = this.#statements.find(
       ({ identity }) =>
         (queryId === '0' || identity.queryId === queryId) &&
-        (userId === 0 || roleOid(identity.user) === userId) &&
+        (userId === 0 || accountOid(definitions, identity.user) === userId) &&
         (databaseId === 0 || databaseOid(definitions, identity.database) === databaseId),
     )
     if (match === undefined) return
@@ -229,7 +240,7 @@ export class ClusterActivity implements BackendAccess {
       const { calls, totalMs } = counters
       yield {
         ...ZERO_COUNTERS,
-        userid: roleOid(identity.user),
+        userid: accountOid(this.#reader.definitions, identity.user),
         dbid: databaseOid(this.#reader.definitions, identity.database),
         toplevel: true,
         queryid: Number(identity.queryId),
@@ -293,7 +304,7 @@ export class ClusterActivity implements BackendAccess {
         datid: databaseOid(definitions, backend.database),
         datname: backend.database,
         pid: backend.processId,
-        usesysid: roleOid(backend.user),
+        usesysid: accountOid(definitions, backend.user),
         usename: backend.user,
         application_name: backend.application,
         client_addr: readInet(hostOf(backend.peer)),

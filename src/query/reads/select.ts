@@ -25,7 +25,7 @@ import { activitySource, ClusterActivity } from './activity.ts'
 import { pointRead, pointReadTarget } from './point-read.ts'
 import { EffectfulQuery } from './query-effects.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
-import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
+import { fetchedSource, isStoredSystemTable, storedSource, systemSource } from './table-sources.ts'
 
 const FETCHED_ROW_BYTES = 192
 /** A query on rows that were fetched for it has no call that waits. */
@@ -183,7 +183,7 @@ function readTables(
   const end = routines === undefined && !stableTriggers ? done : shareSnapshot(run, done)
   const own = executor.snapshot
   const tables = [...run.plan.tables.keys()]
-  const stored = tables.filter((table) => table.kind !== 'system' || storedSystemTable(table, call.actor))
+  const stored = tables.filter((table) => table.kind !== 'system' || isStoredSystemTable(table))
   const { meta } = host.hosts
   const over = (
     sourceOf: (table: TableDefinition) => RowSource,

@@ -1,7 +1,7 @@
 /** The row sources of a query: its tables in a pinned state, system tables, and rows that are already in memory. */
 
-import type { Actor } from '../../api/actor.ts'
 import type { Row } from '../../engine/state/store.ts'
+import { must } from '../../lib/assert.ts'
 import { InMemoryRows, type RowReader, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import { DeletedRow } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -12,7 +12,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall } from '../call.ts'
 import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
-import { rolesTable } from '../catalogs/roles.ts'
+import { ACCOUNT_CATALOGS, rolesTable } from '../catalogs/roles.ts'
 import { catalogTuple, readCatalog } from '../catalogs/rows.ts'
 import type { QueryHost } from '../host.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
@@ -20,7 +20,6 @@ import { RangeScan } from '../scans/range-scan.ts'
 import { scanByAccess, scanDeleted } from '../scans/table-scan.ts'
 import { systemTuples, tupleOf } from '../system/rows.ts'
 import { storedTables } from '../system/stored-tables.ts'
-import type { StoredSystemTable } from '../system/system-row.ts'
 import type { ReadLog } from '../transactions/read-log.ts'
 
 /** A pinned state, and the callback that resumes the query after 'waiting'. */
@@ -91,11 +90,11 @@ export function fetchedSource(table: TableDefinition, rows: readonly Row[], rowC
 }
 
 /** The system tables that are read from the store need a pinned state. */
-export function storedSystemTable(table: TableDefinition, actor: Actor): StoredSystemTable | undefined {
-  const { kind, namespace, name } = table
-  if (kind !== 'system') return undefined
-  if (namespace === PG_CATALOG) return rolesTable(actor, name)
-  return namespace === 'system' ? storedTables[name as keyof typeof storedTables] : undefined
+export function isStoredSystemTable({ kind, namespace, name }: TableDefinition): boolean {
+  if (kind !== 'system') return false
+  return namespace === PG_CATALOG
+    ? ACCOUNT_CATALOGS.includes(name)
+    : namespace === 'system' && name in storedTables
 }
 
 /** Tables about the schema show it as of this call. Those about the node show it as of each scan. */
@@ -105,21 +104,19 @@ export function systemSource(
   { actor, environment, session, tables }: StatementCall,
   pinned: PinnedRows | null,
 ): RowSource {
-  const stored = storedSystemTable(table, actor)
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
-  if (stored === undefined || pinned === null) {
-    const { definitions } = tables
+  const { definitions } = tables
+  const reader = { definitions, environment, actor, session, tables, estimates: host.hosts.estimates }
+  if (!isStoredSystemTable(table) || pinned === null) {
     const read: RowSource['read'] = (request, visit) =>
       isCatalog
-        ? readCatalog(
-            table,
-            { definitions, environment, actor, session, tables, estimates: host.hosts.estimates },
-            request,
-            visit,
-          )
+        ? readCatalog(table, reader, request, visit)
         : new InMemoryRows(systemTuples(table, host, actor, definitions), visit)
     return { rowCount: 0, read }
   }
+  const stored = isCatalog
+    ? rolesTable(reader, table.name)
+    : must(storedTables[table.name as keyof typeof storedTables], 'stored system table')
   const toTuple = isCatalog ? catalogTuple : tupleOf
   const ranges = stored.ranges(host).map((range) => ({ ...range, reverse: false }))
   const first = stored.first(host).map((row) => toTuple(table, row))
@@ -129,13 +126,19 @@ export function systemSource(
       if (found !== null) visit(toTuple(table, found))
       return true
     }
-    const before = new InMemoryRows(first, visit)
-    const rest = new RangeScan(pinned.state, ranges, visitStored, pinned.ready)
-    let isAtRest = false
+    const parts: RowReader[] = [
+      new InMemoryRows(first, visit),
+      new RangeScan(pinned.state, ranges, visitStored, pinned.ready),
+      new InMemoryRows(stored.last?.() ?? [], (row) => visit(toTuple(table, row))),
+    ]
     return {
       step: (slice) => {
-        isAtRest ||= before.step(slice) === 'done'
-        return isAtRest ? rest.step(slice) : 'again'
+        for (let [part] = parts; part !== undefined; [part] = parts) {
+          const outcome = part.step(slice)
+          if (outcome !== 'done') return outcome
+          parts.shift()
+        }
+        return 'done'
       },
     }
   }

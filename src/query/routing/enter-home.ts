@@ -37,8 +37,8 @@ export function enterHome(
   uses: StatementUses,
   postpone: PostponeStatement,
 ): EnteredHome | null {
-  const { transaction, actor, record } = given
-  const home = homeOf(uses, actor)
+  const { transaction, record } = given
+  const home = homeOf(uses)
   const { anchor, foreign } = home
   const usesShard = isInShard(anchor) || isInShard(foreign)
   const call =

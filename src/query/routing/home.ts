@@ -3,11 +3,10 @@
  * function. A statement has one owner, and so has a transaction, so neither can need two shards.
  */
 
-import type { Actor } from '../../api/actor.ts'
 import { locksRows, type StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
-import { storedSystemTable } from '../reads/table-sources.ts'
+import { isStoredSystemTable } from '../reads/table-sources.ts'
 import { type HomeAnchor, isInShard } from '../transactions/transaction.ts'
 
 export interface StatementHome {
@@ -23,13 +22,13 @@ export const ADVISORY_LOCK = 'an advisory lock'
 export const SCHEMA_CHANGE = 'a schema change'
 
 /** Throws SqlFailure if the statement writes or locks in both groups. */
-export function homeOf(uses: StatementUses, actor: Actor): StatementHome {
+export function homeOf(uses: StatementUses): StatementHome {
   let locked: HomeAnchor | null = null
   let sharded: TableDefinition | null = null
   let shared: TableDefinition | null = null
   for (const use of uses.relations) {
     const table = use.relation
-    if (!isTable(table) || (table.kind === 'system' && !storedSystemTable(table, actor))) continue
+    if (!isTable(table) || (table.kind === 'system' && !isStoredSystemTable(table))) continue
     if (isOwned(table)) sharded ??= table
     else shared ??= table
     if (!locksRows(use)) continue

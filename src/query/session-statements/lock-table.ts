@@ -47,7 +47,7 @@ export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) =
     const relations = oids
       .flatMap((oid) => call.definitions.tableByOid(oid) ?? [])
       .map((relation) => ({ relation, use: 'lock', at: -1 }) as const)
-    const anchor = homeOf({ relations }, call.actor).anchor ?? 'a lock on a view'
+    const anchor = homeOf({ relations }).anchor ?? 'a lock on a view'
     // M16: it would keep out only those accounts that happen to share the caller's shard.
     if (isInShard(anchor) && (mode === 'single' || mode === 'exclusive'))
       throw new SqlFailure('NOT_SUPPORTED', [

@@ -3,6 +3,7 @@
 import type { Actor } from '../../api/actor.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
 import { defaultText, standardTypeName } from '../../sql/printer/describe.ts'
+import type { RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import {
   type ColumnDefinition,
   type Definitions,
@@ -13,11 +14,12 @@ import {
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, type ViewDefinition } from '../../sql/schema/objects.ts'
+import { roleName } from '../../sql/schema/role-names.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import type { QueryHost } from '../host.ts'
-import { isService } from '../privileges/holders.ts'
-import { mayRead } from '../privileges/object-access.ts'
+import { allows, isService } from '../privileges/holders.ts'
+import { maySee } from '../privileges/object-access.ts'
 import type { SystemRow } from './system-row.ts'
 
 export const informationSchemaTables = {
@@ -40,14 +42,14 @@ const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
 const TIMES: readonly TypeKind[] = ['timestamp', 'datetime', 'time']
 const TIME_DIGITS = 6
 
-/** The tables that `actor` may read, grouped by namespace. */
+/** The tables that `actor` may see, grouped by namespace. */
 function* readable(
   definitions: Definitions,
   actor: Actor,
 ): Generator<readonly [namespace: string, tables: readonly TableDefinition[]]> {
   const names = definitions.namespaces.map(({ name }) => name)
   for (const name of [...names, 'system', 'information_schema']) {
-    yield [name, definitions.tablesOf(name).filter((table) => mayRead(actor, definitions, table))]
+    yield [name, definitions.tablesOf(name).filter((table) => maySee(actor, definitions, table))]
   }
 }
 
@@ -57,18 +59,22 @@ function* allTables(definitions: Definitions, actor: Actor): Generator<TableDefi
 
 function* allViews(definitions: Definitions, actor: Actor): Generator<ViewDefinition> {
   for (const view of definitions.objects)
-    if (view.kind === 'view' && mayRead(actor, definitions, view)) yield view
+    if (view.kind === 'view' && maySee(actor, definitions, view)) yield view
 }
 
 function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemRow {
   return { table_catalog: CATALOG, table_schema: namespace, table_name: name }
 }
 
-/** Role `user` does not see namespaces without readable tables. */
+/** Below `service`, a namespace needs a visible table or a privilege of its own. */
 function* schemata(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
   for (const [schema_name, found] of readable(definitions, actor)) {
-    if (found.length > 0 || isService(actor.role))
-      yield { catalog_name: CATALOG, schema_name, schema_owner: 'root' }
+    const namespace = definitions.namespace(schema_name)
+    const isGranted = (privileges: RolePrivileges): boolean =>
+      namespace !== null && privileges.onSchema(namespace) !== 0
+    const schema_owner = roleName(definitions, namespace?.access?.owner ?? ROOT_AUTHOR)
+    if (found.length > 0 || allows(actor, isService, isGranted))
+      yield { catalog_name: CATALOG, schema_name, schema_owner }
   }
 }
 

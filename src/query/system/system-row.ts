@@ -22,6 +22,8 @@ export interface StoredSystemTable {
   readonly ranges: (host: QueryHost) => readonly StorageKeyRange[]
   /** Rows that precede the stored ones. */
   readonly first: (host: QueryHost) => readonly SystemRow[]
+  /** Rows that follow the stored ones. They are produced after the scan. */
+  readonly last?: () => Iterable<SystemRow>
   /** Null skips the row. */
   readonly rowOf: (host: QueryHost, row: Row) => SystemRow | null
 }

@@ -193,7 +193,7 @@ export class SqlDispatcher {
     const relations = this.#relationsOf(calls)
     if (relations !== null) {
       const asReads = relations.map((use) => ({ ...use, use: 'read' as const }))
-      if (homeOf({ relations: asReads }, first.actor).foreign === null)
+      if (homeOf({ relations: asReads }).foreign === null)
         return this.#enter(first, { relations }, context, postpone)
     }
     postpone(declined('transaction'))

@@ -25,7 +25,6 @@ const OVERLOADS: readonly (readonly [names: RegExp, parameters: string])[] = [
   [/^timestamp(tz)?$/, 'date time'],
   [/^length$/, 'bytes name'],
   [/^like_escape$/, 'bytes bytes'],
-  [/^(has_\w+_privilege|pg_has_role)$/, 'oid any any [text]'],
   [/^pg_get_viewdef$/, 'oid int'],
   [/^pg_terminate_backend$/, 'int bigint'],
   [/^ts_rewrite$/, 'tsquery text'],
@@ -41,8 +40,7 @@ const FAMILIES = [
 ]
 
 /** The rest of pg_proc. Most of these implement an operator, an aggregate, or the input and output of a type. */
-const NAMES =
-  new WordList(`aclcontains aclexplode aclinsert aclitemeq aclitemin aclitemout aclremove amvalidate
+const NAMES = new WordList(`aclcontains aclinsert aclitemeq aclitemin aclitemout aclremove amvalidate
   any_in any_out anyarray_in anyarray_out anyarray_recv anyarray_send anycompatible_in anycompatible_out
   anycompatiblearray_in anycompatiblearray_out anycompatiblearray_recv anycompatiblearray_send
   anycompatiblemultirange_in anycompatiblemultirange_out anycompatiblenonarray_in anycompatiblenonarray_out
@@ -102,7 +100,7 @@ const NAMES =
   getpgusername ginarrayconsistent ginarrayextract ginarraytriconsistent ginhandler ginqueryarrayextract gisthandler
   gtsquery_compress gtsquery_consistent gtsquery_penalty gtsquery_picksplit gtsquery_same gtsquery_union
   has_foreign_data_wrapper_privilege has_language_privilege has_parameter_privilege
-  has_server_privilege has_tablespace_privilege has_type_privilege hash_aclitem hash_aclitem_extended hash_array
+  has_server_privilege has_tablespace_privilege hash_aclitem hash_aclitem_extended hash_array
   hash_array_extended hash_multirange hash_multirange_extended hash_numeric hash_numeric_extended hash_range
   hash_range_extended hash_record hash_record_extended hashbpchar hashbpcharextended hashchar hashcharextended
   hashenum hashenumextended hashfloat4 hashfloat4extended hashfloat8 hashfloat8extended hashhandler hashinet
@@ -224,7 +222,7 @@ const NAMES =
   timestamptztypmodout timetypmodin timetypmodout timetz timetz_cmp timetz_eq timetz_ge timetz_gt timetz_hash
   timetz_hash_extended timetz_in timetz_larger timetz_le timetz_lt timetz_mi_interval timetz_ne timetz_out
   timetz_pl_interval timetz_recv timetz_send timetz_smaller timetzdate_pl timetztypmodin timetztypmodout to_ascii
-  to_regcollation to_regoper to_regoperator to_regrole trigger_in
+  to_regcollation to_regoper to_regoperator trigger_in
   trigger_out ts_match_tq ts_match_tt
   ts_stat ts_typanalyze tsm_handler_in tsm_handler_out
   tsmatchjoinsel tsmatchsel tsmultirange tsq_mcontained tsq_mcontains tsquery_cmp tsquery_eq tsquery_ge

@@ -27,6 +27,8 @@ export interface CatalogLookup {
   size(oid: number, part: SizePart): number | null
   /** The same for a database, which is given by its name or its OID. */
   databaseSize(database: string | number): number | null
+  /** The name without quotes. */
+  roleName(oid: number): string | null
   /** Whether the user has any of the privileges. Throws SqlFailure if a name is unknown. */
   hasPrivilege(question: PrivilegeQuestion): boolean | null
 }
@@ -53,12 +55,13 @@ export type PrivilegeKind =
   | 'database'
   | 'role'
   | 'function'
+  | 'type'
 
 /** The arguments of has_table_privilege() and its kin. A number is an OID, or the id of a column. */
 export interface PrivilegeQuestion {
   readonly kind: PrivilegeKind
   /** Null for the current user. */
-  readonly user: string | null
+  readonly user: string | number | null
   readonly object: string | number
   /** Only for the kind `column`. */
   readonly column: string | number

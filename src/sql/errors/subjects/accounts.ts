@@ -87,6 +87,12 @@ export const accountErrors = {
     text: 'permission denied to create database',
     hint: 'an administrator can run ALTER ROLE {0} CREATEDB',
   },
+  ROLE_NOT_IN_CATALOG: {
+    number: 3950,
+    state: '42704',
+    text: 'role "{0}" does not exist',
+    hint: 'an account of CREATE USER becomes a role when it is first named as an owner or in a GRANT',
+  },
   LOGIN_REFUSED: { number: 1102, state: '28000', text: '{0}' },
   LOGIN_FAILED: {
     number: 1103,

@@ -16,9 +16,10 @@ import { regVariant } from '../../types/postgres/builtin-types.ts'
 import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
 import type { TypeVariant } from '../../types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
-import { define, type SqlFunction, strict } from '../function.ts'
+import { declaredType, define, type SqlFunction, signature, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { defineSet } from '../set-function.ts'
+import { defaultAcl, explodedAcl } from './acl-items.ts'
 import type { FunctionSet } from './function-set.ts'
 import { keywordList } from './keyword-list.ts'
 
@@ -95,7 +96,7 @@ function absent(number: number, names: string, signatures: string): SqlFunction 
 /** The object is given by its name or its OID, and a column by its name or its number. A user may precede them. */
 function hasPrivilege(number: number, kind: PrivilegeKind): SqlFunction {
   const columns = kind === 'column' ? ['text', 'smallint'] : ['']
-  const signatures = ['', 'name'].flatMap((user) =>
+  const signatures = ['', 'name', 'oid'].flatMap((user) =>
     ['text', 'oid'].flatMap((object) =>
       columns.map((column) => `${user} ${object} ${column} text -> boolean`),
     ),
@@ -111,7 +112,7 @@ function hasPrivilege(number: number, kind: PrivilegeKind): SqlFunction {
 function privilegeQuestion(kind: PrivilegeKind, args: readonly (string | number)[]): PrivilegeQuestion {
   const count = kind === 'column' ? 3 : 2
   const [object = 0, column = 0] = args.slice(-count, -1)
-  const user = args.length > count ? `${args[0]}` : null
+  const user = args.length > count ? (args[0] ?? null) : null
   return { kind, user, object, column, privileges: `${args.at(-1)}` }
 }
 
@@ -141,31 +142,8 @@ function prettySize(size: Integer | Decimal): string {
   return `${units < 0n ? '-' : ''}${(halves + 1n) / 2n} ${SIZE_UNITS[unit]}`
 }
 
-/** The privileges of an owner, and those of everyone, by the letter that acldefault() takes for the kind of object. */
-const DEFAULT_PRIVILEGES: ReadonlyMap<string, readonly string[]> = new Map(
-  Object.entries({
-    c: [],
-    r: ['arwdDxt'],
-    s: ['rwU'],
-    d: ['CTc', 'Tc'],
-    f: ['X', 'X'],
-    l: ['U', 'U'],
-    L: ['rw'],
-    n: ['UC'],
-    t: ['C'],
-    F: ['U'],
-    S: ['U'],
-    T: ['U', 'U'],
-    p: ['sA'],
-  }),
-)
-
-function defaultPrivileges(kind: string, owner: string): string[] {
-  const privileges = DEFAULT_PRIVILEGES.get(kind)
-  if (privileges === undefined)
-    throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized objtype abbreviation: ${kind}`])
-  return privileges.map((letters, at) => `${at === 0 ? owner : ''}=${letters}/${owner}`).reverse()
-}
+const ACL_COLUMNS = { grantor: 'oid', grantee: 'oid', privilege_type: 'text', is_grantable: 'boolean' }
+const ACL_FIELDS = Object.entries(ACL_COLUMNS).map(([name, type]) => ({ name, type: declaredType(type) }))
 
 /** A name is subscripted like an array of 64 bytes, which starts at 0 and is padded with zeros. */
 function nameByte(name: string, at: number): string | null {
@@ -226,7 +204,7 @@ export const catalogSet: FunctionSet = {
       1958,
       'pg_get_userbyid',
       'oid -> name',
-      (lookup, [oid]) => lookup.nameOf('regrole', oid) ?? `unknown (OID=${oid})`,
+      (lookup, [oid]) => lookup.roleName(oid) ?? `unknown (OID=${oid})`,
     ),
     catalogFunction<[number, string?]>(
       1959,
@@ -310,7 +288,7 @@ export const catalogSet: FunctionSet = {
       isSpecialForm: true,
     }),
     catalogFunction<[string, number]>(3022, 'acldefault', 'char oid -> text[]', (lookup, [kind, owner]) =>
-      defaultPrivileges(kind, lookup.nameOf('regrole', owner) ?? `${owner}`),
+      defaultAcl(kind, lookup.roleName(owner) ?? `${owner}`),
     ),
     catalogFunction(3023, 'pg_export_snapshot', '-> text', exportSnapshot),
     catalogFunction<[string | number]>(
@@ -341,9 +319,11 @@ export const catalogSet: FunctionSet = {
     catalogFunction<(string | number)[]>(
       3401,
       'pg_has_role',
-      'name text -> boolean, oid text -> boolean, name name text -> boolean, name oid text -> boolean',
+      ['', 'name ', 'oid '].map((user) => `${user}name text -> boolean, ${user}oid text -> boolean`).join(),
       (lookup, args) => lookup.hasPrivilege(privilegeQuestion('role', args)),
     ),
+    hasPrivilege(5100, 'type'),
+    toReg(5101, 'regrole'),
     hasPrivilege(2208, 'table'),
     hasPrivilege(2209, 'sequence'),
     hasPrivilege(2210, 'any_column'),
@@ -363,6 +343,12 @@ export const catalogSet: FunctionSet = {
   ],
   setFunctions: [
     keywordList,
+    defineSet(
+      'aclexplode',
+      [signature('text[] -> record', () => ({ kind: 'record', fields: ACL_FIELDS }))],
+      ([items]: [(string | null)[]], _call, _spend, context) => explodedAcl(items, lookupOf(context)),
+      { columns: Object.keys(ACL_COLUMNS) },
+    ),
     defineSet('pg_options_to_table', 'text[] -> text', optionRows, {
       columns: ['option_name', 'option_value'],
     }),

@@ -1,0 +1,22 @@
+/** Role names (F24): those of role objects, and those of the built-in roles, which need no object. */
+
+import type { Definitions } from './definition.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from './objects.ts'
+
+export const MONITOR_ROLE = 3373
+
+export const BUILT_IN_ROLES: ReadonlyMap<number, string> = new Map([
+  [ROOT_AUTHOR, 'root'],
+  [6171, 'pg_database_owner'],
+  [MONITOR_ROLE, 'pg_monitor'],
+  [SERVICE_AUTHOR, SERVICE_ROLE],
+])
+
+/** As in PostgreSQL, an unknown role appears as its number. */
+export function roleName(definitions: Definitions, oid: number): string {
+  return BUILT_IN_ROLES.get(oid) ?? definitions.objectByOid(oid)?.name ?? `${oid}`
+}
+
+export function roleNamed(definitions: Definitions, name: string): number | undefined {
+  return [...BUILT_IN_ROLES].find(([, each]) => each === name)?.[0] ?? definitions.role(name)?.oid
+}
