@@ -1,5 +1,5 @@
 /**
- * Restore of dropped databases, namespaces, types, sequences, views, routines and triggers, and of the counters of
+ * Restore of dropped roles, databases, namespaces, types, sequences, views, routines and triggers, and of the counters of
  * sequences. They are matched by name, and one that exists keeps its definition.
  */
 
@@ -65,6 +65,10 @@ export class MissingObjects {
       ([name]) => name ?? '',
     )
     if (node.definitions.objects.length > 0) await this.#read()
+    // A recreated account still lacks the attributes and memberships of its role.
+    for (const { kind, name } of this.#all)
+      if (kind === 'role' && this.#task.made.includes(`user ${name}`))
+        this.#running.delete(keyOf({ kind, namespace: '', name }))
     const needed = this.#neededBy(gone)
     for (const object of this.#all) {
       const { kind, name } = object
@@ -76,8 +80,15 @@ export class MissingObjects {
         // P3: as an alias, `public` would put its rows into the tables of `default`.
         const isPublic = object.dialect === 'classic' && foldName(name) === PUBLIC_SCHEMA
         const statements = isPublic ? [aliasStatement(ALIAS_OFF), ...object.statements] : object.statements
-        if (isWanted && !isThere) await this.#create(`namespace ${name}`, { ...object, statements })
+        if (isWanted && !isThere) {
+          this.#created.add(object.oid)
+          await this.#create(`namespace ${name}`, { ...object, statements })
+        }
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
+      } else if (kind === 'membership') {
+        // One between two roles that still exist was revoked on purpose.
+        const isNew = object.dependsOn.some((oid) => this.#created.has(oid))
+        if (isNew && !isNamed) await this.#create(`membership ${name}`, object)
       } else if (kind !== 'table' && !this.#late.has(object) && !isAddedAfterRows(object)) {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
@@ -111,10 +122,18 @@ export class MissingObjects {
   /** Only the tables in `recreated` get their triggers back. With `isNamed`, it creates only what those need. */
   async afterTables(recreated: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const needed = this.#neededBy(recreated)
+    const isNew = (oid = 0): boolean => this.#created.has(oid) || recreated.some((table) => table.oid === oid)
     for (const object of this.#all) {
       // A NOT VALID check of a domain must follow the rows too.
       if (object.kind === 'check' && this.#created.has(object.dependsOn[0] ?? 0))
         await this.#create(`check ${object.name}`, object)
+      const { kind, name, dependsOn } = object
+      if (
+        kind === 'privileges'
+          ? isNew(dependsOn[0])
+          : kind === 'default privileges' && !isNamed && dependsOn.slice(0, 2).some(isNew)
+      )
+        await this.#create(`${kind} of ${name}`, object)
       const isWanted = needed.has(object) || (!isNamed && object.kind !== 'trigger')
       if (isWanted && (this.#late.has(object) || object.kind === 'trigger'))
         await this.#createIfMissing(object)
@@ -125,7 +144,7 @@ export class MissingObjects {
   #neededBy(tables: readonly TableDefinition[]): ReadonlySet<ObjectDdl> {
     const oids = new Set(tables.map(({ oid = -1 }) => oid))
     const own = this.#all.filter(({ kind, oid, dependsOn: [table = 0] }) =>
-      oids.has(kind === 'trigger' || kind === 'check' ? table : oid),
+      oids.has(kind === 'trigger' || kind === 'check' || kind === 'privileges' ? table : oid),
     )
     return new Set(withDependencies(this.#all, own))
   }

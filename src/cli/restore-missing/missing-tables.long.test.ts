@@ -19,6 +19,7 @@ import { parseFileRef } from '../../sql/types/file-ref.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { FIXTURE_CODE, FIXTURE_CODE_ANSWER, FIXTURE_CODE_USE } from '../../testing/postgres/fixture-code.ts'
+import { FIXTURE_GRANTS, FIXTURE_PRIVILEGES, FIXTURE_ROLES } from '../../testing/postgres/fixture-roles.ts'
 import {
   FIXTURE_DEFINITIONS,
   fillFixtureSchema,
@@ -300,6 +301,27 @@ test('F1: routines and types are recreated, and triggers after the rows of their
   assert.deepEqual(await running.rows(FIXTURE_DEFINITIONS), await backup.rows(FIXTURE_DEFINITIONS))
   assert.deepEqual((await bring()).made, [])
   assert.deepEqual(await runOn(running)(FIXTURE_CODE_USE, postgres), [[FIXTURE_CODE_ANSWER]])
+})
+
+test('F24: roles, owners and grants are recreated, and a login role gets no account role', async () => {
+  const inStore = { dialect: 'postgres', database: 'store' } as const
+  for (const text of [
+    ...FIXTURE_ROLES,
+    'CREATE ROLE ann LOGIN CREATEDB IN ROLE readers',
+    'ALTER TABLE shop.items OWNER TO app',
+    'GRANT SELECT ON shop.items TO ann',
+  ])
+    await runOn(backup)(text, { dialect: 'postgres' })
+  await runOn(backup)(FIXTURE_GRANTS, inStore)
+  await running.rows('DROP TABLE shop.items')
+  const { notes, counts } = await bring()
+  assert.deepEqual([notes.filter((note) => !/password|shop.log/.test(note)), counts.failed], [[], 0])
+  for (const choice of [inStore, { dialect: 'postgres' } as const]) {
+    const privileges = (node: SqlNode) => runOn(node)(`${FIXTURE_PRIVILEGES} ORDER BY 1`, choice)
+    assert.deepEqual(await privileges(running), await privileges(backup))
+  }
+  assert.equal((await nodeOf(running).account('ann'))?.hasOnlyGrants, true)
+  assert.deepEqual((await bring()).made, [])
 })
 
 test('P6: a counter that is behind the restored rows is advanced, and one that is ahead stays', async () => {

@@ -3,8 +3,11 @@
  * users are unchanged, and dropped users stay dropped. This also decides whose rows may be restored, because a name may
  * belong to someone else by now.
  */
+
 import type { Account } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
+import type { DialectChoice } from '../../sql/environment.ts'
+import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { printText } from '../../sql/printer/expression.ts'
 import type { RestoreCounts } from './counts.ts'
 import type { OfflineNode } from './offline-node.ts'
@@ -100,7 +103,7 @@ export class MissingUsers {
     return this.#running
   }
 
-  async #create({ name, role, email, acl, isOn, needsNoPassword }: Account): Promise<void> {
+  async #create({ name, role, email, acl, isOn, needsNoPassword, hasOnlyGrants }: Account): Promise<void> {
     const { sql, redis, made, counts, isDryRun } = this.#task
     const what = `user ${name}`
     if (!isDryRun) {
@@ -109,12 +112,19 @@ export class MissingUsers {
         return value.kind === 'error' ? value.text : null
       }
       const address = email === '' ? '' : ` SET EMAIL ${printText(email)}`
-      // Disable the user first, so that a partly created one cannot log in.
-      let refusal = await set('off')
-      if (refusal === null) {
-        const outcome = await sql.run(`ALTER USER ${printText(name)} SET ROLE ${printText(role)}${address}`)
-        refusal = outcome.kind === 'refused' ? outcome.reason : null
+      const run = async (text: string, dialect: DialectChoice = {}): Promise<string | null> => {
+        const outcome = await sql.run(text, [], '', dialect)
+        return outcome.kind === 'refused' ? outcome.reason : null
       }
+      // F27: any other way to create it would give it the SQL privileges of `user`.
+      let refusal = hasOnlyGrants
+        ? await run(`CREATE ROLE ${quoteIdentifier(name)} LOGIN`, { dialect: 'postgres' })
+        : null
+      // Disable the user first, so that a partly created one cannot log in.
+      refusal ??= await set('off')
+      if (!hasOnlyGrants || role !== 'user')
+        refusal ??= await run(`ALTER USER ${printText(name)} SET ROLE ${printText(role)}${address}`)
+      else if (address !== '') refusal ??= await run(`ALTER USER ${printText(name)}${address}`)
       const rules = acl === '' ? [] : acl.split(' ')
       const state = [...(needsNoPassword ? ['nopass'] : []), isOn ? 'on' : 'off']
       refusal ??= await set('resetkeys', 'resetchannels', '-@all', ...rules, ...state)

@@ -1,4 +1,5 @@
 /** Dialogs that create, change and drop an account. Each sends one statement or command, so it is atomic. */
+
 import { useState } from 'preact/hooks'
 import { command } from '../cluster/api.ts'
 import { session } from '../cluster/session.ts'
@@ -6,6 +7,7 @@ import { runSql } from '../cluster/sql.ts'
 import { bytesOf } from '../text/bytes.ts'
 import { literal } from '../text/statements.ts'
 import { ConfirmDialog, Field, FormDialog } from '../ui/dialog.tsx'
+import { AccountPrivileges } from './account-privileges.tsx'
 
 const ROLES = ['user', 'service', 'dba', 'system']
 const ROLE_HINT =
@@ -25,7 +27,7 @@ export interface AccountSummary {
 export type AccountTask =
   | { readonly kind: 'create' }
   | { readonly kind: 'role' | 'rules'; readonly account: AccountSummary }
-  | { readonly kind: 'password' | 'drop'; readonly name: string }
+  | { readonly kind: 'password' | 'privileges' | 'drop'; readonly name: string }
 
 interface DialogCallbacks {
   readonly onClose: () => void
@@ -42,6 +44,8 @@ export function AccountDialog({ task, ...ends }: DialogCallbacks & { task: Accou
       return <Rules account={task.account} {...ends} />
     case 'password':
       return <Password name={task.name} {...ends} />
+    case 'privileges':
+      return <AccountPrivileges name={task.name} onClose={ends.onClose} />
     case 'drop':
       return <Drop name={task.name} {...ends} />
   }

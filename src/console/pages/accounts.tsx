@@ -41,7 +41,7 @@ export function Accounts() {
     <>
       <PageHead
         title="Accounts"
-        text="The role controls SQL privileges. The ACL rules control access to keys and commands."
+        text="The role and grants control SQL privileges. The ACL rules control access to keys and commands."
       >
         {user !== ROOT && (
           <Button onClick={() => setTask({ kind: 'password', name: user })}>Change my password</Button>
@@ -97,6 +97,7 @@ function columnsOf(begin: (task: AccountTask) => void): TableColumn<AccountSumma
     ) : (
       <>
         {button('Role', account, { kind: 'role', account })}
+        {button('Privileges', account, { kind: 'privileges', name: account.name })}
         {account.rules !== null && button('Rules', account, { kind: 'rules', account })}
         {button('Password', account, { kind: 'password', name: account.name })}
         {button('Drop', account, { kind: 'drop', name: account.name })}

@@ -26,6 +26,7 @@ import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
 import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
+import { withViewMark } from '../../sql/schema/author-marks.ts'
 import { builtInTriggerName } from '../../sql/schema/built-in-triggers.ts'
 import {
   isTable,
@@ -403,9 +404,13 @@ export class SchemaLookup implements CatalogLookup {
     if (table === null || !isTable(table)) return null
     const trigger = triggersOf(table).find((each) => each.oid === oid)
     if (trigger === undefined) return null
-    // pg_dump empties its search path. Other tools compare the text with their own, so they get PostgreSQL's.
-    const showsOwner = this.#objects.reader.environment.searchPath.length === 0
-    return triggerText(trigger, table, this.triggerParts(trigger, table, isPretty), showsOwner)
+    const marksIn = this.#marksAuthors ? this.#objects.reader.definitions : undefined
+    return triggerText(trigger, table, this.triggerParts(trigger, table, isPretty), marksIn)
+  }
+
+  /** pg_dump empties its search path. Other tools compare a text with their own, so they get PostgreSQL's. */
+  get #marksAuthors(): boolean {
+    return this.#objects.reader.environment.searchPath.length === 0
   }
 
   triggerParts(
@@ -433,7 +438,9 @@ export class SchemaLookup implements CatalogLookup {
   viewText(oid: number, isPretty: boolean): string | null {
     const view = this.#objects.owner(oid)
     const { reader, meter } = this.#objects
-    return view?.kind === 'view' ? `${printView(view, reader, meter, this.#style(isPretty))};` : null
+    if (view?.kind !== 'view') return null
+    const text = `${printView(view, reader, meter, this.#style(isPretty))};`
+    return this.#marksAuthors ? withViewMark(text, reader.definitions, view) : text
   }
 
   routineText(oid: number, part: RoutinePart): string | null {

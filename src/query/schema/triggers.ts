@@ -4,8 +4,9 @@ import { findRelation } from '../../sql/binder/find-table.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
 import { ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { markedAuthor } from '../../sql/schema/author-marks.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorOf } from '../authorize-change.ts'
@@ -18,8 +19,7 @@ import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
-  const writer = authorOf(call)
-  const author = writer === ROOT_AUTHOR && statement.isOfService ? SERVICE_AUTHOR : writer
+  const author = markedAuthor(statement.marks, authorOf(call), call.definitions)
   changeTriggers(host, call, statement, 'created', done, (table) =>
     withCreatedTrigger(table, statement, author, ddlContext(host, call, table)),
   )

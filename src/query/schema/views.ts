@@ -15,6 +15,7 @@ import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
+import { markedAuthor } from '../../sql/schema/author-marks.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
@@ -53,7 +54,7 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     dialect,
     ...known,
     ...query,
-    ...(hasAuthor && { author: authorOf(call) }),
+    ...(hasAuthor && { author: markedAuthor(statement.text, authorOf(call), definitions) }),
   }
   const answer = messageResult(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,

@@ -1,5 +1,6 @@
 /** Stored expressions: defaults, checks and computed values as definitions hold them, with constants folded. */
 
+import { must } from '../../lib/assert.ts'
 import { columnAt } from '../binder/column-numbers.ts'
 import { bindStored, withoutDraws } from '../binder/gateway-expression.ts'
 import { GATEWAY_EXPRESSIONS_LEVEL } from '../environment.ts'
@@ -42,7 +43,7 @@ import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
 import { typesNamedIn } from '../parser/walk.ts'
-import { SERVICE_EXPRESSION_MARK } from '../printer/current-names.ts'
+import { markedAuthor } from '../schema/author-marks.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from '../schema/definition.ts'
 import { isGateway } from '../schema/gateway-expressions.ts'
 import { enumOf, typeDependency } from '../schema/needed-objects.ts'
@@ -216,8 +217,7 @@ function keepText(
   const args =
     table?.columns.flatMap(({ id, type }) => (used.has(id) ? columnAt(withoutDomain(type), id) : [])) ?? draws
   const writer = ddl.author?.() ?? (ddl.inputs.environment.isAdministrator ? ROOT_AUTHOR : SERVICE_AUTHOR)
-  const author =
-    writer === ROOT_AUTHOR && written.text.includes(SERVICE_EXPRESSION_MARK) ? SERVICE_AUTHOR : writer
+  const author = markedAuthor(written.text, writer, must(ddl.inputs.definitions, 'schema of a definition'))
   const stored: StoredExpression = {
     ...text,
     expression: { kind: 'call', type: withoutDomain(bound.type), function: FUNCTION.gatewayExpression, args },

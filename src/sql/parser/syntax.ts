@@ -151,8 +151,8 @@ export interface TableContents {
 export interface CreateTriggerSyntax extends Positioned {
   readonly kind: 'create trigger'
   readonly isReplace: boolean
-  /** SERVICE_TRIGGER_MARK precedes EXECUTE. */
-  readonly isOfService: boolean
+  /** The comments before EXECUTE, in which a dump names the author. */
+  readonly marks: string
   readonly name: Name
   readonly table: QualifiedName
   readonly timing: 'before' | 'after'

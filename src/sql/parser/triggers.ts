@@ -2,7 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import { TRIGGER_EVENTS, type TriggerEvent } from '../schema/definition-parts.ts'
-import { SERVICE_ROLE, SERVICE_TRIGGER_MARK } from '../schema/objects.ts'
+import { SERVICE_ROLE } from '../schema/objects.ts'
 import { parseWritten } from './indexes.ts'
 import { INTEGER, NUMBER, TEXT } from './lexer.ts'
 import type { Name } from './query-syntax.ts'
@@ -76,7 +76,7 @@ function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number)
     reader.expect(')')
   }
   const { text, starts, ends } = reader.tokens
-  const isOfService = text.slice(ends[reader.at - 1], starts[reader.at]).includes(SERVICE_TRIGGER_MARK)
+  const marks = text.slice(ends[reader.at - 1], starts[reader.at])
   reader.expect('execute')
   reader.expectOne(['function', 'procedure'])
   const routine = reader.qualified('a function name')
@@ -84,7 +84,7 @@ function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number)
   return {
     kind: 'create trigger',
     isReplace,
-    isOfService,
+    marks,
     name,
     timing,
     ...events,

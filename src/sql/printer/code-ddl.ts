@@ -6,10 +6,11 @@ import { printName } from '../names/print-name.ts'
 import { builtInTriggerName } from '../schema/built-in-triggers.ts'
 import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
-import { type RoutineDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
+import { ROOT_AUTHOR, type RoutineDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
 import { pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput, routineOf } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
+import { roleText } from './access-ddl.ts'
 import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
 import { withCurrentNames } from './current-names.ts'
 import { EXPORT_ENVIRONMENT, exportStyle } from './deparse/exported-view.ts'
@@ -27,14 +28,25 @@ interface CodeDdl {
 
 const MODE_ACTIONS = { disabled: 'DISABLE', replica: 'ENABLE REPLICA', always: 'ENABLE ALWAYS' } as const
 
+function typeText(definitions: Definitions, { namespace }: RoutineDefinition, oid: number): string {
+  const printer = new DdlPrinter(definitions, 'postgres', databaseOf(namespace))
+  return pseudoTypeOf(oid)?.name ?? printer.type(must(typeByOid(definitions, oid), 'type in a signature'))
+}
+
+function inputTexts(definitions: Definitions, routine: RoutineDefinition): string[] {
+  return routine.parameters.filter(isInput).map(({ typeOid }) => typeText(definitions, routine, typeOid))
+}
+
+/** With the modes, the list cannot be taken for one that includes the outputs of another overload. */
+export function routineTarget(definitions: Definitions, routine: RoutineDefinition): string {
+  const inputs = inputTexts(definitions, routine).map((input) => `IN ${input}`)
+  return `ROUTINE ${new DdlPrinter(definitions, 'postgres').qualified(routine)}(${inputs.join(', ')})`
+}
+
 export function routineDdl(definitions: Definitions, routine: RoutineDefinition): CodeDdl {
-  const printer = new DdlPrinter(definitions, 'postgres', databaseOf(routine.namespace))
-  const name = printer.qualified(routine)
-  const type = (oid: number): string =>
-    pseudoTypeOf(oid)?.name ?? printer.type(must(typeByOid(definitions, oid), 'type in a signature'))
-  const inputs = routine.parameters.filter(isInput).map(({ typeOid }) => type(typeOid))
-  // With the modes, the list cannot be taken for one that includes the outputs of another overload.
-  const target = `ROUTINE ${name}(${inputs.map((input) => `IN ${input}`).join(', ')})`
+  const name = new DdlPrinter(definitions, 'postgres').qualified(routine)
+  const type = (oid: number): string => typeText(definitions, routine, oid)
+  const target = routineTarget(definitions, routine)
   const source = (stored: RoutineSource): string => {
     const reader = { definitions, environment: EXPORT_ENVIRONMENT }
     const text = printRoutineSource(
@@ -54,10 +66,13 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
     // The body may name objects that are created later, or that no longer exist.
     'SET LOCAL check_function_bodies = off',
     new RoutinePrinter(routine, { name, type, source }).definition('CREATE').trimEnd(),
-    ...ownerOf(target, routine.author),
+    // F26: without this statement, the routine would get the privileges of whoever restores it.
+    ...(routine.author === ROOT_AUTHOR
+      ? []
+      : [`ALTER ${target} OWNER TO ${roleText(definitions, routine.author)}`]),
   ])
   return {
-    name: `${routine.name}(${inputs.join(', ')})`,
+    name: `${routine.name}(${inputTexts(definitions, routine).join(', ')})`,
     statements: [create, ...commentOn(target, routine.comment)],
   }
 }
@@ -70,16 +85,21 @@ export function triggerDdl(
   const { name, mode, condition, comment } = trigger
   const printer = new DdlPrinter(definitions, 'postgres')
   const [own, target] = [`TRIGGER ${printName(name)}`, printer.qualified(table)]
-  const create = triggerText(trigger, table, {
-    table: target,
-    routine:
-      builtInTriggerName(trigger.routine) ??
-      printer.qualified(must(routineOf(definitions, trigger.routine), 'function of a trigger')),
-    condition:
-      condition === undefined
-        ? null
-        : qualifyCalls(withCurrentNames(condition, table, definitions), definitions, table.namespace),
-  })
+  const create = triggerText(
+    trigger,
+    table,
+    {
+      table: target,
+      routine:
+        builtInTriggerName(trigger.routine) ??
+        printer.qualified(must(routineOf(definitions, trigger.routine), 'function of a trigger')),
+      condition:
+        condition === undefined
+          ? null
+          : qualifyCalls(withCurrentNames(condition, table, definitions), definitions, table.namespace),
+    },
+    trigger.author === SERVICE_AUTHOR ? undefined : definitions,
+  )
   return {
     name: `${name} on ${table.name}`,
     statements: [

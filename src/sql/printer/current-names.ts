@@ -4,6 +4,7 @@ import { printName } from '../names/print-name.ts'
 import { SqlTokens, TEXT } from '../parser/lexer.ts'
 import { unquote } from '../parser/literals.ts'
 import { replaceTokens } from '../parser/replace-tokens.ts'
+import { withMark } from '../schema/author-marks.ts'
 import type { ColumnDefinition, Definitions } from '../schema/definition.ts'
 import type { GatewayExpression, StoredExpression } from '../schema/definition-parts.ts'
 import { typeOfExtension } from '../schema/extensions.ts'
@@ -99,11 +100,11 @@ export function withElement(type: SqlType, element: SqlType): SqlType {
   return type.kind === 'array' ? { ...type, element } : element
 }
 
-/** F26: the comment by which a dump keeps the expression of a service from becoming that of whoever restores it. */
-export const SERVICE_EXPRESSION_MARK = '/* written by kvorum_service */'
-
+/** F26: the expression of a service needs no mark unless it can use privileges. */
 export function withAuthorMark(text: string, stored: StoredExpression, definitions: Definitions): string {
-  if (stored.gateway?.author !== SERVICE_AUTHOR || text.includes(SERVICE_EXPRESSION_MARK)) return text
-  const usesPrivileges = stored.gateway.isMutable || routinesUsedBy(stored, definitions).length > 0
-  return usesPrivileges ? `(${SERVICE_EXPRESSION_MARK} ${text})` : text
+  if (stored.gateway === undefined) return text
+  const { author, isMutable } = stored.gateway
+  const isHarmless =
+    author === SERVICE_AUTHOR && !isMutable && routinesUsedBy(stored, definitions).length === 0
+  return isHarmless ? text : withMark(text, definitions, author)
 }

@@ -8,6 +8,7 @@ import { isIntact } from '../binder/view-inputs.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
+import { withViewMark } from '../schema/author-marks.ts'
 import {
   type CheckDefinition,
   columnType,
@@ -38,18 +39,24 @@ import type {
   SequenceDefinition,
   ViewDefinition,
 } from '../schema/objects.ts'
+import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
+import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
 import { ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
+import { ObjectAccessDdl } from './object-access-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
 
+/** `privileges` are those of an object from `classic`, which has no statements for them. Others have theirs included. */
+const AFTER_ROWS = ['foreign key', 'check', 'privileges', 'trigger', 'default privileges'] as const
+
 export interface ObjectDdl {
-  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key' | 'check' | 'trigger'
+  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'membership' | (typeof AFTER_ROWS)[number]
   /** 0 in a schema from before cluster version 12. */
   readonly oid: number
   /** '' for a database or a namespace. */
@@ -70,9 +77,9 @@ export interface ObjectDdl {
 
 export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
 
-/** Whether it is a constraint or trigger. It is added after the rows of its table, its first dependency. */
+/** Whether it is added to its first dependency after the rows, as a constraint or trigger is to its table. */
 export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
-  return kind === 'foreign key' || kind === 'check' || kind === 'trigger'
+  return AFTER_ROWS.some((each) => each === kind)
 }
 
 /** M11: shards cannot validate a gateway check. It then stays NOT VALID, and holds for later writes. */
@@ -139,16 +146,25 @@ export function latePrerequisites<Item extends ObjectDdl>(
   return new Map(tables.map((table) => [table.oid, withDependencies(all, [table]).filter(isLate)]))
 }
 
+/** Built-in roles need not be created. */
+function roleOids(roles: readonly (number | undefined)[]): number[] {
+  return roles.flatMap((oid = 0) => (oid >= FIRST_OID ? oid : []))
+}
+
+const WITHOUT_LOGIN =
+  "it cannot log in until you run ALTER ROLE … LOGIN PASSWORD '…', unless its account exists"
 const CIRCULAR = 'it depends on itself, so its statement fails in an empty database'
 
 export class SchemaDdl {
   readonly #definitions: Definitions
   readonly #postgres: DdlPrinter
+  readonly #access: ObjectAccessDdl
   /** Keyed by the OID of the table that owns them. */
   readonly #owned = new Map<number, SequenceDefinition[]>()
 
   constructor(definitions: Definitions) {
     this.#definitions = definitions
+    this.#access = new ObjectAccessDdl(definitions)
     this.#postgres = new DdlPrinter(definitions, 'postgres')
     for (const sequence of this.#all('sequence')) {
       const oid = sequence.owner?.oid
@@ -158,10 +174,20 @@ export class SchemaDdl {
 
   /** Every object, in an order in which they can be created, except as latePrerequisites() says. */
   *objects(): Generator<ObjectDdl> {
+    yield* this.#roles()
+    const own = this.#access.ofDatabase(DEFAULT_DATABASE)
+    const builtIn = {
+      kind: 'database',
+      oid: DEFAULT_DATABASE_OID,
+      namespace: '',
+      name: DEFAULT_DATABASE,
+    } as const
+    if (own.statements.length > 0) yield this.#with(this.#member(builtIn, []), own)
     for (const database of this.#all('database')) yield this.#database(database)
-    for (const namespace of this.#definitions.namespaces) yield this.#namespace(namespace)
+    for (const namespace of this.#definitions.namespaces)
+      yield this.#with(this.#namespace(namespace), this.#access.ofSchema(namespace))
     for (const extension of this.#all('extension')) yield this.#extension(extension)
-    for (const type of this.#all('enum')) yield this.#enum(type)
+    for (const type of this.#all('enum')) yield this.#with(this.#enum(type), this.#access.of(type))
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     const domains = this.#all('domain')
     const hasFields = ({ base }: DomainDefinition): boolean => hasPart(base, isComposite)
@@ -195,8 +221,64 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables) yield* this.lateChecks(table)
     yield* this.#ordered(members.filter((object) => !isEarly(object)))
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
+    if (this.#definitions.hasPrivileges) yield* this.#classicPrivileges()
     for (const table of this.#definitions.tables)
       for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
+    yield* this.#defaultPrivileges()
+  }
+
+  /** Adds the owner and the grants. The code that checks a table's rows needs them before those are restored. */
+  #with(ddl: ObjectDdl, ...parts: readonly AccessDdl[]): ObjectDdl {
+    if (ddl.dialect === 'classic') return ddl
+    const roles = roleOids(parts.flatMap((part) => part.roles))
+    return {
+      ...ddl,
+      statements: [...ddl.statements, ...parts.flatMap((part) => part.statements)],
+      dependsOn: [...new Set([...ddl.dependsOn, ...roles])],
+    }
+  }
+
+  *#roles(): Generator<ObjectDdl> {
+    const roles = this.#all('role')
+    for (const role of roles.filter(({ oid }) => oid >= FIRST_OID)) {
+      const warning = role.account === undefined ? '' : WITHOUT_LOGIN
+      yield { ...this.#member(role, roleStatements(role)), warning }
+    }
+    for (const { oid, memberships } of roles)
+      for (const { role, isAdmin } of memberships) {
+        const name = `${roleText(this.#definitions, role)} TO ${roleText(this.#definitions, oid)}`
+        const statement = `GRANT ${name}${isAdmin ? ' WITH ADMIN OPTION' : ''}`
+        yield this.#member({ kind: 'membership', namespace: '', name }, [statement], roleOids([role, oid]))
+      }
+  }
+
+  *#defaultPrivileges(): Generator<ObjectDdl> {
+    for (const { oid, name, defaults } of this.#all('role'))
+      for (const one of defaults) {
+        const database =
+          one.database === DEFAULT_DATABASE_OID
+            ? DEFAULT_DATABASE
+            : this.#definitions.objectByOid(one.database)?.name
+        const access = defaultPrivilegesDdl(this.#definitions, oid, one)
+        if (database === undefined || access === null) continue
+        const member = this.#member({ kind: 'default privileges', namespace: '', name }, [])
+        yield this.#with({ ...member, database, dependsOn: [one.namespace || one.database] }, access)
+      }
+  }
+
+  *#classicPrivileges(): Generator<ObjectDdl> {
+    const { namespaces, tables } = this.#definitions
+    const all = [
+      ...namespaces.map((one) => [this.#namespace(one), this.#access.ofSchema(one)] as const),
+      ...tables.map((one) => [this.table(one), this.#access.of(one)] as const),
+      ...this.#all('view').map((one) => [this.#view(one), this.#access.of(one)] as const),
+    ]
+    for (const [{ kind, dialect, oid, namespace, name, database, statements }, access] of all) {
+      if (dialect !== 'classic' || access.statements.length === 0) continue
+      if (kind === 'view' && statements.length === 0) continue
+      const member = this.#member({ kind: 'privileges', namespace, name }, [])
+      yield this.#with({ ...member, database, dependsOn: [oid] }, access)
+    }
   }
 
   table(table: TableDefinition): ObjectDdl {
@@ -234,12 +316,16 @@ export class SchemaDdl {
     const isAtomic = isOwned(table) && table.columns.some(({ isHidden, generated }) => isHidden && generated)
     const statements = isAtomic ? [['BEGIN', ...ddl.statements(), 'COMMIT'].join(';\n')] : ddl.statements()
     const isMixed = isPostgres && columns.some((column) => column.dialect !== 'postgres')
-    return {
-      ...this.#member({ ...table, kind: 'table' }, statements, dependsOn),
+    const created: ObjectDdl = {
+      ...this.#member({ ...table, kind: 'table' }, statements, [
+        ...dependsOn,
+        ...roleOids(expressions.map(({ gateway }) => gateway?.author)),
+      ]),
       dialect,
       isClassic: !isPostgres && !isExtended,
       warning: isMixed ? 'its columns from the classic dialect get the types and rules of postgres' : '',
     }
+    return this.#with(created, ...[table, ...sequences].map((each) => this.#access.of(each)))
   }
 
   /** It is added after the rows of both tables. Even if some of them violate it, it holds for later writes. */
@@ -305,12 +391,13 @@ export class SchemaDdl {
   ): Generator<ObjectDdl> {
     const missing = new Set(objects.map(({ oid }) => oid))
     for (const object of inDependencyOrder(objects)) {
-      const ddl =
+      const created =
         object.kind === 'view'
           ? this.#view(object)
           : object.kind === 'routine'
             ? this.#routine(object)
             : this.#type(object)
+      const ddl = created.statements.length === 0 ? created : this.#with(created, this.#access.of(object))
       const isCircular = ddl.dependsOn.some((oid) => missing.has(oid))
       missing.delete(object.oid)
       yield isCircular ? { ...ddl, warning: CIRCULAR } : ddl
@@ -342,7 +429,8 @@ export class SchemaDdl {
 
   #database(database: DatabaseDefinition): ObjectDdl {
     const target = `DATABASE ${printName(database.name)}`
-    return this.#member(database, [`CREATE ${target}`, ...commentOn(target, database.comment)])
+    const statements = [`CREATE ${target}`, ...commentOn(target, database.comment)]
+    return this.#with(this.#member(database, statements), this.#access.ofDatabase(database.name))
   }
 
   #namespace({ oid = 0, name, options, dialect, comment }: NamespaceDefinition): ObjectDdl {
@@ -419,7 +507,8 @@ export class SchemaDdl {
     if (columns.some((column) => isIdentitySequence(sequence.oid, column))) return this.#member(sequence, [])
     const target = `SEQUENCE ${this.#postgres.qualified(sequence)}`
     const create = `CREATE ${target} AS ${this.#postgres.type(type)} ${sequenceOptionsText(sequence)}`
-    return this.#member(sequence, [create, ...commentOn(target, comment)])
+    const ddl = this.#member(sequence, [create, ...commentOn(target, comment)])
+    return owner === undefined ? this.#with(ddl, this.#access.of(sequence)) : ddl
   }
 
   #routine(routine: RoutineDefinition): ObjectDdl {
@@ -436,7 +525,12 @@ export class SchemaDdl {
     const { oid = 0, routine, condition } = trigger
     return {
       ...this.#member({ kind: 'trigger', oid, namespace: table.namespace, name }, statements),
-      dependsOn: [table.oid ?? 0, routine, ...(condition?.dependsOn ?? []).map((each) => each.oid)],
+      dependsOn: [
+        table.oid ?? 0,
+        routine,
+        ...roleOids([trigger.author]),
+        ...(condition?.dependsOn ?? []).map((each) => each.oid),
+      ],
     }
   }
 
@@ -461,19 +555,18 @@ export class SchemaDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
-    const create = `CREATE VIEW ${name} (${names}) AS ${exportedQuery(this.#definitions, view)}`
+    const create = `CREATE VIEW ${name} (${names}) AS ${withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)}`
     const statements = [
       this.#inSearchPath(view, create),
-      ...ownerOf(`VIEW ${name}`, view.author),
+      ...(view.access === undefined ? ownerOf(`VIEW ${name}`, view.author) : []),
       ...commentOn(`VIEW ${name}`, comment),
       ...columns.flatMap((column) => commentOn(`COLUMN ${name}.${printName(column.name)}`, column.comment)),
     ]
     return {
-      ...this.#member(
-        view,
-        statements,
-        view.dependsOn.map(({ oid }) => oid),
-      ),
+      ...this.#member(view, statements, [
+        ...view.dependsOn.map(({ oid }) => oid),
+        ...roleOids([view.author]),
+      ]),
       dialect,
     }
   }

@@ -2,8 +2,9 @@
 
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { columnOf } from '../rows/layout.ts'
-import type { TableDefinition, TriggerDefinition } from '../schema/definition.ts'
-import { SERVICE_AUTHOR, SERVICE_TRIGGER_MARK } from '../schema/objects.ts'
+import { authorMark } from '../schema/author-marks.ts'
+import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
+import { ROOT_AUTHOR } from '../schema/objects.ts'
 import { printText } from './expression.ts'
 
 /** The parts whose text depends on the search path. */
@@ -13,11 +14,12 @@ export interface PrintedTriggerParts {
   readonly condition: string | null
 }
 
+/** With `marksIn`, which has the names of roles, the text has the author's mark. */
 export function triggerText(
   trigger: TriggerDefinition,
   table: TableDefinition,
   parts: PrintedTriggerParts,
-  showsOwner = false,
+  marksIn?: Definitions,
 ): string {
   const columns = trigger.columns.map((id) => quoteIdentifier(columnOf(table, id).name)).join(', ')
   const events = trigger.events.map((event) =>
@@ -27,7 +29,7 @@ export function triggerText(
     `CREATE TRIGGER ${quoteIdentifier(trigger.name)} ${trigger.timing.toUpperCase()} ${events.join(' OR ')}`,
     `ON ${parts.table} FOR EACH ${trigger.level.toUpperCase()}`,
     ...(parts.condition === null ? [] : [`WHEN (${parts.condition})`]),
-    ...(showsOwner && trigger.author === SERVICE_AUTHOR ? [SERVICE_TRIGGER_MARK] : []),
+    ...(marksIn && trigger.author !== ROOT_AUTHOR ? [authorMark(marksIn, trigger.author, 'OWNER')] : []),
     triggerAction(trigger, parts.routine),
   ].join(' ')
 }

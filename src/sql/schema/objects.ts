@@ -251,8 +251,6 @@ export type ParameterMode = (typeof PARAMETER_MODES)[number]
 export const ROOT_AUTHOR = 10
 export const SERVICE_AUTHOR = 8100
 export const SERVICE_ROLE = 'kvorum_service'
-/** F25: marks a service's trigger for pg_dump. It is a comment, because PostgreSQL's triggers have no owner. */
-export const SERVICE_TRIGGER_MARK = `/* OWNER ${SERVICE_ROLE} */`
 
 export interface RoutineParameter {
   /** '' if it has none. */

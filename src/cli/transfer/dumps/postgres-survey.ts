@@ -31,6 +31,7 @@ const INDEX_OR_CONSTRAINT = new RegExp(
 const TABLE_OF = new RegExp(
   `^(?:(?:CREATE (?:UNLOGGED )?|ALTER |COMMENT ON )TABLE|CREATE (?:UNIQUE )?INDEX ${DUMPED_NAME} ON) (?:ONLY )?(${DUMPED_NAME})`,
 )
+const SUPERUSER = new RegExp(`^ALTER ROLE (${DUMPED_NAME}) WITH SUPERUSER `)
 
 interface SurveyedTable {
   readonly name: string
@@ -46,6 +47,8 @@ export class PostgresSurvey {
   readonly #tables = new Map<string, SurveyedTable>()
   /** The indexes of partitions that are parts of an index of their parent. */
   readonly #attached = new Set<string>()
+  /** The statements that create superusers. */
+  readonly #superusers = new Set<string>()
 
   note(statement: LexedStatement, context: FileContext): void {
     const { text } = statement
@@ -60,6 +63,8 @@ export class PostgresSurvey {
     const [parent, partition] = (ATTACH.exec(text) ?? []).slice(1).map((one) => this.#find(one, context))
     if (parent !== undefined && partition !== undefined && rootOf(parent) !== partition)
       partition.parent = parent
+    const superuser = SUPERUSER.exec(text)?.[1]
+    if (superuser !== undefined) this.#superusers.add(`CREATE ROLE ${superuser}`)
     const index = ATTACH_INDEX.exec(text)?.[1]
     if (index !== undefined) this.#attached.add(objectKey(index, context))
   }
@@ -72,7 +77,8 @@ export class PostgresSurvey {
       ...record,
       ...{ line: at, text: '', lacks, instead },
     })
-    if (ATTACH_INDEX.test(text)) return []
+    // As an ordinary role it could not run its own code. Without it, its objects belong to root.
+    if (ATTACH_INDEX.test(text) || this.#superusers.has(text)) return []
     const table = this.#find(TABLE_OF.exec(text)?.[1], context)
     if (table === undefined) return [record]
     const { name, primaryKey } = table

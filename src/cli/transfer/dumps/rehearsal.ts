@@ -18,7 +18,8 @@ import { LongRows } from './long-rows.ts'
 import { type DumpSession, isKeyTooLong } from './schema-restorer.ts'
 
 const ACCEPTED: TransferSqlResult = { results: [], refusal: null, bytes: 0 }
-const ONLY_PARSED = /^(?:select|insert|update|delete|truncate|\w+ (?:database|user))$/
+const ONLY_PARSED =
+  /^(?:select|insert|update|delete|truncate|\w+ (?:database|user|login)|(?:alter|drop) role)$/
 const ADDS_KEY = /\b(?:UNIQUE|PRIMARY KEY)\b/
 /** The transaction has reached a limit of its own, or has waited for another one. */
 const EXHAUSTED = /^(?:53|54000|55P03|57|40|72)/
@@ -30,6 +31,8 @@ export class Rehearsal implements DumpSession {
   readonly #tables = new Map<string, LongRows>()
   /** A transaction cannot create a database, so the default one stands in for these. */
   readonly #newDatabases = new Set<string>()
+  /** The statements that have created roles. The transaction of each later database repeats them. */
+  readonly #newRoles: string[] = []
   #context: FileContext | null = null
   #id: string | null = null
   #isAbandoned = false
@@ -45,7 +48,8 @@ export class Rehearsal implements DumpSession {
     const { kind } = statement
     if (kind === 'drop database') this.#newDatabases.add(statement.name.text)
     if (kind === 'create database') return this.#createDatabase(statement.name.text)
-    if (kind === 'comment' || kind === 'owner') if (statement.target.kind === 'database') return ACCEPTED
+    if (kind === 'comment' || kind === 'owner' || kind === 'grant' || kind === 'revoke')
+      if (statement.target.kind === 'database') return ACCEPTED
     if (ONLY_PARSED.test(kind)) return ACCEPTED
     if (kind === 'alter table' || kind === 'create index') {
       const sample = this.#tables.get(tableOf(statement))
@@ -59,6 +63,7 @@ export class Rehearsal implements DumpSession {
     const isRestricted =
       kind.startsWith('drop') && 'isCascade' in statement && !/(?:cascade|restrict)$/i.test(text)
     const result = await this.query(isRestricted ? `${text} CASCADE` : text, context)
+    if (kind === 'create role' && result.refusal === null) this.#newRoles.push(text)
     if (kind === 'create table' && result.refusal === null)
       this.#tables.set(tableOf(statement), new LongRows())
     return result
@@ -96,6 +101,7 @@ export class Rehearsal implements DumpSession {
       )
       this.#id = begun.transaction ?? null
       if (this.#id === null) return this.#abandon(begun.refusal)
+      for (const create of this.#newRoles) await this.query(create, context)
     }
     if (this.#isAbandoned) return ACCEPTED
     const result = await this.#send(`SAVEPOINT dump;\n${text}\n;RELEASE dump`, context)

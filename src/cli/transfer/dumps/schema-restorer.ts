@@ -31,13 +31,14 @@ const SUBJECT = new RegExp(
 )
 const INDEXED = new RegExp(`^CREATE (?:UNIQUE )?INDEX ${NAME} ON (?:ONLY )?(${NAME})`)
 const IDENTITY_SEQUENCE = new RegExp(`^ALTER TABLE .*\\s+SEQUENCE NAME (${NAME})`)
-const ATTRIBUTE = /^COMMENT ON |^ALTER .* OWNER TO \S+$/
+const ATTRIBUTE = /^(?:COMMENT ON|GRANT|REVOKE) |^ALTER .* OWNER TO \S+$/
 /** These can refer to tables that are not part of the dump. */
 const REFERRING = /^CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER) |^ALTER TABLE .* FOREIGN KEY /s
 const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
 /** Objects of these kinds can have the name of a table. */
 const SHARES_NAMES = /\b(?:TRIGGER|POLICY|RULE|INDEX)\b/
 const ROUTINE = /^CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE) /
+const ROLE = new RegExp(`^(CREATE|ALTER) ROLE (${NAME})`)
 const SETVAL = /^SELECT pg_catalog\.setval\(/
 
 /** The objects that were left out, which later statements may need. */
@@ -59,6 +60,8 @@ export class SchemaRestorer {
   readonly #tally: TransferStats
   readonly #omit: (omission: Omission) => boolean
   readonly #omitted: OmittedObjects
+  /** The roles that existed before. A dump must not change their passwords or attributes. */
+  readonly #keptRoles = new Set<string>()
 
   /** `omit` returns whether the import continues without it. */
   constructor(
@@ -90,6 +93,7 @@ export class SchemaRestorer {
       if (sequence !== undefined) this.#omitted.lines.set(objectKey(sequence, context), line)
       return 'left out'
     }
+    if (this.#keptRoles.has(ROLE.exec(statement.text)?.[2] ?? '')) return 'left out'
     const table = INDEXED.exec(statement.text)?.[1] ?? ''
     if (this.omittedAt(table, context) !== undefined)
       return this.#leaveOut(statement, {
@@ -110,6 +114,8 @@ export class SchemaRestorer {
         )
         return this.run({ position: statement.position, line, context, text: statement.unvalidated })
       }
+      // Without a trigger or a check, the data would go unguarded for a reason that the user can remove.
+      if (refusal.cause?.name === 'AUTHOR_NOT_FOUND') return refusal
       const isDependent =
         MISSING_STATES.test(refusal.state) && (REFERRING.test(text) || this.#causeOf(statement) !== '')
       if (!UNSUPPORTED_STATES.test(refusal.state) && !isDependent && !isKeyTooLong(refusal)) return refusal
@@ -135,10 +141,20 @@ export class SchemaRestorer {
   }
 
   /** Whether the statement has failed only because there is nothing for it to do. */
-  #isHarmless({ text, isCleanup }: DumpStatement, { state, message }: SqlRefusal): boolean {
+  #isHarmless({ text, isCleanup }: DumpStatement, { state, message, cause }: SqlRefusal): boolean {
     const isAbsent = MISSING_STATES.test(state) || UNSUPPORTED_STATES.test(state)
     if (isCleanup === true) return isAbsent
     if (text === 'CREATE SCHEMA public') return DUPLICATE_STATES.test(state)
+    const [, verb, role = ''] = ROLE.exec(text) ?? []
+    if (verb === 'CREATE' && DUPLICATE_STATES.test(state)) {
+      this.#keptRoles.add(role)
+      this.#tally.warn('Roles that exist already keep their attributes', role)
+      return true
+    }
+    if (cause?.name === 'ROLE_NOT_FOUND' && /^(?:GRANT|REVOKE|ALTER DEFAULT PRIVILEGES) /.test(text)) {
+      this.#tally.warn('Skipped the privileges of roles that do not exist', message)
+      return true
+    }
     // The generated ids of `classic` use no sequence.
     if (SETVAL.test(text) && MISSING_STATES.test(state)) {
       this.#tally.warn('Skipped the values of sequences that do not exist', message)

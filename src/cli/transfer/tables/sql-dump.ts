@@ -77,6 +77,9 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
       yield `ALTER NAMESPACE "default" SET OPTIONS${withText(options, printText).replace(' WITH', '')};\n`
     }
   }
+  for (const { kind, name, warning } of newer)
+    if (kind === 'role' && warning !== '')
+      task.tally.warn(`A role is exported without its account: ${warning}`, name)
   for (const object of newer)
     if (object.kind !== 'table' && !late.has(object) && !isAddedAfterRows(object)) yield script.text(object)
   const before = ({ namespace, name }: TransferTable) =>
@@ -122,7 +125,10 @@ function wantedObjects(
     kind === 'table' && tables.some((table) => table.namespace === namespace && table.name === name)
   const wanted = all.filter(isWanted)
   const owners = new Set(withDependencies(all, wanted).map(({ oid }) => oid))
-  const parts = all.filter((part) => isAddedAfterRows(part) && owners.has(part.dependsOn[0] ?? 0))
+  const parts = all.filter(
+    (part) =>
+      isAddedAfterRows(part) && part.kind !== 'default privileges' && owners.has(part.dependsOn[0] ?? 0),
+  )
   const withCode = parts.filter(({ kind }) => kind !== 'foreign key')
   return [...new Set([...withDependencies(all, [...wanted, ...withCode]), ...parts])]
 }

@@ -93,6 +93,12 @@ export const accountErrors = {
     text: 'role "{0}" does not exist',
     hint: 'an account of CREATE USER becomes a role when it is first named as an owner or in a GRANT',
   },
+  AUTHOR_NOT_FOUND: {
+    number: 3951,
+    state: '42501',
+    text: 'this code was written by the role "{0}", which does not exist',
+    hint: 'create that role first, or restore as a role that is not an administrator',
+  },
   LOGIN_REFUSED: { number: 1102, state: '28000', text: '{0}' },
   LOGIN_FAILED: {
     number: 1103,

@@ -1,0 +1,26 @@
+/** The ownerships, grants and memberships of an account, read from PostgreSQL's catalogs. */
+
+import type { CellValue, RunText } from './catalog.ts'
+
+const PRIVILEGES = `WITH me AS (SELECT oid FROM pg_catalog.pg_roles WHERE rolname = $1),
+  objects (rank, kind, name, owner, acl) AS (
+    SELECT 2, 'database', datname::text, datdba, datacl FROM pg_catalog.pg_database
+    UNION ALL SELECT 3, 'schema', nspname::text, nspowner, nspacl FROM pg_catalog.pg_namespace
+    UNION ALL SELECT 4, CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' ELSE 'sequence' END,
+      oid::regclass::text, relowner, relacl FROM pg_catalog.pg_class WHERE relkind IN ('r', 'v', 'S')
+    UNION ALL SELECT 5, 'routine', oid::regprocedure::text, proowner, proacl FROM pg_catalog.pg_proc
+    UNION ALL SELECT 6, 'type', oid::regtype::text, typowner, typacl FROM pg_catalog.pg_type
+      WHERE typtype IN ('e', 'd') OR typacl IS NOT NULL),
+  held (rank, kind, name, role, privilege) AS (
+    SELECT 1, 'role', pg_get_userbyid(roleid)::text, member, CASE WHEN admin_option THEN 'ADMIN' ELSE 'MEMBER' END
+      FROM pg_catalog.pg_auth_members
+    UNION SELECT rank, kind, name, owner, 'OWNER' FROM objects
+    UNION SELECT rank, kind, name, grantee, privilege_type FROM objects, aclexplode(acl) WHERE grantee <> owner)
+  SELECT kind, name, string_agg(privilege, ', ' ORDER BY privilege),
+    CASE WHEN role <> me.oid THEN pg_get_userbyid(role)::text END
+  FROM held, me WHERE pg_has_role(me.oid, role, 'USAGE') GROUP BY rank, kind, name, role, me.oid ORDER BY rank, 2, 4`
+
+/** Each row has the kind and the name of an object, the privileges, and the role that they are inherited from. */
+export function readPrivileges(run: RunText, account: string): Promise<readonly (readonly CellValue[])[]> {
+  return run({ sql: PRIVILEGES, params: [account] })
+}

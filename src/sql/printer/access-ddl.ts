@@ -1,0 +1,120 @@
+/** DDL generation for roles, owners, grants and default privileges (F24). The statements are in `postgres`. */
+
+import { quoteIdentifier } from '../functions/postgres/strings.ts'
+import { ALL_OF, defaultGrants, mergedGrants, type Securable } from '../privileges/securable.ts'
+import { type DefaultPrivileges, type Grant, PRIVILEGES, PUBLIC_ROLE } from '../schema/access.ts'
+import type { Definitions } from '../schema/definition.ts'
+import { databaseOid, schemaName } from '../schema/namespace-names.ts'
+import type { RoleDefinition } from '../schema/objects.ts'
+import { roleName } from '../schema/role-names.ts'
+import { printText } from './expression.ts'
+
+export interface AccessDdl {
+  readonly statements: readonly string[]
+  /** The OIDs of the roles that they name. */
+  readonly roles: readonly number[]
+}
+
+export function roleText(definitions: Definitions, oid: number): string {
+  return oid === PUBLIC_ROLE ? 'PUBLIC' : quoteIdentifier(roleName(definitions, oid))
+}
+
+/** The role cannot log in, because a dump has no passwords. An account of that name takes its place. */
+export function roleStatements({
+  name,
+  inherits,
+  createsDatabases,
+  bypassesRowSecurity,
+}: RoleDefinition): string[] {
+  const role = `ROLE ${quoteIdentifier(name)}`
+  const options = [
+    ...(inherits ? [] : ['NOINHERIT']),
+    ...(createsDatabases ? ['CREATEDB'] : []),
+    ...(bypassesRowSecurity ? ['BYPASSRLS'] : []),
+  ]
+  return [
+    `DO ${printText(`BEGIN CREATE ${role}; EXCEPTION WHEN duplicate_object THEN NULL; END`)}`,
+    ...(options.length === 0 ? [] : [`ALTER ${role} ${options.join(' ')}`]),
+  ]
+}
+
+/**
+ * The statements that take an object from the grants `from` to `to`. `others` may have got privileges on it as well.
+ * The owner becomes the grantor of all, because only it is sure to reach the object while a restore runs.
+ */
+function grantChanges(
+  definitions: Definitions,
+  on: string,
+  from: readonly Grant[],
+  to: readonly Grant[],
+  others: readonly number[] = [],
+): string[] {
+  const wanted = mergedGrants(to.map((grant) => ({ ...grant, grantor: 0 })))
+  const kept = wanted.filter(
+    ({ grantee, privileges, options }) =>
+      !others.includes(grantee) &&
+      from.some((old) => old.grantee === grantee && old.privileges === privileges && options === 0),
+  )
+  const revoked = [...new Set([...from.map(({ grantee }) => grantee), ...others])]
+    .filter((role) => !kept.some(({ grantee }) => grantee === role))
+    .map((role) => `REVOKE ALL ON ${on} FROM ${roleText(definitions, role)}`)
+  const grant = (mask: number, grantee: number, tail = ''): string[] => {
+    const names = PRIVILEGES.filter((_, at) => (mask >> at) & 1).join(', ')
+    return mask === 0
+      ? []
+      : [`GRANT ${names.toUpperCase()} ON ${on} TO ${roleText(definitions, grantee)}${tail}`]
+  }
+  const granted = wanted
+    .filter((one) => !kept.includes(one))
+    .flatMap(({ grantee, privileges, options }) => [
+      ...grant(privileges & ~options, grantee),
+      ...grant(options, grantee, ' WITH GRANT OPTION'),
+    ])
+  return [...revoked, ...granted]
+}
+
+/** `first` is what the object would have without grants. `target` is its kind and name, as ALTER takes them. */
+export function grantsDdl(
+  definitions: Definitions,
+  target: string,
+  { kind, database, owner, grants }: Securable,
+  first: Securable,
+): AccessDdl {
+  // Default privileges that are in force during a restore must not add to the grants.
+  const oid = databaseOid(definitions, database)
+  const defaults = administratorDefaults(definitions).filter(
+    (one) => one.database === oid && one.kind === kind,
+  )
+  const others = defaults.flatMap((one) => one.grants.map(({ grantee }) => grantee))
+  if (defaults.some(({ namespace }) => namespace === 0)) others.push(PUBLIC_ROLE, owner)
+  return {
+    statements: grantChanges(definitions, target.replace(/^VIEW /, 'TABLE '), first.grants, grants, others),
+    roles: [owner, ...grants.map(({ grantee }) => grantee), ...others],
+  }
+}
+
+/** Root has the default privileges of administrators, and its objects are the ones that a restore creates. */
+function administratorDefaults(definitions: Definitions): readonly DefaultPrivileges[] {
+  return definitions.role('root')?.defaults ?? []
+}
+
+/** Null if its schema was dropped. */
+export function defaultPrivilegesDdl(
+  definitions: Definitions,
+  role: number,
+  { namespace, kind, grants }: DefaultPrivileges,
+): AccessDdl | null {
+  const schema = definitions.namespaces.find(({ oid }) => oid === namespace)
+  if (namespace !== 0 && schema === undefined) return null
+  const scope =
+    schema === undefined ? '' : ` IN SCHEMA ${quoteIdentifier(schemaName(definitions, schema.name))}`
+  const toPublic = kind === 'routine' || kind === 'type' ? ALL_OF[kind] : 0
+  const first = schema === undefined ? defaultGrants(kind, role, toPublic) : []
+  const head = `ALTER DEFAULT PRIVILEGES FOR ROLE ${roleText(definitions, role)}${scope}`
+  return {
+    statements: grantChanges(definitions, `${kind.toUpperCase()}S`, first, grants).map(
+      (text) => `${head} ${text}`,
+    ),
+    roles: [role, ...grants.map(({ grantee }) => grantee)],
+  }
+}

@@ -1,0 +1,53 @@
+/** A database with owners, grants and code by several roles, for the tests of every kind of dump. */
+
+/** A dump of one database does not have these. */
+export const FIXTURE_ROLES = [
+  'CREATE ROLE app CREATEDB',
+  'CREATE ROLE readers',
+  `CREATE ROLE "o'dd */ one" NOINHERIT`,
+  `GRANT readers TO "o'dd */ one" WITH ADMIN OPTION`,
+  'CREATE DATABASE store OWNER app',
+  `GRANT CONNECT ON DATABASE store TO readers, "o'dd */ one"`,
+]
+
+/** It runs in the database `store`. */
+export const FIXTURE_GRANTS = `
+  ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO readers;
+  CREATE TABLE ledger (id integer PRIMARY KEY);
+  REVOKE ALL ON ledger FROM readers;
+  GRANT TRIGGER ON ledger TO "o'dd */ one";
+  SET ROLE app;
+  CREATE SCHEMA sales;
+  GRANT USAGE ON SCHEMA sales TO readers, "o'dd */ one";
+  ALTER DEFAULT PRIVILEGES IN SCHEMA sales GRANT SELECT ON TABLES TO readers;
+  CREATE TYPE sales.mood AS ENUM ('ok');
+  REVOKE USAGE ON TYPE sales.mood FROM PUBLIC;
+  CREATE FUNCTION sales.twice(n integer) RETURNS integer IMMUTABLE RETURN 2 * n;
+  CREATE FUNCTION sales.hidden() RETURNS integer SECURITY DEFINER RETURN 1;
+  CREATE FUNCTION sales.open() RETURNS integer SECURITY DEFINER RETURN 2;
+  GRANT EXECUTE ON FUNCTION sales.open() TO PUBLIC;
+  CREATE FUNCTION sales.pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+  CREATE TABLE sales.items (id serial PRIMARY KEY, n integer CHECK (sales.twice(n) < 9), mood sales.mood);
+  CREATE VIEW sales.doubled AS SELECT sales.twice(n), '/* written by root */' AS decoy FROM sales.items;
+  INSERT INTO sales.items (n) VALUES (1);
+  GRANT INSERT ON sales.items TO "o'dd */ one" WITH GRANT OPTION;
+  GRANT USAGE ON SEQUENCE sales.items_id_seq TO readers;
+  REVOKE TRUNCATE ON sales.items FROM app;
+  SET ROLE "o'dd */ one";
+  CREATE TRIGGER pass BEFORE INSERT ON ledger FOR EACH ROW EXECUTE FUNCTION sales.pass();
+  RESET ROLE`
+
+/** One text for each owner, grant, default privilege and membership. It also runs in PostgreSQL. */
+export const FIXTURE_PRIVILEGES = `WITH objects (name, owner, acl) AS (
+    SELECT relname::text, relowner, coalesce(relacl, acldefault('r', relowner)) FROM pg_class
+      WHERE oid >= 16384 AND relkind IN ('r', 'v', 'S')
+    UNION ALL SELECT nspname::text, nspowner, nspacl FROM pg_namespace WHERE nspname = 'sales'
+    UNION ALL SELECT typname::text, typowner, typacl FROM pg_type WHERE typname = 'mood'
+    UNION ALL SELECT 'default ' || defaclobjtype::text, defaclrole, defaclacl FROM pg_default_acl)
+  SELECT concat_ws(' ', name, owner::regrole, grantee::regrole, privilege_type, is_grantable)
+    FROM objects, aclexplode(acl)
+  UNION ALL SELECT concat_ws(' ', proname, proowner::regrole, has_function_privilege('readers', oid, 'EXECUTE'))
+    FROM pg_proc WHERE oid >= 16384
+  UNION ALL SELECT concat_ws(' ', roleid::regrole, member::regrole, admin_option) FROM pg_auth_members
+    WHERE member >= 16384
+  UNION ALL SELECT concat_ws(' ', rolname, rolinherit, rolcreatedb) FROM pg_roles WHERE oid >= 16384 AND NOT rolsuper`
