@@ -84,7 +84,7 @@ export async function copyMissing(
       const users = new MissingUsers({ ...common, redis })
       if (table === undefined) await users.run()
       const task = { ...common, users, onProgress: reportProgress }
-      await new MissingTables(task).run(tables, table !== undefined)
+      await new MissingTables(task, await users.definitions()).run(tables, table !== undefined)
     }
   } finally {
     await redis.close()

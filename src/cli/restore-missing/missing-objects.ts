@@ -1,6 +1,6 @@
 /**
- * Restore of dropped roles, databases, namespaces, types, sequences, views, routines and triggers, and of the counters of
- * sequences. They are matched by name, and one that exists keeps its definition.
+ * Restore of dropped roles, databases, namespaces, types, sequences, views, routines and triggers, and of the
+ * counters of sequences. They are matched by name, and one that exists keeps its definition.
  */
 
 import { foldName } from '../../sql/names/name-match.ts'
@@ -29,6 +29,12 @@ import type { TableTask } from './missing-tables.ts'
 const OBJECTS = `SELECT object_type, namespace_id, object_name, CAST(next_value AS TEXT) FROM system.definitions
   WHERE object_type <> 'table'`
 
+/** Privileges return only with an object that this run has recreated: one of their first so many dependencies. */
+const SUBJECTS: Readonly<Partial<Record<ObjectDdl['kind'], number>>> = {
+  privileges: 1,
+  'default privileges': 2,
+}
+
 /** Returns false if the cluster refused the object. */
 type CreateObject = (what: string, ddl: ObjectDdl) => Promise<boolean>
 
@@ -38,7 +44,7 @@ export class MissingObjects {
   readonly #create: CreateObject
   readonly #all: readonly ObjectDdl[]
   readonly #late: ReadonlySet<ObjectDdl>
-  /** The OIDs that the recreated objects have in the backup. Tables are not among them. */
+  /** The OIDs that the recreated objects have in the backup. */
   readonly #created = new Set<number>()
   readonly #prerequisites: ReadonlyMap<number, readonly ObjectDdl[]>
   readonly #tables: ReadonlyMap<number, ObjectDdl>
@@ -111,6 +117,10 @@ export class MissingObjects {
       if (this.#late.has(object)) await this.#createIfMissing(object)
   }
 
+  noteCreated({ oid = -1 }: TableDefinition): void {
+    this.#created.add(oid)
+  }
+
   /** P6: call it before the rows are written, so that a concurrent INSERT cannot draw the key of a restored row. */
   async advanceCounters({ oid = -1 }: TableDefinition): Promise<void> {
     for (const needed of this.#tables.get(oid)?.dependsOn ?? []) {
@@ -122,18 +132,14 @@ export class MissingObjects {
   /** Only the tables in `recreated` get their triggers back. With `isNamed`, it creates only what those need. */
   async afterTables(recreated: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const needed = this.#neededBy(recreated)
-    const isNew = (oid = 0): boolean => this.#created.has(oid) || recreated.some((table) => table.oid === oid)
     for (const object of this.#all) {
       // A NOT VALID check of a domain must follow the rows too.
-      if (object.kind === 'check' && this.#created.has(object.dependsOn[0] ?? 0))
+      const [subject = 0] = object.dependsOn
+      if (object.kind === 'check' && this.#created.has(subject) && !this.#tables.has(subject))
         await this.#create(`check ${object.name}`, object)
-      const { kind, name, dependsOn } = object
-      if (
-        kind === 'privileges'
-          ? isNew(dependsOn[0])
-          : kind === 'default privileges' && !isNamed && dependsOn.slice(0, 2).some(isNew)
-      )
-        await this.#create(`${kind} of ${name}`, object)
+      const subjects = object.dependsOn.slice(0, SUBJECTS[object.kind] ?? 0)
+      if (subjects.some((oid) => this.#created.has(oid)) && (!isNamed || object.kind === 'privileges'))
+        await this.#create(`${object.kind} of ${object.name}`, object)
       const isWanted = needed.has(object) || (!isNamed && object.kind !== 'trigger')
       if (isWanted && (this.#late.has(object) || object.kind === 'trigger'))
         await this.#createIfMissing(object)

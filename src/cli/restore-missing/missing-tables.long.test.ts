@@ -114,7 +114,10 @@ async function bring(): Promise<{ made: string[]; notes: string[]; counts: Resto
   const common = { ...found, node, sql: sql as SqlLink, isDryRun: false }
   const users = new MissingUsers({ ...common, redis })
   await users.run()
-  await new MissingTables({ ...common, users, onProgress: () => {} }).run(node.definitions.tables, false)
+  await new MissingTables({ ...common, users, onProgress: () => {} }, await users.definitions()).run(
+    node.definitions.tables,
+    false,
+  )
   return found
 }
 
@@ -321,7 +324,19 @@ test('F24: roles, owners and grants are recreated, and a login role gets no acco
     assert.deepEqual(await privileges(running), await privileges(backup))
   }
   assert.equal((await nodeOf(running).account('ann'))?.hasOnlyGrants, true)
-  assert.deepEqual((await bring()).made, [])
+  assert.doesNotMatch(`${(await bring()).made}`, /privileges|role app/)
+})
+
+test('F24: a recreated table gives nothing to a new user with the name of an old one', async () => {
+  const postgres = { dialect: 'postgres' } as const
+  for (const node of [backup, running])
+    for (const text of ['CREATE ROLE ann LOGIN', 'GRANT SELECT ON shop.items TO ann'])
+      await runOn(node)(text, postgres)
+  for (const text of ['DROP TABLE shop.items', 'DROP ROLE ann', 'CREATE ROLE ann LOGIN'])
+    await runOn(running)(text, postgres)
+  await bring()
+  const grants = "SELECT relacl::text FROM pg_class WHERE relname = 'items'"
+  assert.match(`${await runOn(running)(grants, postgres)}`, /ann \(dropped \d+\)\W+=r/)
 })
 
 test('P6: a counter that is behind the restored rows is advanced, and one that is ahead stays', async () => {

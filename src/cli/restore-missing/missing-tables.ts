@@ -9,7 +9,13 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { type DdlScript, dialectOf, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
-import { foreignKeysOf, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Definitions,
+  foreignKeysOf,
+  isOwned,
+  liveColumns,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { DUPLICATE_STATES, MISSING_STATES } from '../sql/error-cause.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
@@ -66,9 +72,10 @@ export class MissingTables {
   readonly #objects: MissingObjects
   readonly #postponed = new PostponedRows()
 
-  constructor(task: TableTask) {
+  /** `definitions` are those of MissingUsers.definitions(). */
+  constructor(task: TableTask, definitions: Definitions) {
     this.#task = task
-    this.#ddl = new SchemaDdl(task.node.definitions)
+    this.#ddl = new SchemaDdl(definitions)
     this.#objects = new MissingObjects(task, this.#ddl, (what, ddl) => this.#create(what, ddl))
   }
 
@@ -163,6 +170,7 @@ export class MissingTables {
     const first = isWhole ? table : await unfinished.begin(table)
     const ddl = this.#ddl.table({ ...table, name: first.name })
     if (!(await this.#create(`table ${nameOf(table)}`, ddl, rows))) return
+    this.#objects.noteCreated(table)
     if (ddl.warning !== '') notes.push(`Table ${nameOf(table)} is not recreated exactly: ${ddl.warning}`)
     if (isDryRun) {
       counts.brought += rows

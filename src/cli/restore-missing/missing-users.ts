@@ -4,11 +4,14 @@
  * belong to someone else by now.
  */
 
-import type { Account } from '../../engine/accounts/account.ts'
+import { type Account, accountOf } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { DialectChoice } from '../../sql/environment.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { printText } from '../../sql/printer/expression.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import type { SchemaObject } from '../../sql/schema/objects.ts'
+import { Schema } from '../../sql/schema/schema.ts'
 import type { RestoreCounts } from './counts.ts'
 import type { OfflineNode } from './offline-node.ts'
 import type { RedisLink } from './redis-link.ts'
@@ -73,6 +76,34 @@ export class MissingUsers {
     if (isFree && (now === undefined || before === null || this.#isSame(before, now, users))) return name
     this.#skipped.add(name)
     return null
+  }
+
+  /** F24: the backup's schema, in which a role has given up its name if that belongs to another user by now. */
+  async definitions(): Promise<Definitions> {
+    const { node } = this.#task
+    const { definitions } = node
+    const objects: SchemaObject[] = []
+    for (const object of definitions.objects) {
+      const isReplaced =
+        object.kind === 'role' && object.account !== undefined && (await this.#isReplaced(object.account))
+      objects.push(isReplaced ? { ...object, name: `${object.name} (dropped ${object.oid})` } : object)
+    }
+    if (objects.every((object, at) => object === definitions.objects[at])) return definitions
+    const { epoch, namespaces, tables, nextOid, rulesEpoch } = definitions
+    const versions = tables.map((table) => [table])
+    return Schema.of(epoch, namespaces, versions, { nextOid, rulesEpoch, objectEpoch: epoch, objects })
+  }
+
+  async #isReplaced(owner: string): Promise<boolean> {
+    const { name, incarnation } = accountOf(owner)
+    const users = await this.#users()
+    const [before, now] = [await this.#task.node.account(name), users.get(name)]
+    if (now === undefined) return false
+    return (
+      now.incarnation > incarnation ||
+      before?.incarnation !== incarnation ||
+      !this.#isSame(before, now, users)
+    )
   }
 
   /**

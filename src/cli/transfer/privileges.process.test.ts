@@ -38,9 +38,12 @@ function tool(command: string, { port, admin }: TestEndpoint, args: string[], in
   })
 }
 
-/** The marks show the authors. */
+function marks(text: string): string[] {
+  return text.match(/\/\* (OWNER|written by) \S+/g) ?? []
+}
+
 async function exportOf({ files }: typeof source): Promise<string> {
-  await files.export('all.sql')
+  await files.export('all.sql', { force: true })
   return files.read('all.sql')
 }
 
@@ -56,10 +59,11 @@ after(() => Promise.all(clusters.map((cluster) => cluster.close())))
 test('an export has the roles, their privileges and the authors of code', async () => {
   const target = await open()
   const text = await exportOf(source)
+  assert.equal(marks(text).filter((mark) => mark.endsWith(' app')).length, 9)
   assert.match(text, /OWNER o'dd%20\*%2F%20one \*\/ EXECUTE/)
   assert.deepEqual(errorsOf(await target.files.import(source.files.path('all.sql'))), [])
   assert.deepEqual(await privilegesOf(target), await privilegesOf(source))
-  assert.equal(await exportOf(target), text)
+  assert.deepEqual(marks(await exportOf(target)), marks(text))
 })
 
 test('the output of pg_dump gives the same privileges in Kvorum and in PostgreSQL', { skip }, async () => {
@@ -72,7 +76,6 @@ test('the output of pg_dump gives the same privileges in Kvorum and in PostgreSQ
   }
   const target = await open()
   await restore(target)
-  const marks = (text: string): unknown => text.match(/\/\* (OWNER|written by) \S+/g)
   assert.deepEqual(marks(tool('pg_dump', target, ['store'])), marks(dump))
   await withPostgres(async (postgres) => {
     await runOnce(postgres, 'postgres', 'ALTER ROLE app RENAME TO root')

@@ -18,7 +18,7 @@ export function AccountPrivileges({ name, onClose }: { name: string; onClose: ()
   const privileges = useLoad(`privileges ${JSON.stringify([name, database])}`, (signal) =>
     readPrivileges(textRunner(database, signal), name),
   )
-  const hint = "These add to the account's role. Grants to PUBLIC are not listed."
+  const hint = 'Grants to PUBLIC, and what the account role allows, are not listed.'
   return (
     <Dialog title={`Privileges of ${name}`} placement="side" onClose={onClose}>
       <Shown of={databases}>

@@ -1,6 +1,7 @@
 /** The owners and grants that the catalogs show (F29): the ACL columns, pg_default_acl and table_privileges. */
 
 import { aclItem } from '../../sql/functions/postgres/acl-items.ts'
+import { roleName } from '../../sql/privileges/role-names.ts'
 import { type Securable, securableOf, securableSchema } from '../../sql/privileges/securable.ts'
 import {
   type AccessKind,
@@ -11,7 +12,6 @@ import {
 } from '../../sql/schema/access.ts'
 import { canonicalDatabase, databaseOid, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
-import { roleName } from '../../sql/schema/role-names.ts'
 import { allows, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, type CatalogOwner, type CatalogReader, FIRST_DEFAULT_OID } from './objects.ts'

@@ -20,13 +20,13 @@ import {
 } from '../../sql/functions/postgres/text-search/search-objects.ts'
 import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
+import { withViewMark } from '../../sql/printer/author-marks.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
 import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
-import { withViewMark } from '../../sql/schema/author-marks.ts'
 import { builtInTriggerName } from '../../sql/schema/built-in-triggers.ts'
 import {
   isTable,

@@ -4,6 +4,7 @@
  */
 
 import { accountOf } from '../../engine/accounts/account.ts'
+import { BUILT_IN_ROLES, MONITOR_ROLE, roleName, roleNamed } from '../../sql/privileges/role-names.ts'
 import { type RolePrivileges, roleByOid } from '../../sql/privileges/role-privileges.ts'
 import {
   DATABASE_OWNER_ROLE,
@@ -15,7 +16,6 @@ import { PUBLIC_ROLE, type RoleMembership } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoleDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
-import { BUILT_IN_ROLES, MONITOR_ROLE, roleName, roleNamed } from '../../sql/schema/role-names.ts'
 import { allows, isAdministrator } from '../privileges/holders.ts'
 import { schemaSecurable, shownDefaults, shownGrants } from './access.ts'
 import { CatalogObjects, type CatalogReader, databasesOf } from './objects.ts'

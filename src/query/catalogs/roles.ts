@@ -11,9 +11,9 @@ import {
   nameAt,
   ownerOf,
 } from '../../engine/accounts/account.ts'
+import { roleName } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
-import { roleName } from '../../sql/schema/role-names.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
 import type { CatalogObjects, CatalogReader } from './objects.ts'

@@ -1,6 +1,7 @@
 /**
  * CatalogCache (P10): the rows of the catalogs that were last read in full or by many keys. They depend only on the
- * schema, the reader's privileges and the environment, so an entry is never stale, and never serves a role that may see less.
+ * schema, the reader's privileges and the environment, so an entry is never stale, and never serves a role that
+ * may see less.
  */
 
 import { isSameEnvironment } from '../../sql/environment.ts'

@@ -3,6 +3,7 @@
 import type { Actor } from '../../api/actor.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
 import { defaultText, standardTypeName } from '../../sql/printer/describe.ts'
+import { roleName } from '../../sql/privileges/role-names.ts'
 import type { RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import {
   type ColumnDefinition,
@@ -15,7 +16,6 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, type ViewDefinition } from '../../sql/schema/objects.ts'
-import { roleName } from '../../sql/schema/role-names.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import type { QueryHost } from '../host.ts'
 import { allows, isService } from '../privileges/holders.ts'

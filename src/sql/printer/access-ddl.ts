@@ -1,12 +1,12 @@
 /** DDL generation for roles, owners, grants and default privileges (F24). The statements are in `postgres`. */
 
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
+import { roleName } from '../privileges/role-names.ts'
 import { ALL_OF, defaultGrants, mergedGrants, type Securable } from '../privileges/securable.ts'
 import { type DefaultPrivileges, type Grant, PRIVILEGES, PUBLIC_ROLE } from '../schema/access.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { databaseOid, schemaName } from '../schema/namespace-names.ts'
 import type { RoleDefinition } from '../schema/objects.ts'
-import { roleName } from '../schema/role-names.ts'
 import { printText } from './expression.ts'
 
 export interface AccessDdl {

@@ -8,7 +8,6 @@ import { isIntact } from '../binder/view-inputs.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
-import { withViewMark } from '../schema/author-marks.ts'
 import {
   type CheckDefinition,
   columnType,
@@ -43,6 +42,7 @@ import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
+import { withViewMark } from './author-marks.ts'
 import { ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
@@ -52,7 +52,7 @@ import { ObjectAccessDdl } from './object-access-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
 
-/** `privileges` are those of an object from `classic`, which has no statements for them. Others have theirs included. */
+/** Only an object from `classic`, which cannot grant, has separate `privileges`. */
 const AFTER_ROWS = ['foreign key', 'check', 'privileges', 'trigger', 'default privileges'] as const
 
 export interface ObjectDdl {
@@ -262,7 +262,7 @@ export class SchemaDdl {
         const access = defaultPrivilegesDdl(this.#definitions, oid, one)
         if (database === undefined || access === null) continue
         const member = this.#member({ kind: 'default privileges', namespace: '', name }, [])
-        yield this.#with({ ...member, database, dependsOn: [one.namespace || one.database] }, access)
+        yield this.#with({ ...member, database, dependsOn: [one.namespace || one.database, oid] }, access)
       }
   }
 
@@ -555,7 +555,8 @@ export class SchemaDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
-    const create = `CREATE VIEW ${name} (${names}) AS ${withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)}`
+    const query = withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)
+    const create = `CREATE VIEW ${name} (${names}) AS ${query}`
     const statements = [
       this.#inSearchPath(view, create),
       ...(view.access === undefined ? ownerOf(`VIEW ${name}`, view.author) : []),

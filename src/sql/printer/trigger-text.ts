@@ -2,9 +2,9 @@
 
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { columnOf } from '../rows/layout.ts'
-import { authorMark } from '../schema/author-marks.ts'
 import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
+import { authorMark } from './author-marks.ts'
 import { printText } from './expression.ts'
 
 /** The parts whose text depends on the search path. */

@@ -3,8 +3,9 @@
 import { valueTable } from '../ddl/domains.ts'
 import { currentSource } from '../ddl/source-text.ts'
 import { printName } from '../names/print-name.ts'
-import type { Definitions } from '../schema/definition.ts'
+import type { Definitions, StoredExpression } from '../schema/definition.ts'
 import type { CompositeDefinition, DomainCheck, DomainDefinition } from '../schema/objects.ts'
+import { withAuthorMark } from './current-names.ts'
 import type { DdlPrinter } from './expression-ddl.ts'
 import { commentOn } from './table-ddl.ts'
 
@@ -29,9 +30,7 @@ export function domainStatements(
   const target = `DOMAIN ${printer.qualified(domain)}`
   const checks = domain.checks.filter((check) => check.isValid)
   // Without a default, it would inherit that of its base domain.
-  const value = domain.default
-    ? currentSource(domain.default, valueTable(domain, definitions), definitions)
-    : domain.base.domain && 'NULL'
+  const value = domain.default ? sourceOf(domain.default, domain, definitions) : domain.base.domain && 'NULL'
   const clauses = [
     `CREATE ${target} AS ${printer.type(domain.base)}`,
     ...(value === undefined ? [] : [`DEFAULT ${/^\([^()]*\)$/.test(value) ? value : `(${value})`}`]),
@@ -58,8 +57,16 @@ export function notValidStatements(
   ]
 }
 
+function sourceOf(stored: StoredExpression, domain: DomainDefinition, definitions: Definitions): string {
+  return withAuthorMark(
+    currentSource(stored, valueTable(domain, definitions), definitions),
+    stored,
+    definitions,
+  )
+}
+
 function checkClause(domain: DomainDefinition, check: DomainCheck, definitions: Definitions): string {
-  const text = currentSource(check.condition, valueTable(domain, definitions), definitions)
+  const text = sourceOf(check.condition, domain, definitions)
   return `CONSTRAINT ${printName(check.name)} CHECK (${text})`
 }
 

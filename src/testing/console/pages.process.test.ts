@@ -104,6 +104,20 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
     assert.match(`${await page.getByRole('row').nth(1).textContent()}`, /^SELECT pg_sleep\(\$1\)/)
   })
 
+  test("lists an account's privileges, also those of its roles", async () => {
+    for (const text of [
+      'CREATE ROLE clerks',
+      'GRANT clerks TO ann',
+      'GRANT TEMP ON DATABASE kvorum TO clerks',
+    ])
+      await sample.client.query(text, { dialect: 'postgres' })
+    await visit.go('accounts')
+    await press('Privileges: ann')
+    await page.getByRole('row', { name: 'database kvorum TEMPORARY clerks' }).waitFor()
+    await visit.audit()
+    await press('Close')
+  })
+
   test('gives an account no more than it may', async () => {
     const hers = await ConsoleDriver.begin(browser, sample.cluster)
     await hers.logIn(PASSWORD, 'ann')

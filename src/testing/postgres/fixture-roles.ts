@@ -27,7 +27,10 @@ export const FIXTURE_GRANTS = `
   CREATE FUNCTION sales.open() RETURNS integer SECURITY DEFINER RETURN 2;
   GRANT EXECUTE ON FUNCTION sales.open() TO PUBLIC;
   CREATE FUNCTION sales.pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
-  CREATE TABLE sales.items (id serial PRIMARY KEY, n integer CHECK (sales.twice(n) < 9), mood sales.mood);
+  CREATE DOMAIN sales.amount AS integer DEFAULT sales.twice(1) CHECK (sales.twice(VALUE) > 0);
+  CREATE TABLE sales.items (id serial PRIMARY KEY, n integer DEFAULT sales.twice(2) CHECK (sales.twice(n) < 9),
+    mood sales.mood, amount sales.amount, double integer GENERATED ALWAYS AS (sales.twice(n)) STORED);
+  CREATE INDEX ON sales.items (sales.twice(n), (sales.twice(id) + 1)) WHERE sales.twice(n) > 1;
   CREATE VIEW sales.doubled AS SELECT sales.twice(n), '/* written by root */' AS decoy FROM sales.items;
   INSERT INTO sales.items (n) VALUES (1);
   GRANT INSERT ON sales.items TO "o'dd */ one" WITH GRANT OPTION;

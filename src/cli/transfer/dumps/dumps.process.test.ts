@@ -180,7 +180,7 @@ test('P26: what is unsupported is listed with its line before anything changes',
       'CREATE FUNCTION public.touch()',
       ...['PARTITION BY RANGE', 'id integer DEFAULT', 'words xml,', 'CONSTRAINT film_title_check CHECK'],
       ...['INHERITS (public.film);', ...Array(3).fill('CREATE TABLE public.short')],
-      ...['ALTER TABLE ONLY', 'CREATE INDEX film_words_idx', 'CREATE TRIGGER film', 'REVOKE USAGE ON'],
+      ...['ALTER TABLE ONLY', 'CREATE INDEX film_words_idx', 'CREATE TRIGGER film'],
     ],
   )
   assert.deepEqual([refused.errors, refused.exit_status, await tables()], [dry.errors, 1, '0\n'])

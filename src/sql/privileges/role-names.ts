@@ -1,13 +1,15 @@
 /** Role names (F24): those of role objects, and those of the built-in roles, which need no object. */
 
-import type { Definitions } from './definition.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from './objects.ts'
+import type { Definitions } from '../schema/definition.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
+
+import { DATABASE_OWNER_ROLE } from './securable.ts'
 
 export const MONITOR_ROLE = 3373
 
 export const BUILT_IN_ROLES: ReadonlyMap<number, string> = new Map([
   [ROOT_AUTHOR, 'root'],
-  [6171, 'pg_database_owner'],
+  [DATABASE_OWNER_ROLE, 'pg_database_owner'],
   [MONITOR_ROLE, 'pg_monitor'],
   [SERVICE_AUTHOR, SERVICE_ROLE],
 ])

@@ -4,9 +4,9 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { Definitions } from './definition.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR, type ViewDefinition } from './objects.ts'
-import { roleName, roleNamed } from './role-names.ts'
+import { roleName, roleNamed } from '../privileges/role-names.ts'
+import type { Definitions } from '../schema/definition.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR, type ViewDefinition } from '../schema/objects.ts'
 
 const MARK = /\/\* (?:OWNER|written by) (\S+) \*\//
 
