@@ -119,7 +119,7 @@ SELECT regoper('||/');
 --> refused
 SELECT 'pg_statistic'::regclass;
 --> refused
-CREATE USER clerk WITH LOGIN PASSWORD 'a-long-password';
+CREATE USER clerk WITH SUPERUSER PASSWORD 'a-long-password';
 --> refused
 ALTER USER root SET search_path TO public;
 --> refused

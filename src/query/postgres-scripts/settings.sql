@@ -82,7 +82,7 @@ SET standard_conforming_strings = off;
 SET extra_float_digits = 0;
 --> refused
 SET ROLE someone;
---> refused
+--> error 22023
 
 -- Time zones.
 SET TIME ZONE 'europe/berlin';

@@ -1,6 +1,7 @@
 /** GRANT and REVOKE of roles (F24). */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { MONITOR_ROLE } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import type { RoleMembership } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -8,7 +9,7 @@ import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf } from '../call.ts'
 import { AccessChange, warning } from './access-change.ts'
 import { ownRole } from './own-privileges.ts'
-import { BUILT_IN_ROLES, type FoundRole, MONITOR_ROLE, withRoles } from './role-lookup.ts'
+import { type FoundRole, RESERVED_ROLES, withRoles } from './role-lookup.ts'
 
 type NamedRole = Pick<FoundRole, 'name' | 'oid'>
 
@@ -27,7 +28,7 @@ export class Memberships {
   /** Throws SqlFailure. */
   grant(role: NamedRole, member: NamedRole, grantor: number, isAdmin: boolean): void {
     // Root and kvorum_service stand for account roles, which no membership conveys.
-    if (role.oid !== MONITOR_ROLE && BUILT_IN_ROLES.get(role.name) === role.oid)
+    if (role.oid !== MONITOR_ROLE && RESERVED_ROLES.get(role.name) === role.oid)
       throw new SqlFailure('INVALID_GRANT', [`role "${role.name}" cannot have explicit members`])
     // Root needs no membership.
     if (member.oid === ROOT_AUTHOR) return
@@ -84,7 +85,7 @@ export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = (host, 
   for (const { text } of statement.roles)
     if (
       own !== null &&
-      !memberships.hasAdminOption(grantor, call.definitions.role(text)?.oid ?? BUILT_IN_ROLES.get(text) ?? 0)
+      !memberships.hasAdminOption(grantor, call.definitions.role(text)?.oid ?? RESERVED_ROLES.get(text) ?? 0)
     )
       throw new SqlFailure('ADMIN_OPTION_ONLY', [text, own.name])
   withRoles(host, call, [...statement.roles, ...statement.members], done, (roles) => {

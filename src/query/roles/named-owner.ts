@@ -9,7 +9,7 @@ import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { warning } from './access-change.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
-import { BUILT_IN_ROLES, roleText, withRoles } from './role-lookup.ts'
+import { RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
 
 /** `create` gets what the new definition must have. As in released versions, an unknown role is no error. */
 export function withNamedOwner(
@@ -39,7 +39,7 @@ export function withNamedOwner(
     done,
     (roles) => {
       const role = roles.find(owner)
-      if (role === null || (role.oid !== ROOT_AUTHOR && BUILT_IN_ROLES.get(role.name) === role.oid))
+      if (role === null || (role.oid !== ROOT_AUTHOR && RESERVED_ROLES.get(role.name) === role.oid))
         return ignore()
       checkMember(own, role)
       create(role.oid === ROOT_AUTHOR ? {} : { access: { owner: role.oid } }, done)

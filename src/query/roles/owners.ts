@@ -11,6 +11,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ObjectName } from '../../sql/parser/name-syntax.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { supportedGrants } from '../../sql/privileges/grant-lists.ts'
+import { MONITOR_ROLE } from '../../sql/privileges/role-names.ts'
 import { OWNERSHIP, RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import { accessWithOwner, DATABASE_OWNER_ROLE, maskOf } from '../../sql/privileges/securable.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
@@ -30,7 +31,7 @@ import { AccessChange, type OwnedObject, warning } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
 import { liveDefaults } from './role-dependents.ts'
-import { BUILT_IN_ROLES, type FoundRole, MONITOR_ROLE, roleText, withRoles } from './role-lookup.ts'
+import { type FoundRole, RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
 
 const CREATE = maskOf('create')
 /** These hold SQL values and expressions, or what a domain has lent to a table. */
@@ -176,7 +177,7 @@ function withOldOwners(
     for (const { name, oid } of heir ? [...old, heir] : old)
       if (own !== null && !own.privileges.hasPrivilegesOf(oid, database))
         throw new SqlFailure('MEMBER_ONLY', [name, own.name])
-    const builtIn = old.find(({ name, oid }) => BUILT_IN_ROLES.get(name) === oid)
+    const builtIn = old.find(({ name, oid }) => RESERVED_ROLES.get(name) === oid)
     if (builtIn !== undefined)
       throw new SqlFailure('OBJECT_REQUIRED', [`the objects of role ${builtIn.name}`, 'the database system'])
     then(new Set(old.map(({ oid }) => oid)), heir, own)

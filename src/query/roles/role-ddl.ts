@@ -24,9 +24,9 @@ import { AccessChange } from './access-change.ts'
 import { Memberships } from './memberships.ts'
 import { dependentOf } from './role-dependents.ts'
 import {
-  BUILT_IN_ROLES,
   type NamedRoles,
   newRole,
+  RESERVED_ROLES,
   roleText,
   vacatedName,
   withAccounts,
@@ -39,7 +39,7 @@ const DONE = messageResult('')
 function checkName({ text, keyword, at }: RoleName): void {
   if (
     keyword !== undefined ||
-    BUILT_IN_ROLES.has(text) ||
+    RESERVED_ROLES.has(text) ||
     text === 'none' ||
     text === 'default' ||
     text.startsWith('pg_')
@@ -170,7 +170,7 @@ export const createLogin: RunnerOf<'create login'> = (host, call, { name, option
 export const alterRole: RunnerOf<'alter role'> = (host, call, { name: written, options }, done) => {
   const name = { text: roleText(call, written), at: written.at }
   const { canLogIn, password, isNoSuperuser } = options
-  if (BUILT_IN_ROLES.has(name.text)) throw new SqlFailure('RESERVED_ROLE', [name.text], name.at)
+  if (RESERVED_ROLES.has(name.text)) throw new SqlFailure('RESERVED_ROLE', [name.text], name.at)
   withRoles(host, call, [name], done, (roles) => {
     const { accountRole } = roles.get(name)
     const role = call.definitions.role(name.text) as RoleDefinition
@@ -230,7 +230,7 @@ export const dropRole: RunnerOf<'drop role'> = (host, call, { names, ifExists },
     for (const { text, keyword, at } of names) {
       if (keyword !== undefined || text === actor.user || text === actorOf(options.principal)?.user)
         throw new SqlFailure('CURRENT_ROLE_IN_USE', [], at)
-      if (BUILT_IN_ROLES.has(text) && !accounts.has(text)) throw new SqlFailure('RESERVED_ROLE', [text], at)
+      if (RESERVED_ROLES.has(text) && !accounts.has(text)) throw new SqlFailure('RESERVED_ROLE', [text], at)
       const role = definitions.role(text)
       if (role === null && !accounts.has(text) && !ifExists)
         throw new SqlFailure('ROLE_NOT_FOUND', [text], at)

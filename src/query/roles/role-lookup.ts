@@ -8,10 +8,10 @@ import { limits } from '../../protocol/limits.ts'
 import { ROLES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
-import { DATABASE_OWNER_ROLE } from '../../sql/privileges/securable.ts'
+import { BUILT_IN_ROLES } from '../../sql/privileges/role-names.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
-import { ROOT_AUTHOR, type RoleDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -20,13 +20,10 @@ import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { changeSchema } from '../schema/change-schema.ts'
 import { dependentOf } from './role-dependents.ts'
 
-export const MONITOR_ROLE = 3373
-export const BUILT_IN_ROLES: ReadonlyMap<string, number> = new Map([
+/** The names that need no role object. */
+export const RESERVED_ROLES: ReadonlyMap<string, number> = new Map([
   ['public', PUBLIC_ROLE],
-  ['root', ROOT_AUTHOR],
-  [SERVICE_ROLE, SERVICE_AUTHOR],
-  ['pg_database_owner', DATABASE_OWNER_ROLE],
-  ['pg_monitor', MONITOR_ROLE],
+  ...[...BUILT_IN_ROLES].map(([oid, name]) => [name, oid] as const),
 ])
 
 export interface FoundRole {
@@ -148,7 +145,7 @@ export function withRoles(
     const find = (written: RoleName): FoundRole | null => {
       const name = roleText(call, written)
       const account = accounts.get(name)
-      const builtIn = account === undefined ? BUILT_IN_ROLES.get(name) : undefined
+      const builtIn = account === undefined ? RESERVED_ROLES.get(name) : undefined
       const oid = isRoot(account) ? ROOT_AUTHOR : (builtIn ?? definitions.role(name)?.oid)
       return oid === undefined ? null : { name, oid, accountRole: account ? sqlRoleOf(account) : 'none' }
     }
