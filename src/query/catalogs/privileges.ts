@@ -85,7 +85,7 @@ export class PrivilegeInquiry {
           ? PUBLIC_ROLE
           : this.#role(user)
     const isCurrent = oid === this.#roles.current
-    const asked = isCurrent ? actor : asAuthor(oid, actor, definitions)
+    const asked = isCurrent ? actor : asAuthor(oid, actor, definitions, false)
     const isHidden = !isCurrent && oid !== PUBLIC_ROLE && !this.#roles.maySee(oid)
     if (kind === 'role') {
       const role = this.#role(object)

@@ -57,7 +57,7 @@ export function sessionActor(account: Actor, name: string | undefined, definitio
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }
-  return { ...account, user: name, role: 'none', holders: [holderOfAuthor(oid, definitions)] }
+  return { ...account, user: name, role: 'none', holders: [holderOfAuthor(oid, definitions, false)] }
 }
 
 /** The same roles with their privileges in a newer schema. */
@@ -68,7 +68,7 @@ export function refreshed(actor: Actor, definitions: Definitions): Actor {
     ...actor,
     holders: holders.map(({ role, privileges }) => ({
       role,
-      privileges: RolePrivileges.of(definitions, privileges.oid),
+      privileges: RolePrivileges.of(definitions, privileges.oid, privileges.isAuthor),
     })),
   }
 }
@@ -78,16 +78,21 @@ export function hasOutdatedGrants({ holders }: Pick<Actor, 'holders'>, applied: 
   return holders !== undefined && holders[0]?.privileges.definitions.rulesEpoch !== applied.rulesEpoch
 }
 
-export function holderOfAuthor(author: number, definitions: Definitions): PrivilegeHolder {
-  const role = author === ROOT_AUTHOR ? 'dba' : author === SERVICE_AUTHOR ? 'service' : 'none'
-  return { role, privileges: RolePrivileges.of(definitions, author) }
+export function holderOfAuthor(oid: number, definitions: Definitions, isAuthor = true): PrivilegeHolder {
+  const role = oid === ROOT_AUTHOR ? 'dba' : oid === SERVICE_AUTHOR ? 'service' : 'none'
+  return { role, privileges: RolePrivileges.of(definitions, oid, isAuthor) }
 }
 
 /** The actor of SECURITY DEFINER, and of the tables in a view that is read through a grant. */
-export function asAuthor(author: number, { owner, revision }: Actor, definitions: Definitions): Actor {
+export function asAuthor(
+  author: number,
+  { owner, revision }: Actor,
+  definitions: Definitions,
+  isCode = true,
+): Actor {
   if (author === ROOT_AUTHOR) return { user: 'root', owner, role: 'dba', revision }
   if (author === SERVICE_AUTHOR) return { user: SERVICE_ROLE, owner, role: 'service', revision }
-  const holder = holderOfAuthor(author, definitions)
+  const holder = holderOfAuthor(author, definitions, isCode)
   return { user: holder.privileges.definition?.name ?? '', owner, role: 'none', revision, holders: [holder] }
 }
 
@@ -182,5 +187,7 @@ export function grantedRole(actor: Actor, database: string): number {
 
 /** Equal for actors that have the same privileges in any one schema. */
 export function privilegeKey({ role, holders }: Actor): string {
-  return holders === undefined ? role : holders.map((one) => `${one.role} ${one.privileges.oid}`).join()
+  return holders === undefined
+    ? role
+    : holders.map((one) => `${one.role} ${one.privileges.oid} ${one.privileges.isAuthor}`).join()
 }

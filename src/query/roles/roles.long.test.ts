@@ -124,6 +124,24 @@ test("F26: a role's code gains nothing when root runs it", async () => {
   assert.match(await roles.ask('app@shop', 'SELECT * FROM secrets'), DENIED)
 })
 
+test('F27: the code of an owner works without CONNECT, as after a restore', async () => {
+  const roles = new RoleNode()
+  await roles.run(
+    'root',
+    "CREATE USER app PASSWORD 'tea-for-two' ROLE service",
+    'CREATE ROLE keeper LOGIN',
+    'CREATE FUNCTION f(n int) RETURNS bool RETURN n > 0; CREATE TABLE t (n int CHECK (f(n))); CREATE VIEW v AS TABLE t',
+  )
+  for (const owner of ['app', 'keeper']) {
+    await roles.run(
+      'root',
+      ...['FUNCTION f', 'TABLE t', 'VIEW v'].map((one) => `ALTER ${one} OWNER TO ${owner}`),
+    )
+    assert.equal(await roles.ask('root', 'DELETE FROM t; INSERT INTO t VALUES (1); TABLE v'), '1')
+  }
+  assert.match(await roles.ask('keeper', 'TABLE v'), DENIED)
+})
+
 test('F29: a live query ends before any row that follows a REVOKE', async () => {
   const node = new LiveNode()
   const run = (text: string): unknown => node.answer(text, [], {}, { dialect: 'postgres' })

@@ -30,6 +30,7 @@ const USAGE = maskOf('usage')
 const CREATE = maskOf('create')
 
 const cache = new WeakMap<Definitions, Map<number, RolePrivileges>>()
+const cacheOfAuthors = new WeakMap<Definitions, Map<number, RolePrivileges>>()
 
 export function roleByOid(definitions: Definitions, oid: number): RoleDefinition | null {
   const object = definitions.objectByOid(oid)
@@ -40,6 +41,8 @@ export class RolePrivileges {
   readonly definitions: Definitions
   /** PUBLIC_ROLE for an account that has no role object. */
   readonly oid: number
+  /** F27: it stands for the role's code, which needs no CONNECT in a database where the role owns something. */
+  readonly isAuthor: boolean
   /** The roles whose privileges it has: itself, PUBLIC, and those that it inherits from. */
   readonly #inherited: ReadonlySet<number>
   readonly #masks = new WeakMap<object, number>()
@@ -47,18 +50,20 @@ export class RolePrivileges {
   readonly #databaseMasks = new Map<string, number>()
   #hasDatabase: boolean | undefined
 
-  static of(definitions: Definitions, oid: number): RolePrivileges {
-    let known = cache.get(definitions)
+  static of(definitions: Definitions, oid: number, isAuthor = false): RolePrivileges {
+    const ofSchemas = isAuthor ? cacheOfAuthors : cache
+    let known = ofSchemas.get(definitions)
     if (known === undefined) {
       known = new Map()
-      cache.set(definitions, known)
+      ofSchemas.set(definitions, known)
     }
-    const privileges = known.get(oid) ?? new RolePrivileges(definitions, oid)
+    const privileges = known.get(oid) ?? new RolePrivileges(definitions, oid, isAuthor)
     known.set(oid, privileges)
     return privileges
   }
 
-  private constructor(definitions: Definitions, oid: number) {
+  private constructor(definitions: Definitions, oid: number, isAuthor: boolean) {
+    this.isAuthor = isAuthor
     this.definitions = definitions
     this.oid = oid
     this.#inherited = oid === NO_ROLE ? new Set() : this.#reached(true).add(PUBLIC_ROLE)
@@ -94,7 +99,7 @@ export class RolePrivileges {
     if (mask === undefined) {
       if (!hasDatabase(this.definitions, name)) return 0
       mask = this.directlyOn(securableDatabase(this.definitions, name))
-      mask = (mask & (CONNECT | OWNERSHIP)) === 0 ? 0 : mask | CONNECT
+      mask = (mask & (CONNECT | OWNERSHIP)) !== 0 || this.#hasCodeIn(name) ? mask | CONNECT : 0
       this.#databaseMasks.set(name, mask)
     }
     return mask
@@ -155,6 +160,13 @@ export class RolePrivileges {
       this.#namedMasks.set(object, mask)
     }
     return mask
+  }
+
+  #hasCodeIn(name: string): boolean {
+    const isOwn = (object: TableDefinition | SchemaObject): boolean =>
+      (object.kind === 'routine' ? object.author : object.access?.owner) === this.oid &&
+      securableOf(object).database === name
+    return this.isAuthor && (this.definitions.tables.some(isOwn) || this.definitions.objects.some(isOwn))
   }
 
   #reached(isInherited: boolean): Set<number> {
