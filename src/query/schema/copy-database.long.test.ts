@@ -69,7 +69,9 @@ const KINDS: Record<string, readonly [create: string, query?: string, answer?: s
   stream: ['CREATE STREAM TABLE t (id int) WITH (ttl_seconds = 60)'],
 }
 
-for (const kind of ['shared', 'user', 'stream', ...OBJECT_KINDS.filter((each) => each !== 'database')]) {
+const CONTAINED = OBJECT_KINDS.filter((each) => each !== 'database' && each !== 'role')
+
+for (const kind of ['shared', 'user', 'stream', ...CONTAINED]) {
   test(`P3: the kind ${kind} is either refused, or copied so that it outlives its template`, async () => {
     const [create, query, answer] = must(KINDS[kind], `example of the kind ${kind}`)
     const { node, run } = await setUp(create)
