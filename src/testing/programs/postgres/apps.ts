@@ -30,7 +30,10 @@ export const APPS: readonly Application[] = [
   app('liquibase', `${MODULES}liquibase/dist/liquibase`),
   app('mikro-orm', `${MODULES}@mikro-orm/postgresql`, NODE_22),
   app('better-auth', `${MODULES}better-auth`, NODE_22),
+  app('graphile-worker', `${MODULES}graphile-worker`, NODE_22),
 ]
+/** How often the leader is killed, if more than once. */
+const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5 }
 
 export function runApp(
   program: Application,
@@ -61,7 +64,12 @@ export async function runAppOnKvorum(
 ): Promise<StepResults> {
   const leader = await cluster.leader()
   let isKilled = false
-  const result = await runApp(program, follower, async () => {
+  const killLeader = async (): Promise<void> => {
+    if (isKilled) {
+      leader.start()
+      isKilled = false
+      await leader.ready()
+    }
     // On a busy machine, an election may have made the program's own node the leader.
     await until(`${leader.name} to lead`, async () => {
       const current = await cluster.leader()
@@ -71,6 +79,9 @@ export async function runAppOnKvorum(
     await leader.kill()
     isKilled = true
     await cluster.leader(cluster.running, leader)
+  }
+  const result = await runApp(program, follower, async () => {
+    for (let left = KILLS[program.name] ?? 1; left > 0; left--) await killLeader()
   })
   if (isKilled) leader.start()
   await leader.ready()

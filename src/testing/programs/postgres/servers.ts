@@ -50,8 +50,16 @@ export async function createDatabase(server: TestEndpoint): Promise<string> {
   return database
 }
 
-export function databaseUrl(port: number, database: string): string {
-  return `postgres://app:${PASSWORD}@${HOST}:${port}/${database}`
+/** Creates a role with a database of the same name, as installation guides do. Returns that name. */
+export async function createOwnedDatabase(server: TestEndpoint): Promise<string> {
+  const name = `app_${++databases}`
+  await runOnce(server, 'postgres', `CREATE ROLE ${name} LOGIN CREATEDB PASSWORD '${PASSWORD}'`)
+  await runOnce(server, 'postgres', `CREATE DATABASE ${name} OWNER ${name}`)
+  return name
+}
+
+export function databaseUrl(port: number, database: string, user = 'app'): string {
+  return `postgres://${user}:${PASSWORD}@${HOST}:${port}/${database}`
 }
 
 /** Returns the first value of the result, if there is one. */

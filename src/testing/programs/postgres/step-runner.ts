@@ -1,14 +1,14 @@
 /**
  * Runner of the programs in ../orms/ and ../apps/, which know nothing about Kvorum.
  *
- * A program gets an empty database in DATABASE_URL, and a copy of its directory and of steps.mjs below the installed
- * packages, where it imports them by name and generates its files. It prints `step NAME` before each step and
- * `FAILED NAME` after one that fails. The runner adds the statements that the server rejected, including those that
- * are meant to fail.
+ * A program gets a role with an empty database in DATABASE_URL, and a copy of its directory and of steps.mjs below the
+ * installed packages, where it imports them by name and generates its files. It prints `step NAME` before each step
+ * and `FAILED NAME` after one that fails. The runner adds the statements that the server rejected, including those
+ * that are meant to fail.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { PROGRAMS, ROOT } from '../applications.ts'
-import { createDatabase, databaseUrl, type TestEndpoint } from './servers.ts'
+import { createOwnedDatabase, databaseUrl, type TestEndpoint } from './servers.ts'
 import { withStatementProxy } from './statement-proxy.ts'
 
 /** No tool may use the network. Prisma's CLI would download its native schema engine unless it is given a path. */
@@ -61,10 +61,10 @@ export async function runSteps(
     cpSync(`${PROGRAMS}${folder}`, cwd, { recursive: true })
     cpSync(`${PROGRAMS}orms/steps.mjs`, `${cwd}/steps.mjs`)
     const hasPassed = await withStatementProxy(server.port, { failed }, (port) => {
-      const newEnvironment = async () => ({
-        ...ENVIRONMENT,
-        DATABASE_URL: databaseUrl(port, await createDatabase(server)),
-      })
+      const newEnvironment = async () => {
+        const name = await createOwnedDatabase(server)
+        return { ...ENVIRONMENT, DATABASE_URL: databaseUrl(port, name, name) }
+      }
       return run({ cwd, newEnvironment, print })
     })
     const named = (word: string): string[] => output.match(new RegExp(`(?<=^${word} ).*`, 'gm')) ?? []
