@@ -117,6 +117,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
     'topic-statements',
   ],
   ['roles'],
+  ['policies'],
   ['statements'],
   ['connection'],
   ['request'],

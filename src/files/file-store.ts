@@ -27,6 +27,7 @@ import {
 import type { QueryHost } from '../query/host.ts'
 import { withGrants } from '../query/privileges/holders.ts'
 import { authorizeAccess } from '../query/privileges/object-access.ts'
+import { refuseUnderPolicies } from '../query/privileges/row-security.ts'
 import { errorOfReply } from '../query/runtime/write-errors.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
@@ -182,7 +183,10 @@ export class FileStore implements FileService {
     const { tables, engineLevel } = this.#host.group.state
     const environment = requestEnvironment(request, namespace, engineLevel)
     const table = findTable(tables.definitions, namespace, { namespace: '', name, at: -1 }, [], environment)
-    authorizeAccess(withGrants(caller, tables.definitions), tables.definitions, table, { use: 'read' }, -1)
+    const { definitions } = tables
+    const actor = withGrants(caller, definitions)
+    authorizeAccess(actor, definitions, table, { use: 'read' }, -1)
+    refuseUnderPolicies({ actor, definitions }, table, 'downloading files is')
     if (user !== undefined && table.kind === 'shared')
       throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`])
     return table

@@ -289,6 +289,8 @@ export const limits = {
   sqlTriggers: 100,
   /** Characters in the conditions and arguments of all triggers on a table. */
   sqlTriggerLength: 100_000,
+  /** Policies on a table. */
+  sqlPolicies: 100,
   /** Foreign keys of a table. */
   sqlForeignKeys: 128,
   /** Foreign keys that reference one table. */

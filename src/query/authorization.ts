@@ -2,7 +2,6 @@
 
 import type { Actor } from '../api/actor.ts'
 import { isAtLeast } from '../engine/accounts/account.ts'
-import { must } from '../lib/assert.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
 import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
@@ -40,11 +39,11 @@ import { databaseDenial } from './privileges/denials.ts'
 import { asAuthor, isAdministrator, isService, sharesDatabase } from './privileges/holders.ts'
 import {
   authorizeAccess,
-  authorOfView,
+  authorsOfViews,
+  isReadAsAuthor,
   mayDrawFrom,
   mayUseType,
   type RelationAccess,
-  roleMayRead,
 } from './privileges/object-access.ts'
 import { schemaQuotaFailure } from './privileges/schema-changes.ts'
 
@@ -236,6 +235,7 @@ export function authorizeUses(
   for (const use of uses.relations) {
     if (use.views !== undefined) authorizeUseInView(actor, use, definitions, start)
     else if (!isUnlimited) authorizeUse(actor, use, definitions, start)
+    if (use.inPolicies !== undefined) authorizeUseInPolicy(actor, use, definitions, start)
   }
 }
 
@@ -243,7 +243,10 @@ function authorizeUse(actor: Actor, used: RelationUse, definitions: Definitions,
   const { relation, use, views, needs, at } = used
   authorizeOwnRows(actor, used)
   // P13: locking a row requires the privilege to write it.
-  const access = { use: use === 'read' ? use : 'write to', isStored: views !== undefined } as const
+  const access = {
+    use: use === 'read' ? use : 'write to',
+    isStored: (views ?? used.inPolicies) !== undefined,
+  } as const
   if (needs === undefined) return authorizeAccess(actor, definitions, relation, access, at)
   for (const privileges of needs)
     authorizeAccess(actor, definitions, relation, { ...access, privileges }, use === 'lock' ? start : at)
@@ -260,16 +263,23 @@ function authorizeOwnRows({ role, isConfined }: Actor, { relation, at }: Relatio
 
 /** F26: a view that is read through a grant reads as its author. No view reads more than an author below `service`. */
 function authorizeUseInView(actor: Actor, use: RelationUse, definitions: Definitions, start: number): void {
-  const { views = [] } = use
-  const author = authorOfView(must(views.at(-1), 'view of a use'))
-  const isThroughGrant = !roleMayRead(actor.role, definitions, must(views[0], 'view of a use'))
+  const isThroughGrant = isReadAsAuthor(actor, definitions, use.views)
   if (isThroughGrant) authorizeOwnRows(actor, use)
   else authorizeUse(actor, use, definitions, start)
   // Reading a view does not entitle anyone to lock its rows.
   if (isThroughGrant && use.use === 'lock') authorizeUse(actor, use, definitions, start)
-  if (!isThroughGrant && (author === ROOT_AUTHOR || author === SERVICE_AUTHOR)) return
   const newest = actor.holders?.[0]?.privileges.definitions ?? definitions
-  authorizeUse(asAuthor(author, actor, newest), use, definitions, start)
+  for (const author of authorsOfViews(use.views))
+    if (isThroughGrant || (author !== ROOT_AUTHOR && author !== SERVICE_AUTHOR))
+      authorizeUse(asAuthor(author, actor, newest), use, definitions, start)
+}
+
+/** F26: a policy reads no more than its author may. The tables of a view within it are left to that view. */
+function authorizeUseInPolicy(actor: Actor, use: RelationUse, definitions: Definitions, start: number): void {
+  const newest = actor.holders?.[0]?.privileges.definitions ?? definitions
+  for (const { author, depth } of use.inPolicies ?? [])
+    if (depth === (use.views?.length ?? 0))
+      authorizeUse(asAuthor(author, actor, newest), use, definitions, start)
 }
 
 /** F26: a view must not act as a more privileged reader, or pass to a routine what it shows only to that reader. */

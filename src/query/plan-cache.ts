@@ -2,9 +2,11 @@
  * Plan cache. Statements that differ only in their literals have the same syntax tree. They share a plan as long as the
  * schema is unchanged and their literals satisfy the plan's assumptions. Other literals get another variant (O2).
  * A plan lives as long as its tree, and the parser bounds the number of those.
- * All accounts share the plans, so each use of one is authorized.
+ * All accounts share the plans, so each use of one is authorized. Only a plan on a table with row-level security
+ * belongs to its roles (F28).
  */
 
+import { must } from '../lib/assert.ts'
 import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { planWithValues } from '../sql/binder/parameters.ts'
@@ -17,6 +19,7 @@ import {
   type InputsKey,
   inputsOf,
   keyOfInputs,
+  type PolicyReader,
   type StatementInputs,
 } from '../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
@@ -27,6 +30,8 @@ import type { Value } from '../sql/types/value.ts'
 import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 import { isSerializable } from './host.ts'
+import { privilegeKey } from './privileges/holders.ts'
+import { checkPolicies, newestSchemaOf, policyReaderOf } from './privileges/row-security.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
 const CACHE_BYTES = 32 * 1024 * 1024
@@ -46,6 +51,8 @@ interface CacheEntry<Plan> {
   readonly environment: SqlEnvironment
   readonly isSerializable: boolean
   readonly key: InputsKey
+  /** If the plan depends on the roles: their privilegeKey(), and the schema that their privileges came from. */
+  readonly roles: { readonly key: string; readonly definitions: Definitions } | null
   /** The literals of the views that the plan uses. */
   readonly added: Pick<StatementInputs, 'types' | 'values'>
   /** The memory that planning was charged for. */
@@ -57,7 +64,7 @@ export type PlannedCall = Pick<
   StatementCall,
   'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment' | 'actor'
 > &
-  Partial<Pick<StatementCall, 'tables' | 'transaction'>>
+  Partial<Pick<StatementCall, 'tables' | 'transaction' | 'session'>>
 
 export interface BoundPlan<Plan> {
   readonly plan: Plan
@@ -97,8 +104,10 @@ export class PlanCache<Plan> {
     const { actor, parsed, definitions } = call
     const bound = this.#find(call, meter)
     const uses = this.#usesOf(bound.plan)
-    if (uses !== null) authorizeUses(actor, uses, definitions, parsed.statement.at)
-    if (uses !== null) call.transaction?.checkNotRewritten(uses.relations)
+    if (uses === null) return bound
+    authorizeUses(actor, uses, definitions, parsed.statement.at)
+    checkPolicies(call, uses)
+    call.transaction?.checkNotRewritten(uses.relations)
     return bound
   }
 
@@ -122,7 +131,7 @@ export class PlanCache<Plan> {
     }
     const held = inputs.meter.heldBytes
     const given = inputs.values.length
-    const plan = planWithValues(parsed.statement, inputs, (typed) => this.#make(call, typed))
+    const { plan, roles } = this.#plan(call, inputs)
     const bytes = inputs.meter.heldBytes - held
     // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
     // The closures of a plan may keep the values with which it was made.
@@ -136,14 +145,43 @@ export class PlanCache<Plan> {
     const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
     if (key.isCacheable) {
       const kept = variants.filter((one) => this.#checks.isCurrent?.(one.plan) !== false)
-      const entry = { plan, namespace, environment, isSerializable: isSerializable(call), key, added, bytes }
+      const entry = {
+        plan,
+        namespace,
+        environment,
+        isSerializable: isSerializable(call),
+        key,
+        roles,
+        added,
+        bytes,
+      }
       this.#entries.set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
     }
     return { plan, inputs }
   }
 
+  #plan(call: PlannedCall, inputs: StatementInputs): Pick<CacheEntry<Plan>, 'plan' | 'roles'> {
+    let read: PolicyReader | null = policyReaderOf(call)
+    let dependsOnRoles = false
+    const policyReader: PolicyReader = (table, views) => {
+      dependsOnRoles = true
+      return must(read, 'reader of policies')(table, views)
+    }
+    const plan = this.#planWith(call, inputs, policyReader)
+    // The plan may keep its inputs, which must not keep the call in memory.
+    read = null
+    const roles = dependsOnRoles ? { key: privilegeKey(call.actor), definitions: newestSchemaOf(call) } : null
+    return { plan, roles }
+  }
+
+  #planWith(call: PlannedCall, inputs: StatementInputs, policyReader: PolicyReader): Plan {
+    return planWithValues(call.parsed.statement, inputs, (typed) =>
+      this.#make(call, { ...typed, policyReader }),
+    )
+  }
+
   #serves(
-    { plan, namespace, environment, isSerializable: wasSerializable, key, added }: CacheEntry<Plan>,
+    { plan, namespace, environment, isSerializable: wasSerializable, key, roles, added }: CacheEntry<Plan>,
     call: PlannedCall,
     inputs: StatementInputs,
   ): boolean {
@@ -153,6 +191,8 @@ export class PlanCache<Plan> {
       namespace === call.namespace &&
       wasSerializable === isSerializable(call) &&
       isSameEnvironment(environment, call.environment) &&
+      (roles === null ||
+        (roles.key === privilegeKey(call.actor) && roles.definitions === newestSchemaOf(call))) &&
       fitsInputs(key, inputs, values) &&
       isCurrent?.(plan) !== false &&
       suits?.(plan, values, call) !== false

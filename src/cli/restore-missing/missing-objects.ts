@@ -7,6 +7,7 @@ import { foldName } from '../../sql/names/name-match.ts'
 import {
   createdAfterTables,
   isAddedAfterRows,
+  isTableCode,
   latePrerequisites,
   nextValueAt,
   type ObjectDdl,
@@ -140,9 +141,8 @@ export class MissingObjects {
       const subjects = object.dependsOn.slice(0, SUBJECTS[object.kind] ?? 0)
       if (subjects.some((oid) => this.#created.has(oid)) && (!isNamed || object.kind === 'privileges'))
         await this.#create(`${object.kind} of ${object.name}`, object)
-      const isWanted = needed.has(object) || (!isNamed && object.kind !== 'trigger')
-      if (isWanted && (this.#late.has(object) || object.kind === 'trigger'))
-        await this.#createIfMissing(object)
+      const isWanted = needed.has(object) || (!isNamed && !isTableCode(object))
+      if (isWanted && (this.#late.has(object) || isTableCode(object))) await this.#createIfMissing(object)
     }
   }
 
@@ -150,7 +150,7 @@ export class MissingObjects {
   #neededBy(tables: readonly TableDefinition[]): ReadonlySet<ObjectDdl> {
     const oids = new Set(tables.map(({ oid = -1 }) => oid))
     const own = this.#all.filter(({ kind, oid, dependsOn: [table = 0] }) =>
-      oids.has(kind === 'trigger' || kind === 'check' || kind === 'privileges' ? table : oid),
+      oids.has(isTableCode({ kind }) || kind === 'check' || kind === 'privileges' ? table : oid),
     )
     return new Set(withDependencies(this.#all, own))
   }

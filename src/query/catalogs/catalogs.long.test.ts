@@ -238,7 +238,6 @@ test('P26: what is not supported is refused by name', async () => {
     ["SELECT 'a'::xml", /xml/],
     ['CREATE TABLE r (during int4range)', /int4range/],
     ['CREATE TABLE p (id integer) PARTITION BY RANGE (id)', /partition/i],
-    ['ALTER TABLE t ENABLE ROW LEVEL SECURITY', /row.*security/i],
   ] as const) {
     const answer = await session.query(text)
     assert.ok('error' in answer && answer.error.C === '0A000', `${text}: ${JSON.stringify(answer)}`)

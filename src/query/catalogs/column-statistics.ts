@@ -4,7 +4,7 @@ import { type ColumnStatistics, GROWING_DISTINCT, statisticsKey } from '../../sq
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { mayRead } from '../privileges/object-access.ts'
+import { mayReadAllRows } from '../privileges/row-security.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, columnsOf } from './objects.ts'
 
@@ -12,8 +12,9 @@ export function* columnStatisticsRows(objects: CatalogObjects): Generator<System
   const { estimates, environment, actor, definitions } = objects.reader
   for (const relation of objects.relations()) {
     const { member, index, namespace, name } = relation
-    const statistics = member.kind === 'shared' ? estimates?.statisticsOf?.(member.id, false) : null
-    if (statistics == null || !mayRead(actor, definitions, member)) continue
+    if (member.kind !== 'shared' || !mayReadAllRows(actor, definitions, member)) continue
+    const statistics = estimates?.statisticsOf?.(member.id, false)
+    if (statistics == null) continue
     for (const [at, column] of columnsOf(relation).entries()) {
       if (index !== undefined && index.columns[at] !== 0) continue
       const found = statistics.columns.get(index === undefined ? column.id : statisticsKey(index, at))

@@ -26,6 +26,7 @@ import {
   type ViewDefinition,
 } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
 import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -189,6 +190,11 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     const from: Address = ['pg_trigger', trigger.oid ?? 0]
     yield dependency(from, ['pg_class', oid], 'a')
     yield* onObjects(objects, from, triggerDependencies(trigger, table))
+  }
+  for (const policy of policiesOf(table)) {
+    const from: Address = ['pg_policy', policy.oid ?? 0]
+    yield dependency(from, ['pg_class', oid], 'a')
+    yield* onObjects(objects, from, policyDependencies(policy))
   }
   for (const index of indexesOf(table))
     if (!index.isPrimary && index.isConstraint !== true) {

@@ -3,6 +3,7 @@
 import { isTable, type NamespaceMember, triggersOf } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { isUserType } from '../../sql/schema/objects.ts'
+import { policiesOf } from '../../sql/schema/policies.ts'
 import { sharesDatabase } from '../privileges/holders.ts'
 import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
@@ -10,6 +11,7 @@ export interface ObjectDescription {
   readonly catalog:
     | 'pg_class'
     | 'pg_constraint'
+    | 'pg_policy'
     | 'pg_trigger'
     | 'pg_type'
     | 'pg_namespace'
@@ -52,5 +54,6 @@ export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectD
     for (const { oid, comment } of constraintsOf(object)) add('pg_constraint', oid, comment)
   }
   if (isTable(object)) for (const { oid, comment } of triggersOf(object)) add('pg_trigger', oid, comment)
+  if (isTable(object)) for (const { oid, comment } of policiesOf(object)) add('pg_policy', oid, comment)
   return found
 })

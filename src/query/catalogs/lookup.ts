@@ -20,8 +20,9 @@ import {
 } from '../../sql/functions/postgres/text-search/search-objects.ts'
 import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
-import { withViewMark } from '../../sql/printer/author-marks.ts'
+import { withMark, withViewMark } from '../../sql/printer/author-marks.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
+import { printPolicyCondition } from '../../sql/printer/deparse/policy-text.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
 import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
@@ -40,6 +41,7 @@ import {
 import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
+import { policiesOf } from '../../sql/schema/policies.ts'
 import {
   isVisible,
   lookUp,
@@ -64,6 +66,7 @@ import { catalogName } from '../../sql/types/postgres/type-names.ts'
 import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
 import { authorizeTypeName } from '../authorization.ts'
+import { isUnderPolicies } from '../privileges/row-security.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
@@ -79,7 +82,7 @@ type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
 
 /** A value of the type pg_node_tree, which is opaque to clients. It refers to an expression of the schema. */
 export function nodeTree(
-  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when' | 'defaults' | 'body',
+  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when' | 'using' | 'defaults' | 'body',
   oid: number,
   column = 0,
 ): string {
@@ -288,6 +291,13 @@ export class SchemaLookup implements CatalogLookup {
     if (table === null || !isTable(table)) return null
     const trigger = triggersOf(table).find((each) => each.oid === Number(oid))
     if (trigger !== undefined) return this.triggerParts(trigger, table, isPretty).condition
+    const policy = policiesOf(table).find((each) => each.oid === Number(oid))
+    const condition = kind === 'using' ? policy?.using : policy?.check
+    if (condition !== undefined) {
+      const { reader, meter } = this.#objects
+      const text = printPolicyCondition(condition, table, reader, meter, this.#style(isPretty))
+      return this.#marksAuthors ? withMark(text, reader.definitions, condition.author) : text
+    }
     const index = indexesOf(table).find((each) => each.oid === Number(oid))
     const defaulted = table.columns.find(({ id }) => id === Number(column))
     const stored = {
@@ -433,6 +443,12 @@ export class SchemaLookup implements CatalogLookup {
   hasPrivilege(question: PrivilegeQuestion): boolean | null {
     this.#inquiry ??= new PrivilegeInquiry(this.#objects, this.#roles, (objects) => new SchemaLookup(objects))
     return this.#inquiry.answer(question)
+  }
+
+  hasActivePolicies(oid: number): boolean {
+    const { actor, definitions } = this.#objects.reader
+    const table = this.#objects.owner(oid)
+    return table?.kind === 'shared' && table.oid === oid && isUnderPolicies(actor, definitions, table)
   }
 
   viewText(oid: number, isPretty: boolean): string | null {

@@ -59,6 +59,7 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
 import { allows, isAdministrator, isService, privilegeKey } from '../privileges/holders.ts'
 import { mayExecute, maySee, mayUseType } from '../privileges/object-access.ts'
+import { isUnderPolicies } from '../privileges/row-security.ts'
 
 export type CatalogReader = Pick<
   StatementCall,
@@ -227,6 +228,7 @@ export class CatalogObjects {
   rowCount(table: TableDefinition): number | null {
     const { actor, tables } = this.reader
     if (table.kind === 'system') return 0
+    if (isUnderPolicies(actor, this.reader.definitions, table)) return null
     return table.kind === 'shared' || isAtLeast(actor.role, 'dba') ? tables.rowsOf(table.id) : null
   }
 

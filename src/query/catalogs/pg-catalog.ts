@@ -38,6 +38,7 @@ import {
   seesSession,
 } from './objects.ts'
 import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
+import { policyRows, policyViewRows } from './policy-rows.ts'
 import { checkSchemaName } from './portability.ts'
 import { groupRows, memberRows } from './roles.ts'
 import { languageRows, routineRows } from './routine-rows.ts'
@@ -114,6 +115,8 @@ export const pgCatalogRows: Readonly<
   pg_language: languageRows,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
+  pg_policies: policyViewRows,
+  pg_policy: policyRows,
   pg_proc: routineRows,
   pg_rewrite: rules,
   pg_sequence: sequences,
@@ -198,7 +201,9 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
           : kind === 'i'
             ? ACCESS_METHODS[declaredMethodOf(relation.index ?? {})]
             : 0,
-      reloptions: relation.index?.storageParameters ?? null,
+      reloptions:
+        relation.index?.storageParameters ??
+        (relation.member.kind === 'view' && relation.member.isInvoker ? ['security_invoker=true'] : null),
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
       relpersistence: 'p',
@@ -207,6 +212,8 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relchecks: table === null ? 0 : ownChecks(table).length,
       relhasrules: kind === 'v',
       relhastriggers: table !== null && objects.hasTriggers(table),
+      relrowsecurity: table?.rowSecurity?.isEnabled === true,
+      relforcerowsecurity: table?.rowSecurity?.isForced === true,
       relispopulated: true,
       relreplident: table === null ? 'n' : 'd',
     }
@@ -477,6 +484,7 @@ function* tableView(objects: CatalogObjects): Generator<SystemRow> {
       tableowner: ownerName(objects, member),
       hasindexes,
       hastriggers,
+      rowsecurity: isTable(member) && member.rowSecurity?.isEnabled === true,
     }
   }
 }

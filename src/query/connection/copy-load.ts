@@ -24,6 +24,7 @@ import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeNamedUse } from '../authorization.ts'
 import type { RunStatement, StatementCall, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
 import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
@@ -253,6 +254,7 @@ export class CopyLoad {
     const name = this.#target.written
     authorizeNamedUse(call.actor, call, { name, use: 'write to', privileges: maskOf('insert') })
     const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 }, [])
+    refuseCopyUnderPolicies(call, table)
     const types = new Map(liveColumns(table).map(({ id, type }) => [id, type]))
     const isSame = ({ id, type }: ColumnDefinition): boolean => {
       const now = types.get(id)
@@ -293,6 +295,12 @@ export class CopyLoad {
       severity: report.severity,
     })
   }
+}
+
+/** Throws SqlFailure. */
+export function refuseCopyUnderPolicies(call: StatementCall, table: TableDefinition): void {
+  checkPolicies(call, { relations: [{ relation: table, use: 'write to', at: -1 }] })
+  refuseUnderPolicies(call, table, 'COPY FROM', 'Use INSERT statements instead.')
 }
 
 function inputsFor({ environment, definitions }: StatementCall): ReturnType<typeof inputsOf> {

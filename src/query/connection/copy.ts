@@ -17,7 +17,7 @@ import { messageResult } from '../runtime/outcome.ts'
 import { type ActionCall, startRoutine } from './action-call.ts'
 import { type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { CopyInput } from './copy-input.ts'
-import { CopyLoad, type LoadedTable } from './copy-load.ts'
+import { CopyLoad, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
 
 export function performCopy(action: CopyAction, call: ActionCall): void {
   startRoutine(call, function* (run) {
@@ -70,6 +70,7 @@ function* targetOf(
     const { definitions, namespace, environment, actor } = call
     authorizeNamedUse(actor, call, { name: written, use: action.kind === 'copy from' ? 'write to' : 'read' })
     const table = findTable(definitions, namespace, written, [], environment)
+    if (action.kind === 'copy from') refuseCopyUnderPolicies(call, table)
     const named = namedColumns(
       table,
       action.columns.map((text) => ({ text, at: -1 })),

@@ -176,6 +176,9 @@ export class LivePlans {
       isLive: true,
     })
     const { tableQuery: query, taken } = plan
+    // Q14: the change of a row that is not selected still reveals its key.
+    if (plan.uses.securedTables !== undefined)
+      throw new LiveFailure('UNSUPPORTED', 'Live queries are not supported with row-level security')
     if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')
     if (plan.views.length > 0) throw new LiveFailure('UNSUPPORTED', 'Live queries on views are not supported')

@@ -298,3 +298,22 @@ export function mayDrawFrom(actor: Actor, definitions: Definitions, oid: number 
 export function authorOfView({ author, access }: ViewDefinition): number {
   return author ?? access?.owner ?? SERVICE_AUTHOR
 }
+
+/** F26: whether a relation that the last of `views` names is read as that view's author, in place of the actor. */
+export function isReadAsAuthor(
+  { role }: Actor,
+  definitions: Definitions,
+  views: readonly ViewDefinition[] = [],
+): boolean {
+  const [outermost] = views
+  return outermost !== undefined && !views.at(-1)?.isInvoker && !roleMayRead(role, definitions, outermost)
+}
+
+/** The authors who must be able to read it. A security_invoker view does not stand in for the views around it. */
+export function authorsOfViews(views: readonly ViewDefinition[] = []): readonly number[] {
+  const first = Math.max(
+    0,
+    views.findLastIndex(({ isInvoker }) => !isInvoker),
+  )
+  return views.slice(first).map(authorOfView)
+}

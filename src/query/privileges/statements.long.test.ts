@@ -11,6 +11,7 @@ const SET_UP = [
   "CREATE TYPE e AS ENUM ('a'); CREATE DOMAIN d AS int; CREATE EXTENSION pgcrypto",
   "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
   "CREATE PROCEDURE p() LANGUAGE sql AS 'DELETE FROM t'; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()",
+  'CREATE POLICY own ON t USING (false)',
   'GRANT CONNECT ON DATABASE shop TO guest',
 ]
 
@@ -53,6 +54,9 @@ const ATTEMPTS: Readonly<Record<StatementKind, string | null>> = {
   'create trigger': 'CREATE TRIGGER other BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION f()',
   'alter trigger': 'ALTER TRIGGER g ON t RENAME TO other',
   'drop trigger': 'DROP TRIGGER g ON t',
+  'create policy': 'CREATE POLICY other ON t USING (true)',
+  'alter policy': 'ALTER POLICY own ON t USING (true)',
+  'drop policy': 'DROP POLICY own ON t',
   'create view': 'CREATE VIEW other AS SELECT 1',
   'alter view': 'ALTER VIEW v RENAME TO other',
   'drop view': 'DROP VIEW v',

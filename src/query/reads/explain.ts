@@ -32,12 +32,14 @@ export function linesResult(
 
 export function planResult(
   call: StatementCall,
-  options: ExplainOptions,
+  given: ExplainOptions,
   plan: QueryPlan,
   values: readonly PrintedValue[],
   summary: PlanSummary | null = null,
   counts: AnalyzedRun['counts'] = null,
 ): StatementOutcome {
+  // F29: the estimates count hidden rows too.
+  const options = plan.uses.securedTables === undefined ? given : { ...given, showsCosts: false }
   if (options.format === 'text')
     return linesResult(call, options, explainSelect(plan, values, counts).concat(summary?.line ?? []))
   const json = [{ Plan: explainAsJson(plan, values, counts, options.showsCosts), ...summary?.properties }]

@@ -18,6 +18,7 @@ import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { type Definitions, isOwned, isTable, type NamespaceDefinition } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { policiesOf, withoutPolicyRoles } from '../../sql/schema/policies.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, schemasOf } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -230,6 +231,9 @@ export const dropOwned: RunnerOf<'drop owned'> = (host, call, { roles, isCascade
       // As with REVOKE, a role that is no administrator changes only the grants of its own objects.
       if (oids.has(owner) || (own !== null && (privilegesOn(own.privileges, object) & OWNERSHIP) === 0))
         continue
+      const table = typeof object !== 'string' && 'rowSecurity' in object ? object : null
+      if (table !== null && policiesOf(table).some((policy) => policy.roles.some((oid) => oids.has(oid))))
+        change.put(withoutPolicyRoles(change.current(table), oids))
       const kept = grants.filter(({ grantee }) => !oids.has(grantee))
       if (kept.length < grants.length) change.set(object, { grants: supportedGrants(kept, owner) })
     }

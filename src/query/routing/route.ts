@@ -178,7 +178,8 @@ function insertsInBatches(
   if (statement.plan.uses.volatileRoutines) return false
   if (statement.kind === 'query') {
     const { write, columns } = statement.plan
-    return write?.verb === 'insert' && !write.conflict?.update && columns.length === 0
+    // F28: each batch is a write plan, which checks no policy.
+    return write?.verb === 'insert' && !write.conflict?.update && !write.checks && columns.length === 0
   }
   const { template, returning } = statement.plan
   return template.kind === 'insert' && !template.conflict?.assignments && returning.length === 0

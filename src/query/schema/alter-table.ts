@@ -8,7 +8,7 @@ import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-methods.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
-import { FILES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
+import { FILES_LEVEL, ROLES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
@@ -81,6 +81,8 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     )
     return confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged, done)
   }
+  if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL)
+    return done(refusedWith('UPGRADING'))
   checkStorage(host, after, at)
   if (!isAtLeast(call.actor.role, 'service') && table.kind !== 'shared') {
     if (addsDomainColumn(after))
@@ -98,8 +100,9 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
       (own, end) => alterTable(host, own, statement, end, { host, reads }),
       done,
     )
-  // The modes of triggers do not depend on the table being empty.
-  const hasRows = ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode')
+  // Row-level security and the modes of triggers do not depend on the table being empty.
+  const hasRows =
+    ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode' || kind === 'row security')
   replaceTable(host, call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, done, (version) => {
     const message =
       vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`

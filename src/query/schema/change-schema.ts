@@ -15,6 +15,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
+import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
 import {
   encodeSchemaChange,
   limitFailure,
@@ -224,9 +225,13 @@ export function stillValidating(
  */
 function busyDependency(
   definitions: Definitions,
-  { objects = [], rewrite }: Partial<PlannedChange>,
+  { objects = [], tables = [], rewrite }: Partial<PlannedChange>,
 ): TableDefinition | undefined {
-  for (const { oid, column } of objects.flatMap(({ after }) => (after ? dependenciesOf(after) : []))) {
+  const needs = [
+    ...objects.flatMap(({ after }) => (after ? dependenciesOf(after) : [])),
+    ...tables.flatMap(({ after }) => policiesOf(after ?? {}).flatMap(policyDependencies)),
+  ]
+  for (const { oid, column } of needs) {
     const table = definitions.tableByOid(oid)
     if (table?.pending === undefined) continue
     const [now, next] = [table, table.pending].map(({ columns }) => columns.find(({ id }) => id === column))

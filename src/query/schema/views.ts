@@ -8,7 +8,7 @@ import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { viewsUsing, withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
-import { POSTGRES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
+import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { matchName } from '../../sql/names/name-match.ts'
@@ -54,6 +54,7 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     dialect,
     ...known,
     ...query,
+    isInvoker: environment.clusterVersion >= ROLES_LEVEL ? statement.isInvoker : undefined,
     ...(hasAuthor && { author: markedAuthor(statement.text, authorOf(call), definitions) }),
   }
   const answer = messageResult(

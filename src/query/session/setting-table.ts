@@ -120,7 +120,7 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['port', fixed('', 'integer'), 'The port of this connection on the server.'],
   ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
   ['role', text('none'), 'The current role, which SET ROLE changes.'],
-  ['row_security', flag('on'), 'If off, queries on USER and STREAM tables fail.'],
+  ['row_security', flag('on'), 'If off, queries fail where rows would be hidden.'],
   ['plpgsql.check_asserts', flag('on'), 'Whether ASSERT checks its condition.'],
   ['plpgsql.print_strict_params', flag('off'), 'Whether an error of INTO STRICT shows the parameters.'],
   [

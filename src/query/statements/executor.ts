@@ -39,6 +39,7 @@ import {
 } from '../execute-as.ts'
 import { checkFileTargets } from '../file-placeholders.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
+import { withoutHiddenValues } from '../privileges/hidden-values.ts'
 import { refreshed, sessionActor } from '../privileges/holders.ts'
 import { RoutineInvoker } from '../routines/invoker.ts'
 import { SessionMark } from '../routines/session-mark.ts'
@@ -380,10 +381,9 @@ export class StatementExecutor implements SessionExecutor {
   report(error: StatementError, done: (error: StatementError) => void): void {
     // The error of a routine has passed through here when its nested statement failed.
     if (error.kind !== 'sql' || error.report !== undefined) return done(error)
-    const shown = {
-      ...error,
-      failure: redactFailure(this.actor, error.failure, this.#environment(this.namespace)),
-    }
+    const environment = this.#environment(this.namespace)
+    const failure = withoutHiddenValues(error.failure, this.actor, this.newestDefinitions, environment)
+    const shown = { ...error, failure: redactFailure(this.actor, failure, environment) }
     const denial = denialNoteOf(shown, this.options, this.#scope.client.address ?? '')
     if (denial === null) done(shown)
     else this.#host.accounts.audit(denial, this.options, () => done(shown))

@@ -3,7 +3,7 @@
  * query on one snapshot, and commits its rows as they come.
  */
 
-import { must } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowWriter, Waits } from '../../sql/executor/operators/row-writer.ts'
@@ -62,6 +62,7 @@ export class BatchedInsert implements RowWriter {
   }
 
   *insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly never[]> {
+    assert(write.checks === undefined, 'A batched insert cannot check policies')
     const numbers = new Map(write.forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({
       form: must(numbers.get(cells), 'form of a row'),

@@ -15,6 +15,7 @@ import { explainWrite } from '../../sql/write-plan/explain.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
+import { policyReaderOf } from '../privileges/row-security.ts'
 import { linesResult, planResult } from '../reads/explain.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { writePlanOrNull } from './write-plans.ts'
@@ -30,7 +31,7 @@ export function explainGeneric(
   const contextOf = (inputs: StatementInputs): PlanContext => ({
     definitions,
     namespace,
-    inputs,
+    inputs: { ...inputs, policyReader: policyReaderOf(call) },
     ...host.hosts.estimates,
   })
   const context = new GatewayContext(host, call)

@@ -3,6 +3,7 @@
  * a write is therefore planned as a query write.
  */
 
+import { underPolicies } from '../../sql/binder/under-policies.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
@@ -31,7 +32,12 @@ export function runExplain(
   })
   const call = callOf(options.statement)
   if (call.parsed.parameters > call.parameters.length) return done(explainGeneric(host, call, options))
-  if (options.isAnalyze) return analyze(host.clock, runQuery, call, options, done)
+  if (options.isAnalyze) {
+    const [secured] = selects.get(call).plan.plan.uses.securedTables ?? []
+    if (secured !== undefined)
+      throw underPolicies('EXPLAIN ANALYZE is', secured, 'use EXPLAIN without ANALYZE')
+    return analyze(host.clock, runQuery, call, options, done)
+  }
   const planned = options.statement.kind === 'select' || options.format === 'json' ? null : plans.get(call)
   if (planned === null) {
     const { prepared, frame } = prepare(host, reads, selects, call)

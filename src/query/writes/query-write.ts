@@ -105,11 +105,11 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   })
 }
 
-/** Polls and writes with triggers are frequent and small, so they avoid a command for their table locks. */
+/** Polls and writes with triggers or policies are frequent and small, so they avoid a command for table locks. */
 function firstStep(deps: WriteDeps, prepared: PreparedQuery['prepared']): typeof lockTables {
   if (polls.has(prepared)) return lockTablesLate
   const { uses, write } = prepared.plan
-  if (!uses.triggers || !mayLockLate(deps, prepared)) return lockTables
+  if (!(uses.triggers || write?.checks) || !mayLockLate(deps, prepared)) return lockTables
   // An insert that reads nothing does not depend on its snapshot, and its first local run locks the table.
   return write?.verb === 'insert' && uses.relations.length === 1 ? execute : lockTablesLate
 }

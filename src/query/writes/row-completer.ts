@@ -14,6 +14,7 @@ import {
 import { bindStored } from '../../sql/binder/gateway-expression.ts'
 import type { WrittenCell } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { RowCheck } from '../../sql/executor/operators/row-writer.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { Waiter } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -105,12 +106,13 @@ export class RowCompleter {
   }
 
   /** As in PostgreSQL, a row that violates a constraint never reaches the expressions of an index. */
-  *complete(values: Value[]): Pauses {
+  *complete(values: Value[], checkPolicies?: RowCheck): Pauses {
     const shape = this.#shape
     const row = rowTuple(values)
     const isPostgres = this.#call.environment.dialect === 'postgres'
     for (const { id, generated } of this.#generated)
       values[id] = yield* this.#evaluate(generated as StoredExpression, row)
+    if (checkPolicies !== undefined) yield* checkPolicies(row)
     checkRow(row, { shape, isPostgres }, this.#waiter.frame.context)
     const broken = yield* this.brokenCheck(row)
     if (broken !== null) throw checkViolation(row, broken, shape, isPostgres)

@@ -111,6 +111,7 @@ export interface Expansion {
 
 export type Source =
   | TableSource
+  | SecuredSource
   | JoinSource
   | { readonly kind: 'query'; readonly relation: number; readonly query: BoundQuery }
   | { readonly kind: 'common table'; readonly relation: number; readonly table: CommonTable }
@@ -132,6 +133,12 @@ export interface TableSource {
   readonly table: TableDefinition
   /** Reads the tombstones of deleted rows: WHERE _deleted = true. */
   readonly isDeleted: boolean
+}
+
+/** F28: the rows of a table that its policies allow. As a kind of its own, it gets no shortcut for tables. */
+export interface SecuredSource extends Omit<TableSource, 'kind'> {
+  readonly kind: 'secured table'
+  readonly conditions: readonly Expression[]
 }
 
 export interface JoinSource {
@@ -259,6 +266,7 @@ export function mapExpressions<Block extends QueryBlock>(
 
 function mapSource(source: Source, other: MapExpression, conjuncts: MapConjuncts): Source {
   if (source.kind === 'values') return { ...source, rows: source.rows.map((row) => row.map(other)) }
+  if (source.kind === 'secured table') return { ...source, conditions: conjuncts(source.conditions) }
   if (source.kind !== 'join') return source
   const { left, right, on } = source
   return {

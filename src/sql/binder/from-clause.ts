@@ -22,6 +22,7 @@ import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
 import { findRelation } from './find-table.ts'
 import { bindFunction } from './function-source.ts'
+import { secureTable } from './policies.ts'
 import { rowTypeOf, tableFields, viewFields } from './row-types.ts'
 import { outputColumns } from './select-list.ts'
 import { sequenceQuery } from './sequence-source.ts'
@@ -144,6 +145,7 @@ class FromBinder {
       names,
       rowTypeOf(syntax, table, () => tableFields(table, relation), this.#environment),
     )
+    secureTable(table, relation, statement, syntax.at)
     return this.#labeled(source, alias, names)
   }
 

@@ -23,7 +23,7 @@ type Leaf = Exclude<Source, JoinSource>
 type Locking = Omit<LockingSyntax, 'tables'>
 
 export function rowMarkOf(
-  { table, relation }: TableSource,
+  { table, relation }: Omit<TableSource, 'kind'>,
   { strength, wait }: Pick<RowMark, 'strength' | 'wait'>,
 ): RowMark {
   const key = columnAt(TEXT, columnNumber(relation, ROW_KEY_COLUMN))
@@ -120,7 +120,7 @@ function marked<Block extends QueryBlock>(
   const visit = (source: Source): Source => {
     if (source.kind === 'join') return { ...source, left: visit(source.left), right: visit(source.right) }
     const locking = lockingOf(source)
-    if (locking === undefined || (source.kind !== 'table' && source.kind !== 'query')) return source
+    if (locking === undefined || !isLockable(source)) return source
     const { source: locked, found } = lockedSource(source, locking, statement)
     if (found.length > 0 && statement.markers.has(source.relation)) {
       const what = 'the nullable side of an outer join'
@@ -132,19 +132,28 @@ function marked<Block extends QueryBlock>(
   return { ...block, from: visit(block.from), marks: [...marks.values()] }
 }
 
+type LockableSource = Extract<Source, { readonly kind: 'table' | 'secured table' | 'query' }>
+
+function isLockable(source: Source): source is LockableSource {
+  return source.kind === 'table' || source.kind === 'secured table' || source.kind === 'query'
+}
+
 /** Returns the marks that the block around the source must lock. */
 function lockedSource(
-  source: Extract<Source, { readonly kind: 'table' | 'query' }>,
+  source: LockableSource,
   locking: Locking,
   statement: StatementBinding,
 ): { readonly source: Source; readonly found: readonly RowMark[] } {
-  if (source.kind === 'table') {
+  if (source.kind !== 'query') {
     const { table, isDeleted } = source
     if (table.kind === 'system')
       throw new SqlFailure('SYSTEM_TABLE', ['lock rows of', `${table.namespace}.${table.name}`], locking.at)
     if (isDeleted) throw new SqlFailure('LOCKED_SOURCE', [clauseText(locking), 'deleted rows'], locking.at)
     statement.use(table, 'lock', locking.at, [maskOf('update')])
-    return { source, found: [rowMarkOf(source, locking)] }
+    const added = statement.secured.get(source.relation)?.require('update') ?? []
+    const locked =
+      source.kind === 'table' ? source : { ...source, conditions: [...source.conditions, ...added] }
+    return { source: locked, found: [rowMarkOf(source, locking)] }
   }
   if (isFunction(source)) return { source, found: [] }
   checkLockable(source.query, locking)

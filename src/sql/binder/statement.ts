@@ -13,6 +13,7 @@ import type { QueryBody, QuerySyntax, SourceSyntax, WriteSyntax } from '../parse
 import type { EstimateSource } from '../planner/statistics.ts'
 import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
 import type { Dependency, FunctionRow, NameReference, ViewDefinition } from '../schema/objects.ts'
+import type { PolicyCommand } from '../schema/policies.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import {
   type BoundQuery,
@@ -27,7 +28,8 @@ import { type ColumnExpression, columnNumber, relationOf } from './column-number
 import type { Rewrite } from './rewrites.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
-import type { RelationUse, StatementUses } from './uses.ts'
+import { underPolicies } from './under-policies.ts'
+import type { EnclosingPolicy, RelationUse, StatementUses } from './uses.ts'
 import type { ViewInput } from './view-inputs.ts'
 
 export interface PlanContext extends EstimateSource {
@@ -43,6 +45,8 @@ export interface PlanContext extends EstimateSource {
   readonly isInView?: boolean
   /** The stored views that are being bound, the outermost first. */
   readonly views?: readonly ViewDefinition[]
+  /** The policies that are being bound, the outermost first. */
+  readonly inPolicies?: readonly EnclosingPolicy[]
   /** It is only checked or printed. ON CONFLICT then needs no index, because a dump creates routines first. */
   readonly isNeverRun?: boolean
   readonly observer?: BindingObserver
@@ -92,6 +96,14 @@ export interface Environment {
   readonly omitsSystemColumns: boolean
 }
 
+/** The policies that apply to one use of a table. */
+export interface TablePolicies {
+  /** What its rows must satisfy. */
+  readonly conditions: readonly Expression[]
+  /** Adds the conditions of a command, unless it has them already. Returns those that it has added. */
+  require(command: PolicyCommand): readonly Expression[]
+}
+
 /** How EXPLAIN names the columns of a relation in FROM. */
 export interface RelationLabel {
   readonly name: string
@@ -119,6 +131,8 @@ export class StatementBinding {
   readonly rowTypes = new Map<SourceNames, RelationRowType>()
   /** The columns that stored text knows, but that no longer exist. A text that uses one must fail to bind. */
   readonly droppedColumns = new Map<number, string>()
+  /** F28: the tables in FROM whose policies apply, by relation. */
+  readonly secured = new Map<number, TablePolicies>()
   /** The number of relations so far. */
   relations = 0
   /** How often a recursive query was bound again with wider types. */
@@ -160,8 +174,15 @@ export class StatementBinding {
   }
 
   use(relation: NamespaceMember, use: RelationUse['use'], at: number, needs?: readonly number[]): void {
-    const { inputs, views } = this.#context
-    this.used.push({ relation, use, at, ...(needs && { needs }), ...(views && { views }) })
+    const { inputs, views, inPolicies } = this.#context
+    this.used.push({
+      relation,
+      use,
+      at,
+      ...(needs && { needs }),
+      ...(views && { views }),
+      ...(inPolicies && { inPolicies }),
+    })
     if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
     if (relation.kind === 'system' && relation.name === 'pg_stat_statements')
       inputs.uses.statementStatistics = true
@@ -193,7 +214,8 @@ export class StatementBinding {
   }
 
   /** Derives the properties of a block. `first` is the number of the first relation that belongs to it. */
-  complete(block: QueryBlock, first: number, at: number): BoundQuery {
+  complete(bound: QueryBlock, first: number, at: number): BoundQuery {
+    const block = this.secured.size === 0 ? bound : { ...bound, from: this.#withPolicies(bound.from) }
     const outer = new Map<number, ColumnExpression>()
     const { observer } = this.#context
     let isVolatile = block.marks.length > 0 || block.write !== null
@@ -243,6 +265,17 @@ export class StatementBinding {
       WINDOW_DEPTH * block.windows.length
     checkDepth(depth, at)
     return { ...block, outer: [...outer.values()], isVolatile, depth }
+  }
+
+  /** This comes last, so that the clauses of a block are bound as they would be without policies. */
+  #withPolicies(source: Source): Source {
+    if (source.kind === 'join')
+      return { ...source, left: this.#withPolicies(source.left), right: this.#withPolicies(source.right) }
+    if (source.kind !== 'table') return source
+    const policies = this.secured.get(source.relation)
+    if (policies === undefined) return source
+    if (source.isDeleted) throw underPolicies('reading deleted rows is', source.table)
+    return { ...source, kind: 'secured table', conditions: policies.conditions }
   }
 }
 

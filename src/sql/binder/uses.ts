@@ -13,6 +13,15 @@ export interface RelationUse {
   readonly needs?: readonly number[]
   /** The views whose text contains it, the outermost first. */
   readonly views?: readonly ViewDefinition[]
+  /** The same for policies. */
+  readonly inPolicies?: readonly EnclosingPolicy[]
+}
+
+export interface EnclosingPolicy {
+  readonly table: TableDefinition
+  readonly author: number
+  /** The number of views around it. */
+  readonly depth: number
 }
 
 /** They include those of its views. */

@@ -10,7 +10,7 @@ import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
-import type { BoundSelect, Environment } from './statement.ts'
+import type { BoundSelect, Environment, PlanContext, StatementBinding } from './statement.ts'
 import { parseStoredView } from './view-stars.ts'
 
 /** Units of the cost meter for parsing one character of a view. */
@@ -30,7 +30,22 @@ export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): S
 
 /** `at` is where the statement names the view. All errors in the view point there. */
 export function bindView(view: ViewDefinition, { statement }: Environment, at: number): BoundSelect {
-  const around = statement.context
+  const { query, context } = openView(view, statement.context, at)
+  const views = [...(context.views ?? []), view]
+  return statement.within({ ...context, views }, () => statement.bindQuery(query, ownEnvironment(statement)))
+}
+
+/** Stored text sees nothing of the query around it. */
+export function ownEnvironment(statement: StatementBinding): Environment {
+  return { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }
+}
+
+/** Adds the view's literals to the statement. Returns its query, and the context in which to bind that. */
+export function openView(
+  view: ViewDefinition,
+  around: PlanContext,
+  at: number,
+): { readonly query: QuerySyntax; readonly context: PlanContext } {
   const { meter } = around.inputs
   meter.charge(CHARACTER_COST * view.text.length)
   const { query, literals } = parseStoredView(view, around.definitions, meter)
@@ -53,18 +68,5 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   const { onBound: _onBound, onRoutine: _onRoutine, ...inputs } = around.inputs
   const { author = ROOT_AUTHOR } = view
   const authors = author === ROOT_AUTHOR ? inputs.authors : [...(inputs.authors ?? []), author]
-  const context = {
-    ...shared,
-    inputs: { ...inputs, environment, authors },
-    isInView: true,
-    views: [...(around.views ?? []), view],
-  }
-  return statement.within(context, () =>
-    statement.bindQuery(own, {
-      statement,
-      outer: null,
-      commonTable: () => null,
-      omitsSystemColumns: false,
-    }),
-  )
+  return { query: own, context: { ...shared, inputs: { ...inputs, environment, authors }, isInView: true } }
 }

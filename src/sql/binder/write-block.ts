@@ -29,8 +29,10 @@ const INTEGER = { kind: 'bigint' } as const
 const FIRST_FORM: Expression = { kind: 'constant', type: INTEGER, value: 0 }
 
 export function writeBlock(write: BoundWrite, statement: StatementBinding): QueryBlock {
+  const block = write.verb === 'insert' ? insertBlock(write, statement) : changeBlock(write)
   return {
-    ...(write.verb === 'insert' ? insertBlock(write, statement) : changeBlock(write)),
+    ...block,
+    write: block.write && { ...block.write, checks: write.checks },
     columns: write.returning.map(({ shown }) => shown),
     items: write.returning.map(({ expression }) => expression),
   }

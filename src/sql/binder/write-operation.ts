@@ -27,10 +27,26 @@ export interface WriteOperation extends NewValues {
   /** The written row, for RETURNING. The row before an UPDATE or DELETE is the one that the block's mark locks. */
   readonly relation: number
   readonly conflict: ConflictOperation | null
+  /** Present if the table's policies apply. */
+  readonly checks?: WriteChecks | undefined
+}
+
+/** F28: a row that fails one is an error. Their columns are those of the write's `relation`. */
+export interface WriteChecks {
+  readonly inserted: readonly PolicyCheck[]
+  readonly updated: readonly PolicyCheck[]
+  /** For the existing row of ON CONFLICT DO UPDATE. */
+  readonly conflicting: readonly PolicyCheck[]
+}
+
+export interface PolicyCheck {
+  /** That of a restrictive policy, or '' for all permissive ones together. */
+  readonly name: string
+  readonly condition: Expression
 }
 
 /** What storing its rows needs of a write. COPY and foreign key actions have no more than this. */
-export type RowOperation = Pick<WriteOperation, 'verb' | 'table' | 'forms' | 'conflict'>
+export type RowOperation = Pick<WriteOperation, 'verb' | 'table' | 'forms' | 'conflict' | 'checks'>
 
 export interface ConflictOperation {
   readonly arbiter: number
@@ -49,11 +65,18 @@ export function mapWrite(
   write: WriteOperation,
   other: (expression: Expression) => Expression,
 ): WriteOperation {
-  const { values, conflict } = write
+  const { values, conflict, checks } = write
+  const mapped = (list: readonly PolicyCheck[]): PolicyCheck[] =>
+    list.map(({ name, condition }) => ({ name, condition: other(condition) }))
   const update = conflict?.update ?? null
   return {
     ...write,
     values: values.map(other),
+    checks: checks && {
+      inserted: mapped(checks.inserted),
+      updated: mapped(checks.updated),
+      conflicting: mapped(checks.conflicting),
+    },
     conflict: conflict && {
       ...conflict,
       update: update && {

@@ -35,6 +35,7 @@ import type {
 import { columnAt, columnNumber, indexOf, relationOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
+import { secureWrite } from './policies.ts'
 import { rowTypeOf, tableFields } from './row-types.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { checkTargetCount, withAssignedTypes } from './selected-subscripts.ts'
@@ -122,7 +123,8 @@ class WriteBinder {
     const readsRows = this.#readsRows(clauses, returning, firstSubquery)
     if (clauses.verb === 'insert' && clauses.conflict?.update) needs.push(maskOf('update'))
     if (readsRows) needs.push(maskOf('select'))
-    return { table, relation, returning, hasQueryExpressions, readsRows, ...clauses }
+    const write = { table, relation, returning, hasQueryExpressions, readsRows, ...clauses }
+    return { ...write, checks: secureWrite(write, statement, syntax.table.at) }
   }
 
   #readsRows(

@@ -62,6 +62,7 @@ import { changeIdentity, dropGeneration, withGeneration } from './generated-colu
 import { withHiddenNames, withoutHiddenColumns } from './hidden-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
+import { securedTable } from './policies.ts'
 import { valueForExistingRows } from './stored-expression.ts'
 import { withTriggerMode } from './triggers.ts'
 
@@ -164,6 +165,11 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
       return {
         table: withTriggerMode(table, change, ddl.definitions),
         said: `${change.mode === 'disabled' ? 'DISABLE' : 'ENABLE'} TRIGGER`,
+      }
+    case 'row security':
+      return {
+        table: securedTable(table, change.flags),
+        said: `${change.action.toUpperCase()} ROW LEVEL SECURITY`,
       }
     case 'no effect':
       return { table, said: 'an option without effect' }

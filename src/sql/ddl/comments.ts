@@ -29,6 +29,7 @@ import {
 } from '../schema/resolver.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
 import { withChangedCheck } from './domains.ts'
+import { policyNamed, withPolicy } from './policies.ts'
 import { findRoutine } from './routine-names.ts'
 import { triggerNamed, withTrigger } from './triggers.ts'
 import { domainNamed } from './type-names.ts'
@@ -68,6 +69,13 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
         throw new SqlFailure('UNKNOWN_TRIGGER', [target.part.text, table.name], target.part.at)
       const trigger = triggerNamed(table, target.part)
       return withTrigger(table, trigger, noted(trigger, 'comment', text))
+    }
+    case 'policy': {
+      const table = relationNamed(resolution, target.name)
+      if (!isTable(table))
+        throw new SqlFailure('UNKNOWN_POLICY', [target.part.text, table.name], target.part.at)
+      const policy = policyNamed(table, target.part)
+      return withPolicy(table, policy, noted(policy, 'comment', text))
     }
     case 'constraint':
       return withConstraintComment(resolution, relationNamed(resolution, target.name), target.part, text)

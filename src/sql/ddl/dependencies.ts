@@ -38,6 +38,7 @@ import type {
   ViewDefinition,
 } from '../schema/objects.ts'
 import { busyFailure } from '../schema/pending-change.ts'
+import { policiesOf, policyDependencies, withRowSecurity } from '../schema/policies.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
 import { topicName } from '../schema/topics.ts'
 import { declaredOid } from '../types/postgres/builtin-types.ts'
@@ -68,7 +69,8 @@ function withObjectDependents(
   change: Replacements,
   isCascade: boolean,
 ): Replacements {
-  if (definitions.objects.length === 0) return change
+  if (definitions.objects.length === 0 && !definitions.tables.some(({ rowSecurity }) => rowSecurity))
+    return change
   const cascade = new Cascade(definitions, change)
   const [first] = cascade.dropped
   cascade.run()
@@ -148,6 +150,10 @@ class Cascade {
   }
 
   #refuseRetyping(column: Dependency, name: string): void {
+    for (const table of tablesUsing(this.#definitions, column.oid)) {
+      const policy = policiesOf(table).find((each) => includes(policyDependencies(each), column))
+      if (policy !== undefined) throw new SqlFailure('USED_BY_POLICY', [policy.name, table.name, name])
+    }
     for (const user of usersOf(this.#definitions, column.oid).filter((each) => uses(each, column))) {
       if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, name])
       if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), name])
@@ -215,17 +221,46 @@ class Cascade {
     this.#objects.set(topic.oid, { oid: topic.oid, after: { ...topic, sources } })
   }
 
-  /** Removes the columns, defaults, checks, indexes and triggers of a table that need what is dropped. */
-  #strip(table: TableDefinition, gone: Dependency): void {
+  /** Null if the table is dropped. */
+  #nextVersionOf(table: TableDefinition): TableDefinition | null {
     const replacement = this.#tables.get(table.id)
-    const current = replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
+    return replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
+  }
+
+  #replace({ id, version }: TableDefinition, after: TableDefinition): void {
+    this.#tables.set(id, {
+      id,
+      before: version,
+      isEmptied: false,
+      isEmpty: false,
+      ...this.#tables.get(id),
+      after,
+    })
+  }
+
+  #dropPolicies(table: TableDefinition, gone: Dependency): void {
+    const current = this.#nextVersionOf(table)
+    const lost = policiesOf(current ?? {}).filter((policy) => includes(policyDependencies(policy), gone))
+    if (current === null || lost.length === 0) return
+    if (current.pending !== undefined) throw busyFailure(table)
+    for (const { name } of lost) this.#blame(`policy ${name} on table ${table.name}`, gone)
+    this.#replace(
+      table,
+      withRowSecurity(current, { policies: policiesOf(current).filter((each) => !lost.includes(each)) }),
+    )
+  }
+
+  /** Removes the columns, defaults, checks, indexes, triggers and policies of a table that need what is dropped. */
+  #strip(table: TableDefinition, gone: Dependency): void {
+    this.#dropPolicies(table, gone)
+    const current = this.#nextVersionOf(table)
     if (current === null || !neededBy(current).has(gone.oid)) return
     const triggers = triggersOf(current).filter((trigger) => {
       const isLost = includes(triggerDependencies(trigger, table), gone)
       if (isLost) this.#blame(`trigger ${trigger.name} on table ${table.name}`, gone)
       return !isLost
     })
-    // Only triggers depend on single columns.
+    // Of the rest, only triggers depend on single columns.
     if (gone.column !== 0 && triggers.length === triggersOf(current).length) return
     if (current.pending !== undefined) throw busyFailure(table)
     const needs = (stored: StoredExpression | null | undefined): boolean => oidsIn(stored).includes(gone.oid)
@@ -260,14 +295,7 @@ class Cascade {
       (each, column) => withoutKeylessColumn(each, column),
       indexes.reduce(withoutIndex, stripped),
     )
-    this.#tables.set(table.id, {
-      id: table.id,
-      before: table.version,
-      isEmptied: false,
-      isEmpty: false,
-      ...replacement,
-      after,
-    })
+    this.#replace(table, after)
   }
 
   #blame(dependent: string, gone: Dependency): void {

@@ -23,6 +23,7 @@ import { namespaceErrors } from './subjects/namespaces.ts'
 import { numberErrors } from './subjects/numbers.ts'
 import { objectErrors } from './subjects/objects.ts'
 import { parameterErrors } from './subjects/parameters.ts'
+import { policyErrors } from './subjects/policies.ts'
 import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
 import { roleErrors } from './subjects/roles.ts'
@@ -77,6 +78,7 @@ const forms = {
   ...protocolErrors,
   ...accountErrors,
   ...roleErrors,
+  ...policyErrors,
   ...routineCallErrors,
   ...routineErrors,
   ...copyErrors,
@@ -156,8 +158,7 @@ export class SqlFailure extends Error {
   }
 
   get fields(): ErrorFields {
-    const templates = Object.entries(this.form.fields ?? {})
-    return Object.fromEntries(templates.map(([name, text]) => [name, fill(text, this.values)]))
+    return fillFields(this.form, this.values)
   }
 
   /** The hint, or '' if there is none. */
@@ -168,6 +169,14 @@ export class SqlFailure extends Error {
 
 export function fill(text: string, values: readonly string[]): string {
   return text.replace(/\{(\d)\}/g, (_all, index) => values[Number(index)] ?? '')
+}
+
+/** A detail is left out if its values have been removed (F29). */
+export function fillFields({ fields = {} }: SqlErrorSpec, values: readonly string[]): ErrorFields {
+  const isLeftOut = (name: string, text: string): boolean =>
+    name === 'detail' && text.includes(`({${values.length}})`)
+  const kept = Object.entries(fields).filter(([name, text]) => !isLeftOut(name, text))
+  return Object.fromEntries(kept.map(([name, text]) => [name, fill(text, values)]))
 }
 
 /** The inverse of fill(), if `message` was made from `text`. */

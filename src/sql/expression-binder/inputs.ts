@@ -7,8 +7,9 @@ import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
-import type { Definitions } from '../schema/definition.ts'
-import type { RoutineDefinition, RoutineParameter } from '../schema/objects.ts'
+import type { Definitions, TableDefinition } from '../schema/definition.ts'
+import type { RoutineDefinition, RoutineParameter, ViewDefinition } from '../schema/objects.ts'
+import type { PolicyDefinition } from '../schema/policies.ts'
 import { isIdenticalType } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
@@ -53,9 +54,20 @@ export interface StatementInputs extends CoercionInputs {
   readonly onRoutine?: ((syntax: ExpressionSyntax, call: WrittenRoutineCall) => void) | undefined
   /** F26: the authors of the enclosing views or stored expression, other than root. It is never empty. */
   readonly authors?: readonly number[] | undefined
+  /** F28: it must be present whenever the statement is going to run. */
+  readonly policyReader?: PolicyReader
   /** How many defaults of parameters are being bound. */
   readonly defaultDepth?: number
 }
+
+/**
+ * Returns the policies of each role whose policies apply to a table with row-level security, which is none if they are
+ * bypassed. `views` are those whose text names the table.
+ */
+export type PolicyReader = (
+  table: TableDefinition,
+  views: readonly ViewDefinition[] | undefined,
+) => readonly (readonly PolicyDefinition[])[]
 
 export interface WrittenRoutineCall {
   readonly definition: RoutineDefinition
@@ -77,6 +89,8 @@ export interface ExpressionUses {
   triggers?: true
   /** F5: the function or condition of such a trigger shares the statement's snapshot. */
   stableTriggers?: true
+  /** F28: the tables whose policies apply. */
+  securedTables?: Set<TableDefinition>
   /** It names `_seq`, which a row gets only at its commit. */
   rowVersions?: true
   /** It reads pg_stat_activity, or calls a function on another connection. */

@@ -194,7 +194,7 @@ const NAMES = new WordList(`aclcontains aclinsert aclitemeq aclitemin aclitemout
   regnamespaceout regnamespacerecv regnamespacesend regoperatorin regoperatorout regoperatorrecv regoperatorsend
   regoperin regoperout regoperrecv regopersend regprocedurein regprocedureout regprocedurerecv regproceduresend
   regprocin regprocout regprocrecv regprocsend regrolein regroleout regrolerecv regrolesend regtypein regtypeout
-  regtyperecv regtypesend row_security_active satisfies_hash_partition scalargejoinsel scalargesel scalargtjoinsel
+  regtyperecv regtypesend satisfies_hash_partition scalargejoinsel scalargesel scalargtjoinsel
   scalargtsel scalarlejoinsel scalarlesel scalarltjoinsel scalarltsel schema_to_xml schema_to_xml_and_xmlschema
   schema_to_xmlschema setseed shell_in shell_out shift_jis_2004_to_euc_jis_2004 shift_jis_2004_to_utf8
   similar_escape sjis_to_euc_jp sjis_to_mic sjis_to_utf8 slope spghandler string_agg_finalfn string_agg_transfn

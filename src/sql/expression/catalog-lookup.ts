@@ -29,6 +29,8 @@ export interface CatalogLookup {
   databaseSize(database: string | number): number | null
   /** The name without quotes. */
   roleName(oid: number): string | null
+  /** Whether the policies of a table apply to the current role. */
+  hasActivePolicies(oid: number): boolean
   /** Whether the user has any of the privileges. Throws SqlFailure if a name is unknown. */
   hasPrivilege(question: PrivilegeQuestion): boolean | null
 }

@@ -12,6 +12,7 @@ import {
 import { parseTiming } from './foreign-keys.ts'
 import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
+import { parseRowSecurity } from './policies.ts'
 import type { Name } from './query-syntax.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'
@@ -25,7 +26,6 @@ import { parseCollation, parseType } from './types.ts'
 const WITHOUT_EFFECT = [
   ...['without oids', 'without cluster', 'logged', 'unlogged'].map((words) => `set ${words}`),
   ...['default', 'full', 'nothing'].map((word) => `replica identity ${word}`),
-  'disable row level security',
 ]
 
 /** Called after ALTER. */
@@ -44,7 +44,7 @@ export function parseAlterTable(reader: TokenReader, at: number): StatementSynta
 function parseChange(reader: TokenReader): TableChange {
   const { at, word } = reader
   if (reader.dialect === 'postgres' && takeWithoutEffect(reader)) return { kind: 'no effect', at }
-  const mode = reader.dialect === 'postgres' ? parseTriggerMode(reader) : null
+  const mode = reader.dialect === 'postgres' ? (parseTriggerMode(reader) ?? parseRowSecurity(reader)) : null
   if (mode !== null) return mode
   reader.advance()
   switch (word) {
@@ -89,8 +89,7 @@ function parseChange(reader: TokenReader): TableChange {
     case 'replica':
     case 'force':
     case 'no':
-      if (reader.word === 'row')
-        reader.unsupported('row-level security', 'a USER table shows each user only their rows', at)
+      if (reader.word === 'row') reader.unsupported('row-level security', 'use the postgres dialect', at)
       if (reader.is('trigger') || reader.is('partition'))
         reader.unsupported(`ALTER TABLE … ${word} ${reader.word}`.toUpperCase(), '', at)
       return reader.unsupported(`ALTER TABLE … ${word.toUpperCase()}`, '', at)

@@ -4,6 +4,7 @@ import { parseExtensionStatement } from './extensions.ts'
 import { TEXT } from './lexer.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
+import { parsePolicyName } from './policies.ts'
 import type { Name } from './query-syntax.ts'
 import type { RoleName } from './role-syntax.ts'
 import { parseRoleName } from './roles.ts'
@@ -30,7 +31,7 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 /** These name a locale. A database with another one is still created, with a warning, so that dumps restore. */
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
-const ABSENT_KINDS = ['policy', 'rule', 'aggregate', 'statistics', 'publication']
+const ABSENT_KINDS = ['rule', 'aggregate', 'statistics', 'publication']
 
 /** Returns null if another statement follows. */
 export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | null {
@@ -119,8 +120,9 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'procedure':
     case 'routine':
       return parseRoutineName(reader, kind)
+    case 'policy':
     case 'trigger': {
-      const { name: part, table: name } = parseTriggerName(reader)
+      const { name: part, table: name } = (kind === 'policy' ? parsePolicyName : parseTriggerName)(reader)
       return { kind, name, part }
     }
     case 'column':

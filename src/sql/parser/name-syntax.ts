@@ -5,7 +5,7 @@ import type { Name, Positioned, QuerySyntax } from './query-syntax.ts'
 import type { RoleName } from './role-syntax.ts'
 import type { RoutineName } from './routine-syntax.ts'
 
-/** The object of COMMENT ON or OWNER TO. For a column, constraint or trigger, `name` is that of its table. */
+/** The object of COMMENT ON or OWNER TO. For a column, constraint, trigger or policy, `name` is that of its table. */
 export type ObjectName =
   | RoutineName
   | {
@@ -13,7 +13,7 @@ export type ObjectName =
       readonly name: QualifiedName
     }
   | {
-      readonly kind: 'column' | 'constraint' | 'domain constraint' | 'trigger'
+      readonly kind: 'column' | 'constraint' | 'domain constraint' | 'trigger' | 'policy'
       readonly name: QualifiedName
       readonly part: Name
     }
@@ -23,6 +23,8 @@ export interface CreateViewSyntax extends Positioned {
   readonly kind: 'create view'
   readonly view: QualifiedName
   readonly isReplace: boolean
+  /** WITH (security_invoker). */
+  readonly isInvoker?: true
   readonly columns: readonly Name[]
   readonly query: QuerySyntax
   /** The text of `query`, and the number of its first token. */

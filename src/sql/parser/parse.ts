@@ -64,6 +64,8 @@ const KINDS_WITH_TEXT: readonly ParsedShape['statement']['kind'][] = [
   'create domain',
   'alter domain',
   'create trigger',
+  'create policy',
+  'alter policy',
   'alter topic',
 ]
 

@@ -15,6 +15,7 @@ import { parseLockTable } from './lock-table.ts'
 import { parseMaintenance } from './maintenance.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
+import { parsePolicyStatement } from './policies.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
 import { parseRoleStatement } from './roles.ts'
@@ -121,6 +122,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
         parseConsumerStatement(reader) ??
         parseTopicStatement(reader) ??
         parseTriggerStatement(reader) ??
+        parsePolicyStatement(reader) ??
         parseUnsupported(reader))) ??
     parseKnown(reader)
   if (!reader.isEnd()) reader.fail()

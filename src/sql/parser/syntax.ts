@@ -6,6 +6,7 @@
 import type { QualifiedName } from '../names/object-name.ts'
 import type { KeyTiming, TriggerEvent, TriggerMode, VectorMetric } from '../schema/definition-parts.ts'
 import type { IndexMethod } from '../schema/index-keys.ts'
+import type { PolicyCommand, RowSecurity } from '../schema/policies.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
@@ -165,6 +166,23 @@ export interface CreateTriggerSyntax extends Positioned {
   readonly args: readonly string[]
 }
 
+/** Each is null if it is not written. */
+export interface PolicyClauses {
+  readonly roles: readonly RoleName[] | null
+  readonly using: (WrittenExpression & Positioned) | null
+  readonly check: (WrittenExpression & Positioned) | null
+}
+
+export type PolicyStatementSyntax = Positioned & { readonly name: Name; readonly table: QualifiedName } & (
+    | (PolicyClauses & {
+        readonly kind: 'create policy'
+        readonly command: PolicyCommand
+        readonly isRestrictive: boolean
+      })
+    | (PolicyClauses & { readonly kind: 'alter policy'; readonly to: Name | null })
+    | { readonly kind: 'drop policy'; readonly ifExists: boolean }
+  )
+
 export type TableChange = Positioned &
   (
     | { readonly kind: 'add column'; readonly column: ColumnSyntax; readonly ifNotExists: boolean }
@@ -218,6 +236,7 @@ export type TableChange = Positioned &
     | { readonly kind: 'vector index'; readonly column: Name; readonly metric: VectorMetric | null }
     /** ENABLE and DISABLE TRIGGER. */
     | { readonly kind: 'trigger mode'; readonly target: Name | 'all' | 'user'; readonly mode: TriggerMode }
+    | { readonly kind: 'row security'; readonly action: string; readonly flags: Partial<RowSecurity> }
     /** P26: OWNER TO and storage options. */
     | { readonly kind: 'no effect' }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */
@@ -276,6 +295,7 @@ export type StatementSyntax = Positioned &
     | NameStatementSyntax
     | RoutineStatementSyntax
     | TopicStatementSyntax
+    | PolicyStatementSyntax
     | CreateTriggerSyntax
     | {
         readonly kind: 'alter trigger'

@@ -23,7 +23,7 @@ const OBJECTS: Hints = {
   role: ACCOUNTS,
   group: 'use CREATE ROLE and GRANT in the postgres dialect',
   owned: ACCOUNTS,
-  policy: ACCOUNTS,
+  policy: 'use the postgres dialect',
   'default privileges': ACCOUNTS,
   'recursive view': 'use CREATE VIEW … AS WITH RECURSIVE …',
   'materialized view': VIEWS,

@@ -32,7 +32,6 @@ export function parseViewStatement(reader: TokenReader): NameStatementSyntax | n
 function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): NameStatementSyntax {
   const view = reader.qualified('a view name')
   const columns = reader.is('(') ? reader.names() : []
-  // Every view is read with the privileges of its reader, so it has nothing to hide from them either.
   const options = reader.dialect === 'postgres' && reader.take('with') ? parseOptions(reader) : []
   const other = options.find(
     ({ name, value }) => !/^security_(barrier=|invoker=(true|on|1)$)/.test(`${name}=${value}`),
@@ -40,7 +39,7 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): N
   if (other !== undefined || reader.is('with'))
     reader.unsupported(
       'an option of a view',
-      'a view is always read with the privileges of its reader',
+      'only security_barrier and security_invoker = true are accepted',
       other?.at,
     )
   reader.expect('as')
@@ -52,7 +51,8 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): N
   // The literals are part of the text, so statements that differ in them must not share this tree.
   reader.literalTokens.fill(-1)
   const text = reader.between(textAt, reader.at - 1)
-  return { kind: 'create view', view, isReplace, columns, query, text, textAt, at }
+  const invoker = options.some(({ name }) => name === 'security_invoker') && { isInvoker: true as const }
+  return { kind: 'create view', view, isReplace, ...invoker, columns, query, text, textAt, at }
 }
 
 function parseChange(reader: TokenReader): ViewChange {

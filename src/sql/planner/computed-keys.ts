@@ -57,6 +57,8 @@ export function withComputedKeys(
   }
   if (keys.size === 0) return { conjuncts: where, parameters: [] }
   const tables = leavesOf(from).filter((leaf) => leaf.kind === 'table')
+  // F28: a value that is computed first depends on no row, so its comparison can pass the barrier.
+  const secured = leavesOf(from).filter((leaf) => leaf.kind === 'secured table')
   const own = new Map(tables.map(({ relation }) => [relation, [] as Expression[]]))
   for (const conjunct of where) {
     const [relation = -1, other] = relationsIn(conjunct)
@@ -71,7 +73,7 @@ export function withComputedKeys(
     const isKept =
       used.has(value) ||
       bounds.has(conjunct) ||
-      (maySuspend(expression) && tables.some((one) => isIndexed(one, column)))
+      (maySuspend(expression) && [...tables, ...secured].some((one) => isIndexed(one, column)))
     if (!isKept) keys.delete(conjunct)
   }
   return {

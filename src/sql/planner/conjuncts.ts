@@ -42,6 +42,7 @@ export function hasVolatileCall(expression: Expression, { statement }: Planning)
 export function hasVolatileParts(source: Source, on: readonly Expression[], planning: Planning): boolean {
   const expressions = source.kind === 'values' ? on.concat(source.rows.flat()) : on
   if (expressions.some((one) => hasVolatileCall(one, planning))) return true
+  if (source.kind === 'secured table') return source.conditions.some((one) => hasVolatileCall(one, planning))
   if (source.kind !== 'join') return queriesOf(source).some((query) => query.isVolatile)
   return hasVolatileParts(source.left, source.on, planning) || hasVolatileParts(source.right, [], planning)
 }

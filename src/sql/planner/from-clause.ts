@@ -7,6 +7,7 @@ import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
 import { isVolatile, maySuspend, rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { withImpliedByOr } from './alternatives.ts'
+import { isLeakproof, withoutPolicies } from './barrier.ts'
 import { withComputedKeys } from './computed-keys.ts'
 import {
   isMovable,
@@ -78,7 +79,7 @@ function planItems(
     const node =
       source.kind === 'join'
         ? filtered(planFullJoin(source, scope), filters)
-        : planSource(source, filters, ANY_ORDER, scope)
+        : planLeaf(source, filters, ANY_ORDER, scope)
     const parameterize = parameterizerOf(item, node, filters, scope)
     const [part, keyed] = withRoutineKeys(
       { node, relations: relationsOfSource(source), parameterize },
@@ -150,7 +151,21 @@ function planOnly(
   const staysAbove = (one: Expression): boolean =>
     maySuspend(one) || (isVolatile(one) && (source.kind !== 'table' || scope.runs > 1))
   const [above, pushed] = partition(conjuncts, staysAbove)
-  const node = planSource(source, pushed, request, scope)
+  const node = planLeaf(source, pushed, request, scope)
+  return filtered(node, above)
+}
+
+/** `conjuncts` must have no subqueries. */
+function planLeaf(
+  source: Exclude<Source, JoinSource>,
+  conjuncts: readonly Expression[],
+  request: OrderRequest,
+  scope: PlanScope,
+): PlanNode {
+  if (source.kind !== 'secured table') return planSource(source, conjuncts, request, scope)
+  const [below, above] = partition(conjuncts, isLeakproof)
+  const node = planFrom(withoutPolicies(source), [...source.conditions, ...below], request, scope)
+  if (node.kind !== 'scan') scope.planning.filteredLate.add(source.relation)
   return filtered(node, above)
 }
 
@@ -322,6 +337,8 @@ function withRangeJoins(
   const on = conjunctsOf(condition)
   const rangeJoin = (outer: PlanNode, scan: PlanNode): PlanNode | null => {
     if (scan.kind !== 'scan' || scan.access.tableRows < MIN_RANGE_JOIN_ROWS) return null
+    // F28: the join's conditions would pass the barrier.
+    if (scope.planning.statement.secured.has(scan.relation)) return null
     const filter = scan.filter && renumbered(scan.filter, (id) => columnNumber(scan.relation, id))
     if (
       filter !== null &&
@@ -353,7 +370,7 @@ function withRangeJoins(
 
 /** The plan without rewrites: nested loops in the order of the text. */
 function planAsWritten(source: Source, scope: PlanScope): PlanNode {
-  if (source.kind !== 'join') return planSource(source, [], ANY_ORDER, scope)
+  if (source.kind !== 'join') return planLeaf(source, [], ANY_ORDER, scope)
   const { type } = source
   const left = planAsWritten(source.left, scope)
   const on = source.on.map((one) => resolveOuter(one, scope))

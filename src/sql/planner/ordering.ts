@@ -7,7 +7,7 @@ import type { NamedExpression } from '../binder/bound-query.ts'
 import { columnsOf, type Expression, type SortKey } from '../expression/expression.ts'
 import { isSameExpression } from '../expression-binder/conditions.ts'
 import { isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
-import { isMovable } from './conjuncts.ts'
+import { isMovable, relationsIn } from './conjuncts.ts'
 import { sortCost } from './costs.ts'
 import type { OrderedPlan, OrderGoal } from './order-goal.ts'
 import type { AggregateNode, ColumnOrder, LateralNode, PlanNode, RowLimit, SetNode } from './plan.ts'
@@ -24,7 +24,9 @@ const MAX_SORTED_OPERAND_ROWS = 5_000
 /** Returns null if no plan is sorted by the first key. */
 export function inOrder(node: PlanNode, goal: OrderGoal, planning: Planning): OrderedPlan | null {
   planning.charge(KEY_COST * (1 + goal.keys.length))
-  const usable = leading(goal.keys, ({ expression }) => isMovable(expression))
+  const mayLeak = (key: Expression): boolean =>
+    key.kind === 'call' && relationsIn(key).some((relation) => planning.filteredLate.has(relation))
+  const usable = leading(goal.keys, ({ expression }) => isMovable(expression) && !mayLeak(expression))
   // A key without columns is the same for all rows.
   const keys = usable.filter(({ expression }) => columnsOf(expression).size > 0)
   const isWhole = usable.length === goal.keys.length

@@ -10,6 +10,7 @@ import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { hasExactEquality } from '../types/descriptors.ts'
+import { withoutNeedlessBarrier } from './barrier.ts'
 import { hashedExists } from './hashed-exists.ts'
 import { withoutLimit } from './join-items.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
@@ -47,15 +48,15 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
   const locked = tablesIn(uses.relations.filter(locksRows))
   const planning = new Planning(statement, planQuery, locked.length > 0)
   const scope = { planning, outer: new Map(), runs: 1 }
-  const prepared = prepareBlock(query, scope)
+  const prepared = withoutNeedlessBarrier(prepareBlock(query, scope))
   const relation = statement.newRelation()
   const root = planPrepared(prepared, relation, [], scope)
   const subqueries = new Map<number, SubqueryPlan>()
   const hasSubqueries = statement.subqueries.length > 0
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
   // What write plans and live queries accept must not depend on rewrites.
-  const isFlat =
-    query.from.kind === 'table' && !hasSubqueries && !uses.routines && views.length + locked.length === 0
+  const isOneTable = query.from.kind === 'table' || query.from.kind === 'secured table'
+  const isFlat = isOneTable && !hasSubqueries && !uses.routines && views.length + locked.length === 0
   return {
     columns: query.columns,
     uses,

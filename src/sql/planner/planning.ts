@@ -72,6 +72,8 @@ export class Planning {
   readonly equalColumns = new Map<number, readonly ColumnExpression[]>()
   /** How inOrder() plans the nodes again that it cannot derive from their inputs. */
   readonly reorders = new Map<PlanNode, Reorder>()
+  /** F28: the tables whose scans may return rows that their policies hide, which a later operator removes. */
+  readonly filteredLate = new Set<number>()
   readonly shared = new Map<CommonTable, SharedTable>()
   /** The subquery that is being planned is in a branch of CASE or COALESCE, so its constants must not fail early. */
   isInBranch = false
@@ -119,9 +121,10 @@ export class Planning {
   estimatorOf(table: TableDefinition): Estimator {
     if (table.kind === 'system' && table.oid !== undefined)
       return new CatalogEstimator(table, this.statement.context.definitions)
-    if (table.kind !== 'shared') return DEFAULT_ESTIMATOR
     const { taken, basis } = this
     const { inputs } = this.statement.context
+    // F29: samples have the values of hidden rows.
+    if (table.kind !== 'shared' || inputs.uses.securedTables?.has(table)) return DEFAULT_ESTIMATOR
     const estimator =
       this.#estimators.get(table.id) ??
       new TableEstimator(table, basis, { inputs: inputs.values, taken, holds: testOfInputs(inputs, taken) })

@@ -1,6 +1,13 @@
 /** Planning of one source in FROM, with the conditions that concern only that source pushed into it. */
 
-import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
+import type {
+  JoinSource,
+  RecursiveSource,
+  SecuredSource,
+  SetSource,
+  Source,
+  TableSource,
+} from '../binder/bound-query.ts'
 import { columnNumber, indexOf, MARKER_INDEX, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import { comparisonOf, usesOuterValue } from '../expression-binder/conditions.ts'
@@ -37,7 +44,7 @@ const MAX_HASHED_ROWS = 200_000
 
 /** `conjuncts` must have no subqueries. */
 export function planSource(
-  source: Exclude<Source, JoinSource>,
+  source: Exclude<Source, JoinSource | SecuredSource>,
   conjuncts: readonly Expression[],
   request: OrderRequest,
   scope: PlanScope,
@@ -144,7 +151,7 @@ export function probedByOuter(
 }
 
 /** Whether a key or index of the table starts with the column. */
-export function isIndexed({ relation, table }: TableSource, column: number): boolean {
+export function isIndexed({ relation, table }: TableSource | SecuredSource, column: number): boolean {
   const keys = [table.primaryKey, ...plainIndexes(table).map(({ columns }) => columns)]
   return keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)
 }

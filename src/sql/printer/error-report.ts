@@ -1,6 +1,6 @@
 /** Error reports (P25): errors and notices with the fields and the wording that PostgreSQL's clients expect. */
 
-import { fill, type SqlFailure } from '../errors/failure.ts'
+import { fill, fillFields, type SqlFailure } from '../errors/failure.ts'
 import { sourcePositionOf } from '../parser/source-position.ts'
 import { POSTGRES_WORDING } from './postgres-wording.ts'
 
@@ -28,7 +28,7 @@ export interface ErrorReport {
 export function reportOfFailure(failure: SqlFailure, text = ''): ErrorReport {
   const { code, at, values } = failure
   const form = { ...failure.form, ...POSTGRES_WORDING[code] }
-  const fields = Object.entries(form.fields ?? {}).map(([name, template]) => [name, fill(template, values)])
+  const fields = Object.entries(fillFields(form, values))
   const offset = at < 0 || text === '' ? -1 : sourcePositionOf(text, at).offset
   return {
     severity: 'ERROR',

@@ -26,7 +26,7 @@ import { definingOid } from '../schema/extensions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import { neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf } from '../schema/object-kinds.ts'
-import { allUsersOf, isIdentitySequence } from '../schema/object-users.ts'
+import { allUsersOf, inDependencyOrder, isIdentitySequence } from '../schema/object-users.ts'
 import type {
   CompositeDefinition,
   DatabaseDefinition,
@@ -39,6 +39,7 @@ import type {
   ViewDefinition,
 } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
+import { withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
@@ -49,11 +50,19 @@ import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
 import { ObjectAccessDdl } from './object-access-ddl.ts'
+import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
 
 /** Only an object from `classic`, which cannot grant, has separate `privileges`. */
-const AFTER_ROWS = ['foreign key', 'check', 'privileges', 'trigger', 'default privileges'] as const
+const AFTER_ROWS = [
+  'foreign key',
+  'check',
+  'row security',
+  'privileges',
+  'trigger',
+  'default privileges',
+] as const
 
 export interface ObjectDdl {
   readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'membership' | (typeof AFTER_ROWS)[number]
@@ -80,6 +89,11 @@ export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
 /** Whether it is added to its first dependency after the rows, as a constraint or trigger is to its table. */
 export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
   return AFTER_ROWS.some((each) => each === kind)
+}
+
+/** Triggers and policies, which may need any other object. */
+export function isTableCode({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
+  return kind === 'trigger' || kind === 'row security'
 }
 
 /** M11: shards cannot validate a gateway check. It then stays NOT VALID, and holds for later writes. */
@@ -201,7 +215,7 @@ export class SchemaDdl {
     )
     // F15: the body of a routine that a table needs may call any other.
     const needsRoutines = [
-      ...tables.flatMap((table) => [...neededBy(withTriggers(table, []))]),
+      ...tables.flatMap((table) => [...neededBy(withRowSecurity(withTriggers(table, []), { policies: [] }))]),
       ...domains.flatMap(dependenciesOf).map(({ oid }) => oid),
     ].some((oid) => this.#definitions.objectByOid(oid)?.kind === 'routine')
     const isEarly = (object: SchemaObject): boolean =>
@@ -221,6 +235,7 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables) yield* this.lateChecks(table)
     yield* this.#ordered(members.filter((object) => !isEarly(object)))
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
+    for (const table of tables) if (table.rowSecurity) yield rowSecurityDdl(this.#definitions, table)
     if (this.#definitions.hasPrivileges) yield* this.#classicPrivileges()
     for (const table of this.#definitions.tables)
       for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
@@ -315,6 +330,8 @@ export class SchemaDdl {
     // M11: a sharded table can get hidden columns only in the transaction that creates it.
     const isAtomic = isOwned(table) && table.columns.some(({ isHidden, generated }) => isHidden && generated)
     const statements = isAtomic ? [['BEGIN', ...ddl.statements(), 'COMMIT'].join(';\n')] : ddl.statements()
+    // The grants follow at once, and must not show the rows that are restored before the policies.
+    if (isPostgres) statements.push(...rowSecuritySwitches(this.#definitions, table))
     const isMixed = isPostgres && columns.some((column) => column.dialect !== 'postgres')
     const created: ObjectDdl = {
       ...this.#member({ ...table, kind: 'table' }, statements, [
@@ -555,8 +572,9 @@ export class SchemaDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
+    const options = view.isInvoker ? ' WITH (security_invoker)' : ''
     const query = withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)
-    const create = `CREATE VIEW ${name} (${names}) AS ${query}`
+    const create = `CREATE VIEW ${name} (${names})${options} AS ${query}`
     const statements = [
       this.#inSearchPath(view, create),
       ...(view.access === undefined ? ownerOf(`VIEW ${name}`, view.author) : []),
@@ -571,22 +589,4 @@ export class SchemaDdl {
       dialect,
     }
   }
-}
-
-/** An object can come to depend on a younger one. A chain of routines can be too long for recursion. */
-function inDependencyOrder<Item extends SchemaObject>(items: readonly Item[]): ReadonlySet<Item> {
-  const unvisited = new Map(items.map((item) => [item.oid, item]))
-  const ordered = new Set<Item>()
-  const stack = items.toReversed()
-  for (let item = stack.pop(); item !== undefined; item = stack.pop()) {
-    if (unvisited.delete(item.oid))
-      stack.push(
-        item,
-        ...dependenciesOf(item)
-          .flatMap(({ oid }) => unvisited.get(oid) ?? [])
-          .reverse(),
-      )
-    else ordered.add(item)
-  }
-  return ordered
 }

@@ -3,6 +3,7 @@
 import { type Access, PUBLIC_ROLE } from './access.ts'
 import { type Definitions, type NamespaceDefinition, type TableDefinition, triggersOf } from './definition.ts'
 import type { SchemaObject } from './objects.ts'
+import { conditionsOfPolicy, policiesOf } from './policies.ts'
 
 export type AnyDefinition = NamespaceDefinition | TableDefinition | SchemaObject
 
@@ -37,5 +38,7 @@ export function rolesNamedIn(definition: AnyDefinition, definitions: Definitions
   ])
   if ('author' in definition && definition.author !== undefined) named.push(definition.author)
   if ('triggers' in definition) named.push(...triggersOf(definition).map(({ author }) => author))
+  for (const policy of 'rowSecurity' in definition ? policiesOf(definition) : [])
+    named.push(...policy.roles, ...conditionsOfPolicy(policy).map(({ author }) => author))
   return [...new Set(named)].filter((oid) => definitions.objectByOid(oid)?.kind === 'role')
 }

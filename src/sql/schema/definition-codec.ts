@@ -54,6 +54,7 @@ import {
   U32,
   writeFields,
 } from './field-codec.ts'
+import { ROW_SECURITY } from './policy-codec.ts'
 
 const FORMAT = 1
 /** For tables whose rows have owners: FORMAT, followed by the table kind and the TTL fields. */
@@ -157,6 +158,7 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   triggers: [13, listOf(TRIGGER)],
   defersKeys: [14, BOOLEAN],
   access: [15, ACCESS, 'note'],
+  rowSecurity: [16, ROW_SECURITY],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,

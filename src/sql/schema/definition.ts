@@ -30,6 +30,7 @@ import type {
   SchemaObject,
   TopicDefinition,
 } from './objects.ts'
+import type { RowSecurity } from './policies.ts'
 
 export type { SourceReference, StoredExpression }
 
@@ -251,6 +252,8 @@ export interface TableDefinition extends Numbered {
   readonly defersKeys?: boolean
   /** Only shared tables have it. */
   readonly access?: Access
+  /** The same. Change it with withRowSecurity(). */
+  readonly rowSecurity?: RowSecurity
   readonly options: TableOptions
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster

@@ -12,6 +12,7 @@ import {
 } from './definition.ts'
 import type { Dependency } from './definition-parts.ts'
 import { EXTENSION_NAMES, EXTENSIONS } from './extensions.ts'
+import { policiesOf, policyDependencies } from './policies.ts'
 
 export function oidsIn(stored: Pick<StoredExpression, 'dependsOn'> | null | undefined): readonly number[] {
   return stored?.dependsOn?.map(({ oid }) => oid) ?? []
@@ -39,7 +40,7 @@ export function triggerDependencies(
 
 const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
 
-/** The objects that a table or its pending change uses. A trigger that names columns uses the table itself. */
+/** The objects that a table or its pending change uses. Its triggers and policies may use the table itself. */
 export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const known = neededByTable.get(table)
   if (known !== undefined) return known
@@ -54,6 +55,9 @@ export function neededBy(table: TableDefinition): ReadonlySet<number> {
     ...table.indexes.flatMap(expressionsOf).flatMap(oidsIn),
     ...table.indexes.flatMap(oidsIn),
     ...triggersOf(table).flatMap((trigger) => triggerDependencies(trigger, table).map(({ oid }) => oid)),
+    ...policiesOf(table)
+      .flatMap(policyDependencies)
+      .map(({ oid }) => oid),
     ...(table.pending === undefined ? [] : neededBy(table.pending)),
   ])
   needed.delete(0)

@@ -18,29 +18,22 @@ import {
   U32,
   U64,
 } from './field-codec.ts'
+import { FUNCTION_ROW, NAMES, REFERENCE, VIEW_SOURCE } from './names-codec.ts'
 import {
   BODY_FORMS,
-  CONSTANT_KINDS,
   type CompositeAttribute,
   type DomainCheck,
   type EnumDefinition,
-  type FunctionRow,
-  type NameReference,
   PARALLEL_MODES,
   PARAMETER_MODES,
   PAYLOAD_MODES,
-  REFERENCE_KINDS,
   ROUTINE_LANGUAGES,
   type RoutineParameter,
   type RoutineSetting,
   type SchemaObject,
-  type SourceColumn,
-  type StoredConstant,
-  type StoredNames,
   TOPIC_OPERATIONS,
   type TopicSource,
   type ViewColumn,
-  type ViewSource,
   VOLATILITIES,
 } from './objects.ts'
 
@@ -72,42 +65,6 @@ const COMMON = {
 } as const
 
 const VIEW_COLUMN = recordOf<ViewColumn>({ name: [1, STRING], type: [2, TYPE], comment: [3, STRING] })
-const SOURCE_COLUMN = recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] })
-const VIEW_SOURCE = recordOf<ViewSource>({
-  at: [1, U32],
-  oid: [2, U32],
-  namespace: [3, STRING],
-  name: [4, STRING],
-  columns: [5, listOf(SOURCE_COLUMN)],
-  hasCurrentRow: [6, BOOLEAN],
-})
-const CONSTANT: FieldCodec<StoredConstant> = recordOf<StoredConstant>({
-  kind: [1, oneOf(CONSTANT_KINDS)],
-  text: [2, STRING],
-  oid: [3, U32],
-  label: [4, U32],
-  items: [5, listOf({ write: (to, item) => CONSTANT.write(to, item), read: (from) => CONSTANT.read(from) })],
-  field: [6, U32],
-})
-const REFERENCE = recordOf<NameReference>({
-  at: [1, U32],
-  oid: [2, U32],
-  kind: [3, oneOf(REFERENCE_KINDS)],
-  fields: [4, listOf(SOURCE_COLUMN)],
-  constant: [5, CONSTANT],
-  number: [6, U32],
-})
-const FUNCTION_ROW = recordOf<FunctionRow>({
-  at: [1, U32],
-  call: [2, U32],
-  columns: [3, listOf(SOURCE_COLUMN)],
-  oid: [4, U32],
-})
-const NAMES = recordOf<StoredNames>({
-  sources: [1, listOf(VIEW_SOURCE)],
-  references: [2, listOf(REFERENCE)],
-  functionRows: [3, listOf(FUNCTION_ROW)],
-})
 const ATTRIBUTE = recordOf<CompositeAttribute>({
   name: [1, STRING],
   type: [2, TYPE],
@@ -196,6 +153,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     references: [24, listOf(REFERENCE)],
     author: [25, U32],
     functionRows: [26, listOf(FUNCTION_ROW)],
+    isInvoker: [27, BOOLEAN],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

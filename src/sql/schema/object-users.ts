@@ -48,3 +48,21 @@ export function ownedSequences(
 ): readonly SequenceDefinition[] {
   return usersOf(definitions, oid).filter((user) => user.kind === 'sequence')
 }
+
+/** An object can come to depend on a younger one. A chain of routines can be too long for recursion. */
+export function inDependencyOrder<Item extends SchemaObject>(items: readonly Item[]): ReadonlySet<Item> {
+  const unvisited = new Map(items.map((item) => [item.oid, item]))
+  const ordered = new Set<Item>()
+  const stack = items.toReversed()
+  for (let item = stack.pop(); item !== undefined; item = stack.pop()) {
+    if (unvisited.delete(item.oid))
+      stack.push(
+        item,
+        ...dependenciesOf(item)
+          .flatMap(({ oid }) => unvisited.get(oid) ?? [])
+          .reverse(),
+      )
+    else ordered.add(item)
+  }
+  return ordered
+}

@@ -140,6 +140,8 @@ export interface ViewDefinition extends ObjectBase, StoredNames {
   readonly hasComposites?: boolean
   /** F26: its routines can do only what this role may. It is present if the view uses a routine or has side effects. */
   readonly author?: number
+  /** security_invoker: a grant on it does not extend to its tables. From cluster version 17 on. */
+  readonly isInvoker?: boolean | undefined
 }
 
 /** P6. Its counter is not part of the schema. */

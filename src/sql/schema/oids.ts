@@ -7,6 +7,7 @@ import {
   withForeignKeys,
   withTriggers,
 } from './definition.ts'
+import { policiesOf, withRowSecurity } from './policies.ts'
 
 /** As in PostgreSQL, lower OIDs belong to built-in objects. */
 export const FIRST_OID = 16_384
@@ -57,24 +58,31 @@ export function withOids(
     parent: key.parent || oid,
   }))
   const triggers = triggersOf(table).map((trigger) => ({ ...trigger, oid: trigger.oid ?? take(1) }))
-  const numbered = withTriggers(withForeignKeys({ ...table, oid, indexes, checks }, keys), triggers)
+  const policies = policiesOf(table).map((policy) => ({ ...policy, oid: policy.oid ?? take(1) }))
+  const numbered = withRowSecurity(
+    withTriggers(withForeignKeys({ ...table, oid, indexes, checks }, keys), triggers),
+    { policies },
+  )
   return table.pending === undefined
     ? numbered
     : { ...numbered, pending: withOids(table.pending, numbered, take) }
 }
 
-/** The OIDs of a table and of its indexes, constraints and triggers. */
+/** The OIDs of a table and of its indexes, constraints, triggers and policies. */
 export function oidsOfTable({
   oid,
   indexes,
   checks,
   foreignKeys = [],
   triggers = [],
+  rowSecurity,
 }: TableDefinition): readonly number[] {
   return [
     ...consecutive(oid, TABLE_OIDS.count),
     ...indexes.flatMap((index) => consecutive(index.oid, INDEX_OIDS.count)),
-    ...[...checks, ...foreignKeys, ...triggers].flatMap((part) => consecutive(part.oid, 1)),
+    ...[...checks, ...foreignKeys, ...triggers, ...policiesOf({ rowSecurity })].flatMap((part) =>
+      consecutive(part.oid, 1),
+    ),
   ]
 }
 

@@ -8,6 +8,7 @@ import type { WriteTemplate } from '../write-format/write-plan.ts'
 import { changesAccess } from './access-changes.ts'
 import { type Definitions, type TableDefinition, triggersOf } from './definition.ts'
 import { gatewayExpressionsOf } from './gateway-expressions.ts'
+import { isSameRowSecurity } from './policy-codec.ts'
 import type { SchemaChange } from './schema-change.ts'
 
 /** Without routines or gateway expressions the epoch stays 0, as it must before cluster version 17. */
@@ -27,7 +28,7 @@ export function changesRules(
   )
 }
 
-/** Without roles, owners and grants it is false, as it must be before cluster version 17. */
+/** Without roles, owners, grants and policies it is false, as it must be before cluster version 17. */
 export function changesPrivileges(
   { namespaces, tables, objects = [] }: SchemaChange,
   before: Definitions,
@@ -35,7 +36,16 @@ export function changesPrivileges(
   return (
     namespaces.some(({ name, after }) => changesAccess(before.namespace(name, 'postgres'), after)) ||
     tables.some(({ id, after }) => changesAccess(before.tableById(id), after)) ||
+    changesPolicies(tables, before) ||
     objects.some(({ oid, after }) => changesAccess(before.objectByOid(oid), after))
+  )
+}
+
+/** Whether it changes the row-level security of an existing table. */
+export function changesPolicies(tables: SchemaChange['tables'], before: Definitions): boolean {
+  return tables.some(
+    ({ id, after }) =>
+      id !== 0 && after !== null && !isSameRowSecurity(before.tableById(id)?.rowSecurity, after.rowSecurity),
   )
 }
 

@@ -28,7 +28,7 @@ import type {
 } from './objects.ts'
 import { DEFAULT_NAMESPACE_OID, FIRST_OID, LAST_OID, oidsFrom, oidsOfTable, withOids } from './oids.ts'
 import { inputKey } from './routines.ts'
-import { changesPrivileges, changesRules } from './rules-epoch.ts'
+import { changesPolicies, changesPrivileges, changesRules } from './rules-epoch.ts'
 import {
   SCHEMA_LIMITS,
   type SchemaChange,
@@ -442,11 +442,10 @@ export class Schema implements Definitions, SavedObjects {
     return next.#nextOid > LAST_OID ? 'sqlObjects' : { schema: next, left, made }
   }
 
-  #isAsPlanned(
-    { tables, objects = [], epoch }: SchemaChange,
-    { rowsOf }: Pick<SchemaApplyContext, 'rowsOf'>,
-  ): boolean {
-    if (epoch !== undefined && epoch < (objects.length > 0 ? this.epoch : this.#objectEpoch)) return false
+  #isAsPlanned(change: SchemaChange, { rowsOf }: Pick<SchemaApplyContext, 'rowsOf'>): boolean {
+    const { tables, objects = [], epoch } = change
+    const usesOthers = objects.length > 0 || changesPolicies(tables, this)
+    if (epoch !== undefined && epoch < (usesOthers ? this.epoch : this.#objectEpoch)) return false
     return tables.every(
       ({ id, before, isEmpty }) =>
         id === 0 || (this.tableById(id)?.version === before && !(isEmpty && rowsOf(id) > 0)),

@@ -32,6 +32,7 @@ export type MissingFeature =
   | 'gateway functions'
   | 'more rows'
   | 'triggers'
+  | 'policies'
 
 type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
 
@@ -48,6 +49,7 @@ export function planWrite(
   if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
+  if (context.inputs.uses.securedTables !== undefined) return 'policies'
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
   const plain = withoutTriggers(write, context)

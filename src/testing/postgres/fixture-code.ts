@@ -1,4 +1,4 @@
-/** A schema with routines, triggers, domains and composite types, for round trips through dumps, exports and copies. */
+/** A schema with routines, triggers, policies, domains and composite types, for dumps, exports and copies. */
 
 /** PostgreSQL accepts it too. Several objects use one that is younger, or that is not on the default search path. */
 export const FIXTURE_CODE = `CREATE SCHEMA code;
@@ -38,6 +38,10 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   ALTER TABLE tasks DISABLE TRIGGER paused;
   COMMENT ON FUNCTION days(tasks) IS 'an overload';
   COMMENT ON TRIGGER noted ON tasks IS 'a trigger';
+  ALTER TABLE tasks ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+  CREATE POLICY listed ON tasks USING (state = 'open' OR EXISTS (SELECT FROM history h WHERE h.line = label(id::text)));
+  CREATE POLICY short ON tasks AS RESTRICTIVE FOR UPDATE WITH CHECK (days(hours) < (SELECT max(days) FROM agenda));
+  COMMENT ON POLICY listed ON tasks IS 'a policy';
   CREATE SCHEMA extensions;
   CREATE EXTENSION pg_trgm SCHEMA extensions;
   CREATE EXTENSION pgcrypto SCHEMA extensions;

@@ -2,6 +2,7 @@
 
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
+import { alterPolicy, createPolicy, dropPolicy } from '../../policies/policy-ddl.ts'
 import { withNamedOwner } from '../../roles/named-owner.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
@@ -35,6 +36,13 @@ const OBJECT = { ...GRANTABLE, keyLevel: OBJECT_KEYS_LEVEL } as const
 
 const TRIGGER: Omit<StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>, 'run'> = {
   role: ['service', 'change triggers'],
+  ...GRANTABLE,
+  audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
+  uses: ({ table }) => [{ name: table, use: 'alter' }],
+}
+
+const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy'>, 'run'> = {
+  role: ['service', 'change policies'],
   ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
@@ -107,7 +115,13 @@ export const SCHEMA_ROWS = {
   'alter table': {
     role: 'none',
     ...GRANTABLE,
-    audit: { targets: ({ table }) => [table] },
+    audit: {
+      targets: ({ table }) => [table],
+      details: ({ changes }) =>
+        changes
+          .flatMap((it) => (it.kind === 'row security' ? `${it.action} row level security` : []))
+          .join(', '),
+    },
     uses: alterTableUses,
     run: alterTable,
   },
@@ -148,6 +162,10 @@ export const SCHEMA_ROWS = {
   },
   'alter trigger': { ...TRIGGER, run: alterTrigger },
   'drop trigger': { ...TRIGGER, run: dropTrigger },
+
+  'create policy': { ...POLICY, run: createPolicy },
+  'alter policy': { ...POLICY, run: alterPolicy },
+  'drop policy': { ...POLICY, run: dropPolicy },
 
   'create view': {
     role: ['service', 'create views'],

@@ -12,6 +12,7 @@ import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import {
   isConflict,
   type NewRowValues,
+  type RowCheck,
   type RowConflict,
   type RowWriter,
   type TargetRow,
@@ -30,7 +31,7 @@ import { enforceKeys } from './key-actions.ts'
 import { type QueuedEvent, TriggerRun } from './trigger-run.ts'
 
 interface EventCode extends EventTriggers {
-  /** Null if no gateway expression is due. */
+  /** Null if no gateway expression or policy is due. */
   readonly completer: RowCompleter | null
 }
 
@@ -82,14 +83,16 @@ export class TriggerWriter implements RowWriter {
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
     this.store.beginWrite(write)
     const { triggers = [] } = write.table
-    if (triggers.length + gatewayExpressionsOf(write.table).length === 0) return false
+    const hasChecks = write.checks !== undefined && write.verb !== 'delete'
+    if (triggers.length + gatewayExpressionsOf(write.table).length === 0 && !hasChecks) return false
     // No trigger may fire before its table is locked. For a row trigger, reading or writing the row does that.
     if (triggers.some(({ level }) => level === 'statement')) yield* this.store.lockTable(write.table)
     this.#triggers ??= new TriggerRun(this.#call, waiter)
     const events: EventCode[] = []
     for (const change of eventsOfOperation(write)) {
       const due = dueExpressions(withTriggerAssignments(change))
-      const completer = due.size === 0 ? null : new RowCompleter(this.#call, waiter, write.table, due)
+      const completer =
+        due.size === 0 && !hasChecks ? null : new RowCompleter(this.#call, waiter, write.table, due)
       events.push({ ...(yield* this.#run.begin(change)), completer })
     }
     this.#events.set(write, events)
@@ -111,14 +114,24 @@ export class TriggerWriter implements RowWriter {
     this.#events.delete(write)
   }
 
-  insert(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]> {
+  insert(
+    write: RowOperation,
+    rows: readonly NewRowValues[],
+    check?: RowCheck,
+  ): Pauses<readonly (Tuple | RowConflict)[]> {
     const [event, update] = this.#events.get(write) ?? []
-    return event === undefined ? this.store.insert(write, rows) : this.#insert(write, rows, event, update)
+    return event === undefined
+      ? this.store.insert(write, rows)
+      : this.#insert(write, rows, event, update, check)
   }
 
-  change(write: RowOperation, rows: readonly TargetRow[]): Pauses<readonly (Tuple | null)[]> {
+  change(
+    write: RowOperation,
+    rows: readonly TargetRow[],
+    check?: RowCheck,
+  ): Pauses<readonly (Tuple | null)[]> {
     const event = this.#events.get(write)?.at(-1)
-    return event === undefined ? this.store.change(write, rows) : this.#change(write, rows, event)
+    return event === undefined ? this.store.change(write, rows) : this.#change(write, rows, event, check)
   }
 
   *endBatch(waiter: Waiter): Pauses {
@@ -143,8 +156,9 @@ export class TriggerWriter implements RowWriter {
     given: readonly NewRowValues[],
     event: EventCode,
     update: EventTriggers | undefined,
+    check: RowCheck | undefined,
   ): Pauses<readonly (Tuple | RowConflict)[]> {
-    const rows = yield* this.#beforeRows(write, given, event)
+    const rows = yield* this.#beforeRows(write, given, event, check)
     this.current = rows
     const outcomes = yield* this.store.insert(write, rows)
     this.current = []
@@ -161,8 +175,9 @@ export class TriggerWriter implements RowWriter {
     write: RowOperation,
     given: readonly TargetRow[],
     event: EventCode,
+    check: RowCheck | undefined,
   ): Pauses<readonly (Tuple | null)[]> {
-    const rows = yield* this.#beforeRows(write, given, event)
+    const rows = yield* this.#beforeRows(write, given, event, check)
     const oldRows = event.afterRow.length > 0 ? new Map<ByteString, Tuple>() : undefined
     const outcomes = yield* this.store.change(write, rows, oldRows)
     const written = new Map(rows.map(({ key }, i) => [key, outcomes[i] ?? null]))
@@ -179,6 +194,7 @@ export class TriggerWriter implements RowWriter {
     write: RowOperation,
     given: readonly Row[],
     event: EventCode,
+    check: RowCheck | undefined,
   ): Pauses<readonly Row[]> {
     const { completer } = event
     if ((event.beforeRow.length === 0 && completer === null) || given.length === 0) return given
@@ -191,7 +207,7 @@ export class TriggerWriter implements RowWriter {
       this.current = [row]
       const { before, after } = versions
       const values = yield* completer && after
-        ? this.#completed(row, before, after, event, completer)
+        ? this.#completed(row, before, after, event, completer, check)
         : this.#run.beforeRow(event, before, after)
       if (values === null) continue
       rows.push(
@@ -208,6 +224,7 @@ export class TriggerWriter implements RowWriter {
     after: Tuple,
     event: EventCode,
     completer: RowCompleter,
+    check: RowCheck | undefined,
   ): Pauses<readonly Value[] | null> {
     const values = yield* completer.withDefaults(after, (id) => {
       const cell = cells.find(({ column }) => column === id)
@@ -218,7 +235,7 @@ export class TriggerWriter implements RowWriter {
       if (fields === null) return null
       for (const { column, index } of event.cells) values[column] = fields[index as number] ?? null
     }
-    yield* completer.complete(values)
+    yield* completer.complete(values, check)
     return values
   }
 }

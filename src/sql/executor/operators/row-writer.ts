@@ -29,6 +29,9 @@ export function isConflict(outcome: Tuple | RowConflict): outcome is RowConflict
   return 'excluded' in outcome
 }
 
+/** F28: throws SqlFailure if the policies reject a row. It must precede the constraints, whose errors reveal rows. */
+export type RowCheck = (row: Tuple) => Pauses
+
 /** The tuples that it returns stay valid, and have columns by id. */
 export interface RowWriter {
   /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
@@ -53,10 +56,14 @@ export interface RowWriter {
    */
   lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]>
   /** Returns the inserted rows and the conflicts for DO UPDATE, in the order given. */
-  insert(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]>
+  insert(
+    write: RowOperation,
+    rows: readonly NewRowValues[],
+    check?: RowCheck,
+  ): Pauses<readonly (Tuple | RowConflict)[]>
   /**
    * Deletes locked rows if that is the verb, and otherwise updates them. Returns the outcome for each: null if this
    * statement has already written it, or a trigger skips it.
    */
-  change(write: RowOperation, rows: readonly TargetRow[]): Pauses<readonly (Tuple | null)[]>
+  change(write: RowOperation, rows: readonly TargetRow[], check?: RowCheck): Pauses<readonly (Tuple | null)[]>
 }

@@ -25,9 +25,11 @@ import {
   type Pauses,
   type Steps,
 } from './operator-run.ts'
+import { compileChecks } from './policy-checks.ts'
 import {
   isConflict,
   type NewRowValues,
+  type RowCheck,
   type RowConflict,
   type RowWriter,
   type TargetRow,
@@ -50,13 +52,16 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
   const collect = compileInput(node, input, layout, kept.positions)
   const update = write.conflict?.update ?? null
   const resolve = update && compileConflicts(update)
+  const [checkInserted, checkUpdated, checkConflicting] = (
+    ['inserted', 'updated', 'conflicting'] as const
+  ).map((rows) => compileChecks(write, rows))
 
   function* apply(operator: OperatorRun, writer: RowWriter, rows: readonly InputRow[]): Pauses<Written> {
-    if (write.verb !== 'insert') return yield* writer.change(write, rows)
-    const outcomes = yield* writer.insert(write, rows)
+    if (write.verb !== 'insert') return yield* writer.change(write, rows, checkUpdated?.(operator))
+    const outcomes = yield* writer.insert(write, rows, checkInserted?.(operator))
     if (resolve === null) return outcomes as Written
-    const targets = yield* resolve(operator, outcomes.filter(isConflict))
-    const updated = yield* writer.change(write, [...targets.values()])
+    const targets = yield* resolve(operator, outcomes.filter(isConflict), checkConflicting?.(operator))
+    const updated = yield* writer.change(write, [...targets.values()], checkUpdated?.(operator))
     for (const { values } of targets.values()) operator.take(-sizeOfValues(values), WRITE_OPERATOR)
     const byConflict = new Map([...targets.keys()].map((conflict, i) => [conflict, updated[i] ?? null]))
     return outcomes.map((outcome) => (isConflict(outcome) ? (byConflict.get(outcome) ?? null) : outcome))
@@ -170,12 +175,16 @@ function compileNewValues(
 /** ON CONFLICT DO UPDATE: computes the update for each conflict that satisfies the condition. */
 function compileConflicts(
   update: ConflictUpdate,
-): (operator: OperatorRun, conflicts: readonly RowConflict[]) => Pauses<Map<RowConflict, TargetRow>> {
+): (
+  operator: OperatorRun,
+  conflicts: readonly RowConflict[],
+  check?: RowCheck,
+) => Pauses<Map<RowConflict, TargetRow>> {
   const columns = [...withColumnsOf([update.condition, ...update.values])]
   const layout = new Layout(columns)
   const condition = update.condition && layout.compile(update.condition)
   const newValues = compileNewValues(update, layout)
-  return function* (operator, conflicts) {
+  return function* (operator, conflicts, check) {
     const targets = new Map<RowConflict, TargetRow>()
     const keys = new Set<ByteString>()
     const row = new BatchRow(operator)
@@ -183,6 +192,7 @@ function compileConflicts(
       const { existing, excluded } = conflict
       const key = existing.at(ROW_KEY_COLUMN) as ByteString
       if (keys.has(key)) throw new SqlFailure('SECOND_CHANGE')
+      if (check !== undefined) yield* check(existing)
       yield* operator.drive(null, () => {
         row.columns = columns.map((column) => [
           (relationOf(column) === update.existing ? existing : excluded).at(indexOf(column)),

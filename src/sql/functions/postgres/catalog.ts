@@ -239,6 +239,12 @@ export const catalogSet: FunctionSet = {
       'oid [boolean] -> text',
       (lookup, [oid, isPretty = false]) => lookup.triggerText(oid, isPretty),
     ),
+    catalogFunction<[number]>(5200, 'row_security_active', 'oid -> boolean', (lookup, [oid]) =>
+      lookup.hasActivePolicies(oid),
+    ),
+    catalogFunction<[string]>(5201, 'row_security_active', 'text -> boolean', (lookup, [name]) =>
+      lookup.hasActivePolicies(lookup.oidNamed('regclass', name)),
+    ),
     // The only rules are those of views, and have their OIDs.
     catalogFunction<[number, boolean?]>(
       3480,

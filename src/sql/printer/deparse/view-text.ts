@@ -111,6 +111,8 @@ export class StatementPrinter {
   readonly #from: FromPrinter
   /** The names of the WITH queries around what is being printed. They hide tables. */
   #commonNames: readonly string[] = []
+  /** As in PostgreSQL, a policy qualifies columns only within its subqueries. */
+  #isUnqualified = false
 
   constructor(
     query: QuerySyntax | WriteSyntax,
@@ -142,7 +144,11 @@ export class StatementPrinter {
     })
     this.#names = new FromNames(definitions, this.#source, bound, grouped)
     this.#printer = new ExpressionPrinter(this.#source, style, {
-      column: (syntax) => this.#from.reference(syntax),
+      column: (syntax) => {
+        const term = this.#from.reference(syntax)
+        const isBare = this.#isUnqualified && this.#names.labelsInUse.size === 1
+        return isBare && term.columnName ? { ...term, text: quoteIdentifier(term.columnName) } : term
+      },
       parameter: (number) => this.#parameter(number),
       star: (syntax) => this.#from.star(this.#names.sourceNamed(syntax) ?? unprintable()),
       subquery: (inner) => this.#queryText(inner, { isNamed: false }),
@@ -162,6 +168,16 @@ export class StatementPrinter {
   expression(type: SqlType): TextLayout {
     const [item] = ((this.#query as QuerySyntax).body as SelectSyntax).items
     return this.#printer.typed((item ?? unprintable()).expression, type).text
+  }
+
+  /** Prints only the WHERE clause of a SELECT on one table. */
+  condition(): TextLayout {
+    const { from, where } = (this.#query as QuerySyntax).body as SelectSyntax
+    const sources = [from ?? unprintable()]
+    this.#isUnqualified = true
+    return this.#names.labeling(sources, () =>
+      this.#names.seeing(sources, () => this.#printer.typed(where ?? unprintable(), BOOLEAN).text),
+    )
   }
 
   /** The routine's name keeps a column from hiding the parameter, unless a source has that name too. */

@@ -1,0 +1,63 @@
+/** Hidden values (F29): a constraint violation must not show a row that the role could not select. */
+
+import type { Actor } from '../../api/actor.ts'
+import { schemaOf } from '../../engine/write-plans/violations.ts'
+import type { SqlEnvironment } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
+import { isService } from './holders.ts'
+import { mayWrite } from './object-access.ts'
+import { mayReadAllRows } from './row-security.ts'
+
+/** Replicas know no privileges, so the gateway node removes the values from their error. */
+export function withoutHiddenValues(
+  failure: SqlFailure,
+  actor: Actor | null,
+  definitions: Definitions,
+  { dialect, database }: SqlEnvironment,
+): SqlFailure {
+  // Below `service`, only grants allow writing a shared table, and the rows of other tables are the account's own.
+  if (actor !== null && (isService(actor.role) || actor.holders === undefined)) return failure
+  const { code, values, at, row } = failure
+  const [schema, name, constraint] = values
+  const named = (): readonly TableDefinition[] =>
+    definitions.tables.filter(
+      (table) =>
+        table.name === name &&
+        schemaOf(table.namespace) === schema &&
+        (dialect === 'classic' || databaseOf(table.namespace) === canonicalDatabase(database)),
+    )
+  // The table may have been renamed or dropped since.
+  const unlessReadable = (tables: readonly TableDefinition[], hidden: readonly string[]): SqlFailure =>
+    actor !== null && tables.length > 0 && tables.every((table) => mayReadAllRows(actor, definitions, table))
+      ? failure
+      : new SqlFailure(code, hidden, at, row)
+  switch (code) {
+    case 'UNIQUE_VIOLATION':
+    case 'INDEX_HAS_DUPLICATES':
+    case 'NOT_NULL_VIOLATION':
+    case 'ROW_FAILS_CHECK':
+      return unlessReadable(named(), values.slice(0, 3))
+    case 'ORPHAN_ROW':
+      if (!values[3]?.startsWith('Key (')) return failure
+      return unlessReadable(named(), values.with(3, `Key is not present in table "${values[4]}".`))
+    case 'STILL_REFERENCED': {
+      const keys = named()
+        .flatMap(foreignKeysOf)
+        .filter((key) => key.name === constraint)
+      const parents = keys.flatMap(({ parent }) => definitions.tableByOid(parent) ?? [])
+      return unlessReadable(parents, values.with(3, `Key is still referenced from table "${name}".`))
+    }
+    case 'DUPLICATE_KEY':
+    case 'DUPLICATE_VALUE': {
+      // These do not name their table, which a cascade may have reached.
+      const writesShared =
+        actor === null ||
+        definitions.tables.some((table) => table.kind === 'shared' && mayWrite(actor, definitions, table))
+      return writesShared ? new SqlFailure(code, values.with(1, '(hidden)'), at, row) : failure
+    }
+    default:
+      return failure
+  }
+}
