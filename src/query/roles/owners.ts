@@ -226,6 +226,8 @@ export const dropOwned: RunnerOf<'drop owned'> = (host, call, { roles, isCascade
       ...withDependents(definitions, { tables, objects }, isCascade),
     }
     if (own !== null) authorizeChangeByGrants(actor, dropped, definitions, 0, at)
+    // CASCADE changes some tables that remain, and those lose their grants too.
+    for (const { after } of dropped.tables) if (after !== null) change.put(after)
     for (const object of all) {
       const { owner, grants } = change.securable(object)
       // As with REVOKE, a role that is no administrator changes only the grants of its own objects.
@@ -254,5 +256,6 @@ export const dropOwned: RunnerOf<'drop owned'> = (host, call, { roles, isCascade
       })
       change.put({ ...role, defaults })
     }
-    change.propose(host, 'DROP OWNED', undefined, done, dropped)
+    const revoked = dropped.tables.map((one) => ({ ...one, after: one.after && change.current(one.after) }))
+    change.propose(host, 'DROP OWNED', undefined, done, { ...dropped, tables: revoked })
   })
