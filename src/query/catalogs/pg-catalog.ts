@@ -7,6 +7,7 @@ import { isLiveColumn, isTable, ownChecks } from '../../sql/schema/definition.ts
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.ts'
+import { viewOptions } from '../../sql/schema/objects.ts'
 import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
@@ -203,7 +204,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
             : 0,
       reloptions:
         relation.index?.storageParameters ??
-        (relation.member.kind === 'view' && relation.member.isInvoker ? ['security_invoker=true'] : null),
+        (relation.member.kind === 'view' ? viewOptions(relation.member) : null),
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
       relpersistence: 'p',

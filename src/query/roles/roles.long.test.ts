@@ -154,3 +154,30 @@ test('F29: a live query ends before any row that follows a REVOKE', async () => 
   await until(() => mirror.error !== null)
   assert.deepEqual([...mirror.rows.keys()], ['1'])
 })
+
+test('F24: the conditions of a reader do not pass a security_barrier view', async () => {
+  const roles = await withShop()
+  await roles.run(
+    'app@shop',
+    "INSERT INTO t (v) VALUES ('7'); GRANT CONNECT ON DATABASE shop TO other",
+    'CREATE TABLE shown AS SELECT generate_series(2, 500) id',
+    'CREATE VIEW open WITH (security_barrier) AS SELECT * FROM t WHERE id IN (SELECT id FROM shown)',
+    'GRANT SELECT ON open TO other',
+  )
+  for (const items of ['v', 'count(*) + 6'])
+    assert.equal(await roles.ask('other@shop', `SELECT ${items} FROM open WHERE v::int > 0`), '7')
+  const options = "SELECT reloptions FROM pg_class WHERE relname = 'open'"
+  assert.equal(await roles.ask('app@shop', options), '{security_barrier=true}')
+})
+
+test('F25: DROP OWNED revokes the grants on a table that its CASCADE changes', async () => {
+  const roles = await withShop()
+  await roles.run('root@shop', 'CREATE TABLE u (id int REFERENCES t); GRANT SELECT ON u TO app')
+  await roles.run(
+    'root@shop',
+    'ALTER DATABASE shop OWNER TO other',
+    'DROP OWNED BY app CASCADE',
+    'DROP ROLE app',
+  )
+  assert.equal(await roles.ask('root@shop', 'INSERT INTO u VALUES (9)'), 'INSERT 0 1')
+})

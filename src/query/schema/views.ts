@@ -55,6 +55,7 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     ...known,
     ...query,
     isInvoker: environment.clusterVersion >= ROLES_LEVEL ? statement.isInvoker : undefined,
+    isBarrier: environment.clusterVersion >= ROLES_LEVEL ? statement.isBarrier : undefined,
     ...(hasAuthor && { author: markedAuthor(statement.text, authorOf(call), definitions) }),
   }
   const answer = messageResult(

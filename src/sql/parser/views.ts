@@ -52,7 +52,21 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): N
   reader.literalTokens.fill(-1)
   const text = reader.between(textAt, reader.at - 1)
   const invoker = options.some(({ name }) => name === 'security_invoker') && { isInvoker: true as const }
-  return { kind: 'create view', view, isReplace, ...invoker, columns, query, text, textAt, at }
+  const isBarrier = options.some(({ name, value }) =>
+    /^security_barrier=(?!f|n|off|0)/i.test(`${name}=${value}`),
+  )
+  return {
+    kind: 'create view',
+    view,
+    isReplace,
+    ...invoker,
+    ...(isBarrier && { isBarrier }),
+    columns,
+    query,
+    text,
+    textAt,
+    at,
+  }
 }
 
 function parseChange(reader: TokenReader): ViewChange {

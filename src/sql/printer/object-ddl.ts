@@ -38,6 +38,7 @@ import type {
   SequenceDefinition,
   ViewDefinition,
 } from '../schema/objects.ts'
+import { viewOptions } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
 import { withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
@@ -572,9 +573,9 @@ export class SchemaDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
-    const options = view.isInvoker ? ' WITH (security_invoker)' : ''
+    const options = viewOptions(view)?.join(', ')
     const query = withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)
-    const create = `CREATE VIEW ${name} (${names})${options} AS ${query}`
+    const create = `CREATE VIEW ${name} (${names})${options ? ` WITH (${options})` : ''} AS ${query}`
     const statements = [
       this.#inSearchPath(view, create),
       ...(view.access === undefined ? ownerOf(`VIEW ${name}`, view.author) : []),

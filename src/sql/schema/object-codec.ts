@@ -154,6 +154,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     author: [25, U32],
     functionRows: [26, listOf(FUNCTION_ROW)],
     isInvoker: [27, BOOLEAN],
+    isBarrier: [28, BOOLEAN],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

@@ -142,6 +142,8 @@ export interface ViewDefinition extends ObjectBase, StoredNames {
   readonly author?: number
   /** security_invoker: a grant on it does not extend to its tables. From cluster version 17 on. */
   readonly isInvoker?: boolean | undefined
+  /** security_barrier: the conditions of its readers run after its own. From cluster version 17 on. */
+  readonly isBarrier?: boolean | undefined
 }
 
 /** P6. Its counter is not part of the schema. */
@@ -336,4 +338,13 @@ export function isTypeObject(member: {
 
 export function isUserType(member: { readonly kind: string }): member is UserTypeDefinition {
   return member.kind === 'enum' || member.kind === 'composite' || member.kind === 'domain'
+}
+
+/** As in pg_class.reloptions. */
+export function viewOptions({ isInvoker, isBarrier }: ViewDefinition): string[] | null {
+  const options = [
+    ...(isInvoker ? ['security_invoker=true'] : []),
+    ...(isBarrier ? ['security_barrier=true'] : []),
+  ]
+  return options.length === 0 ? null : options
 }
