@@ -154,6 +154,10 @@ export function withRoles(
       get: (name, mayBePublic = false) => {
         const found = find(name)
         if (found !== null && (mayBePublic || found.oid !== PUBLIC_ROLE)) return found
+        if (name.text.startsWith('pg_')) {
+          const hint = 'use GRANT … ON ALL TABLES IN SCHEMA, and ALTER DEFAULT PRIVILEGES'
+          throw new SqlFailure('NOT_SUPPORTED', [`the predefined role ${name.text}`, hint], name.at)
+        }
         throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
       },
     })
