@@ -24,7 +24,7 @@ import {
   type TableKind,
 } from '../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf, isBuiltInTemplate } from '../sql/schema/namespace-names.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../sql/schema/objects.ts'
+import { limitingAuthor, ROOT_AUTHOR, SERVICE_AUTHOR } from '../sql/schema/objects.ts'
 import {
   lookUpIndex,
   lookUpPrimaryKey,
@@ -229,7 +229,7 @@ export function authorizeUses(
   definitions: Definitions,
   start: number,
 ): void {
-  if (isService(actor.role)) authorizeViewAuthors(actor, uses, definitions)
+  authorizeViewAuthors(actor, uses, definitions)
   const isUnlimited = isAdministrator(actor.role)
   if (isUnlimited && !definitions.hasPrivileges) return
   for (const use of uses.relations) {
@@ -287,17 +287,46 @@ function authorizeViewAuthors(reader: Actor, uses: StatementUses, definitions: D
   if (uses.routines === undefined && !uses.sideEffectsOfService) return
   for (const { relation, at } of uses.relations) {
     if (relation.kind !== 'view') continue
-    const { author = ROOT_AUTHOR } = relation
-    if (author === ROOT_AUTHOR || (author === SERVICE_AUTHOR && !isAdministrator(reader.role))) continue
+    const author = limitingAuthor(relation)
+    if (!mayExceed(reader, author)) continue
     const mayDrawAll = (): boolean => mayDrawFrom(asAuthor(author, reader, definitions), definitions, null)
+    // A role's catalogs show only the view's own database. Its sessions and sequences can be in any.
+    const showsMore = isService(reader.role)
+      ? uses.catalogCallsOfService || showsAdministratorsMore(definitions, relation)
+      : showsSessions(definitions, relation)
     if (
-      uses.privilegedCallsOfService ||
-      (uses.sequencesOfService && (uses.routines !== undefined || !mayDrawAll())) ||
-      showsAdministratorsMore(definitions, relation)
+      showsMore ||
+      uses.privilegedEffectsOfService ||
+      (uses.sequencesOfService && (uses.routines !== undefined || !mayDrawAll()))
     )
-      throw new SqlFailure('VIEW_OF_SERVICE', [relation.name], at)
+      throw new SqlFailure(
+        author === SERVICE_AUTHOR ? 'VIEW_OF_SERVICE' : 'VIEW_OF_ROLE',
+        [relation.name],
+        at,
+      )
   }
 }
+
+/** Whether the reader can have a privilege that the author lacks. */
+function mayExceed({ role, holders }: Actor, author: number): boolean {
+  if (author === ROOT_AUTHOR) return false
+  if (author === SERVICE_AUTHOR) return isAdministrator(role)
+  return isService(role) || !holders?.some(({ privileges }) => privileges.oid === author)
+}
+
+/** The catalogs that show an account's own sessions and statements. */
+const SESSION_CATALOGS: ReadonlySet<string> = new Set([
+  'pg_cursors',
+  'pg_locks',
+  'pg_stat_activity',
+  'pg_stat_progress_copy',
+  'pg_stat_statements',
+])
+
+const showsSessions = foldViews(
+  ({ kind, name }) => kind === 'system' && SESSION_CATALOGS.has(name),
+  (inputs) => inputs.includes(true),
+)
 
 const showsAdministratorsMore = foldViews(
   (table) => table.kind !== 'shared' || table.options.accessLevel === 'dba',

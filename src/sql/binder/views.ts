@@ -9,7 +9,7 @@ import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
-import { ROOT_AUTHOR } from '../schema/objects.ts'
+import { limitingAuthor, ROOT_AUTHOR } from '../schema/objects.ts'
 import type { BoundSelect, Environment, PlanContext, StatementBinding } from './statement.ts'
 import { parseStoredView } from './view-stars.ts'
 
@@ -73,7 +73,7 @@ export function openView(
   chargeNodes(around.inputs, Math.ceil(nodes / 2))
   const { observer: _, onSource: _onSource, ...shared } = around
   const { onBound: _onBound, onRoutine: _onRoutine, ...inputs } = around.inputs
-  const { author = ROOT_AUTHOR } = view
+  const author = limitingAuthor(view)
   const authors = author === ROOT_AUTHOR ? inputs.authors : [...(inputs.authors ?? []), author]
   return { query: own, context: { ...shared, inputs: { ...inputs, environment, authors }, isInView: true } }
 }

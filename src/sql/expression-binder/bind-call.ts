@@ -128,8 +128,8 @@ export function bindBuiltInCall(
   const ofSequence = bindSequenceCall(binder, syntax)
   const { inputs, setCall } = binder.scope
   if (inputs.authors && ofSequence) inputs.uses.sequencesOfService = true
-  if (inputs.authors && (PRIVILEGED_EFFECTS.has(name) || readsCatalogs(name)))
-    inputs.uses.privilegedCallsOfService = true
+  if (inputs.authors && readsCatalogs(name)) inputs.uses.catalogCallsOfService = true
+  if (inputs.authors && PRIVILEGED_EFFECTS.has(name)) inputs.uses.privilegedEffectsOfService = true
   if (WITH_SIDE_EFFECTS.has(name)) {
     inputs.uses.sideEffects = true
     if (inputs.authors) inputs.uses.sideEffectsOfService = true

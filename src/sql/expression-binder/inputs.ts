@@ -98,8 +98,10 @@ export interface ExpressionUses {
   /** It also reads or resets pg_stat_statements. */
   statementStatistics?: true
   changesSettings?: true
-  /** F26: the view of a service calls a function that shows or changes more for an administrator. */
-  privilegedCallsOfService?: true
+  /** F26: the view of a service calls a function that shows more to an administrator. */
+  catalogCallsOfService?: true
+  /** F26: the view of a service calls a function that changes its reader's settings, sessions or statistics. */
+  privilegedEffectsOfService?: true
   /** F26: the view of a service calls a sequence function. */
   sequencesOfService?: true
   /** It calls a built-in function that changes something. */

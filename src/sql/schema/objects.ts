@@ -348,3 +348,8 @@ export function viewOptions({ isInvoker, isBarrier }: ViewDefinition): string[] 
   ]
   return options.length === 0 ? null : options
 }
+
+/** F26: a view without an author can still reach a routine, through a check that one of its domains gets later. */
+export function limitingAuthor({ author, access }: ViewDefinition): number {
+  return author ?? access?.owner ?? ROOT_AUTHOR
+}

@@ -40,4 +40,10 @@ export const roleErrors = {
     text: 'must have admin option on role "{0}"',
     hint: 'an administrator can run GRANT "{0}" TO "{1}" WITH ADMIN OPTION',
   },
+  VIEW_OF_ROLE: {
+    number: 3839,
+    state: '42501',
+    text: 'view "{0}" belongs to another role, and would call a function with your privileges or data',
+    hint: 'read the view as its author, or move the calls into a stored function',
+  },
 } as const satisfies SqlErrorSpecs

@@ -1,0 +1,70 @@
+/** Tests that one role cannot see or break what belongs to another (F26, F27). */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { RoleNode } from '../../testing/queries/role-node.ts'
+
+const DENIED = /^ERROR 42501/
+
+/** `b` can also connect to the database of `a`, whose function keep() records its arguments. */
+async function withTenants(): Promise<RoleNode> {
+  const roles = new RoleNode()
+  for (const name of ['a', 'b'])
+    await roles.run('root', `CREATE ROLE ${name} LOGIN CREATEDB`, `CREATE DATABASE ${name} OWNER ${name}`)
+  return roles.run(
+    'a@a',
+    'GRANT CONNECT ON DATABASE a TO b',
+    'ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO b',
+    'CREATE TABLE kept (v text)',
+    `CREATE FUNCTION keep(v text) RETURNS text LANGUAGE sql SECURITY DEFINER
+       AS 'INSERT INTO kept VALUES (v) RETURNING v'`,
+    'GRANT EXECUTE ON FUNCTION keep TO b',
+  )
+}
+
+test("F26: a role's view cannot use the sequences, settings or statements of another role that reads it", async () => {
+  const roles = await withTenants()
+  await roles.run('b@b', 'CREATE SEQUENCE s', "SELECT nextval('s')")
+  const sequence = await roles.ask('b@b', "SELECT 's'::regclass::oid")
+  for (const query of [
+    `SELECT setval(${sequence}, 44)`,
+    `SELECT keep(pg_sequence_last_value(${sequence})::text)`,
+    "SELECT set_config('search_path', 'other', false)",
+    'SELECT pg_terminate_backend(pid) FROM pg_stat_activity',
+    'SELECT keep(query) FROM pg_stat_statements',
+  ]) {
+    await roles.run('a@a', 'DROP VIEW IF EXISTS v', `CREATE VIEW v AS ${query}`)
+    assert.match(await roles.ask('b@a', 'TABLE v'), DENIED, query)
+  }
+  assert.equal(await roles.ask('b@b', "SELECT nextval('s')"), '2')
+  assert.equal(await roles.ask('a@a', 'TABLE kept'), '')
+})
+
+test('F26: the author of a view may use its side effects, and others its functions and catalogs', async () => {
+  const roles = await withTenants()
+  await roles.run(
+    'a@a',
+    "CREATE VIEW setting AS SELECT set_config('app.x', 'y', false)",
+    "CREATE VIEW named AS SELECT keep(format_type(oid, NULL)) FROM pg_type WHERE typname = 'int4'",
+  )
+  assert.equal(await roles.ask('a@a', 'TABLE setting'), 'y')
+  assert.equal(await roles.ask('b@a', 'TABLE named'), 'integer')
+})
+
+test("F26: a role's view cannot pass what its reader sees to the check of a domain", async () => {
+  const roles = await withTenants()
+  await roles.run(
+    'root@a',
+    "CREATE FUNCTION hidden() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1'",
+  )
+  const hidden = await roles.ask('root@a', "SELECT 'hidden'::regproc::oid")
+  await roles.run(
+    'a@a',
+    'CREATE DOMAIN d AS text',
+    'CREATE VIEW statements AS SELECT query::d FROM pg_stat_statements',
+    `CREATE VIEW source AS SELECT pg_get_functiondef(${hidden})::d`,
+    'ALTER DOMAIN d ADD CHECK (keep(VALUE) IS NOT NULL)',
+  )
+  assert.match(await roles.ask('root@a', 'TABLE source'), DENIED)
+  for (const reader of ['root@a', 'b@a']) assert.match(await roles.ask(reader, 'TABLE statements'), DENIED)
+  assert.equal(await roles.ask('a@a', 'TABLE kept'), '')
+})
