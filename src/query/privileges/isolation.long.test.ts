@@ -68,3 +68,18 @@ test("F26: a role's view cannot pass what its reader sees to the check of a doma
   for (const reader of ['root@a', 'b@a']) assert.match(await roles.ask(reader, 'TABLE statements'), DENIED)
   assert.equal(await roles.ask('a@a', 'TABLE kept'), '')
 })
+
+test('F27: a role with CREATEDB cannot take the names of the templates that all roles use', async () => {
+  const roles = await withTenants()
+  for (const template of ['template0', 'template1']) {
+    assert.match(await roles.ask('a', `CREATE DATABASE ${template}`), /^ERROR 42P04/)
+    await roles.run('b@template1', `CREATE DATABASE of_${template} TEMPLATE ${template}`)
+  }
+  await roles.run('root', 'CREATE DATABASE template1')
+})
+
+test("F27: a role's database cannot share the locks of another by a name that differs only in case", async () => {
+  const roles = await withTenants()
+  assert.match(await roles.ask('a', 'CREATE DATABASE "B"'), /^ERROR 42P04/)
+  await roles.run('root', 'CREATE DATABASE "B"')
+})

@@ -4,6 +4,7 @@ import { namespaceOptions } from '../../sql/ddl/options.ts'
 import { DATABASE_COPIES_LEVEL, DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { foldName } from '../../sql/names/name-match.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import {
   canonicalDatabase,
   databaseOf,
@@ -16,6 +17,7 @@ import {
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
@@ -46,6 +48,7 @@ export function createDatabase(
   // A system namespace is named as if it were in this database.
   if (foldName(name) === PG_CATALOG)
     throw new SqlFailure('INVALID_NAME', [`The name '${name}' is reserved`], at)
+  if (!isAdministrator(call.actor.role)) checkHarmlessName(definitions, name, at)
   const database: DatabaseDefinition = {
     kind: 'database',
     oid: definitions.nextOid,
@@ -84,6 +87,17 @@ export function createDatabase(
     (own, end) => copyDatabase(own, template, database)((failure) => end(failure ?? answer)),
     done,
   )
+}
+
+/**
+ * F27: a role must not replace a template for everyone else. Locks and `classic` ignore case, so a name that differs
+ * only in case could block the migrations of another database, or receive its statements. Throws SqlFailure.
+ */
+function checkHarmlessName(definitions: Definitions, name: string, at: number): void {
+  const others = definitions.objects.flatMap((object) => (object.kind === 'database' ? object.name : []))
+  const folded = foldName(name)
+  const taken = [DEFAULT_DATABASE, ...EMPTY_TEMPLATES, ...others].find((other) => foldName(other) === folded)
+  if (taken !== undefined) throw new SqlFailure('DATABASE_EXISTS', [taken], at)
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
