@@ -83,3 +83,29 @@ test("F27: a role's database cannot share the locks of another by a name that di
   assert.match(await roles.ask('a', 'CREATE DATABASE "B"'), /^ERROR 42P04/)
   await roles.run('root', 'CREATE DATABASE "B"')
 })
+
+test("F26: a role that wrote code for another's objects can be dropped only after REASSIGN OWNED", async () => {
+  for (const text of [
+    'ALTER TABLE t ADD CHECK (positive(id))',
+    "ALTER TABLE t ALTER v SET DEFAULT keep('default')",
+    'CREATE INDEX ON t (positive(id))',
+    'CREATE INDEX ON t (id) WHERE positive(id)',
+    'ALTER DOMAIN d ADD CHECK (positive(VALUE))',
+    'ALTER DOMAIN d SET DEFAULT positive(1)::int',
+    'CREATE TRIGGER x BEFORE INSERT ON t FOR EACH ROW WHEN (positive(NEW.id)) EXECUTE FUNCTION pass()',
+    'CREATE OR REPLACE VIEW v AS SELECT positive(1) AS p',
+  ]) {
+    const roles = await withTenants()
+    await roles.run('root', 'CREATE ROLE member LOGIN IN ROLE a')
+    await roles.run(
+      'a@a',
+      "CREATE FUNCTION positive(int) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT $1 > 0'",
+      "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
+      'CREATE DOMAIN d AS int; CREATE TABLE t (id int PRIMARY KEY, v text, n d); CREATE VIEW v AS SELECT true AS p',
+    )
+    await roles.run('member@a', text)
+    assert.match(await roles.ask('root', 'DROP ROLE member'), /^ERROR 2BP01/, text)
+    await roles.run('root@a', 'REASSIGN OWNED BY member TO a', 'DROP ROLE member')
+    await roles.run('a@a', 'INSERT INTO t (id) VALUES (1)', 'SELECT 1::d', 'TABLE v')
+  }
+})

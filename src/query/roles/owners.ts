@@ -15,6 +15,7 @@ import { MONITOR_ROLE } from '../../sql/privileges/role-names.ts'
 import { OWNERSHIP, RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import { accessWithOwner, DATABASE_OWNER_ROLE, maskOf } from '../../sql/privileges/securable.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import { authorsIn } from '../../sql/schema/access-changes.ts'
 import { type Definitions, isOwned, isTable, type NamespaceDefinition } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
@@ -35,18 +36,27 @@ import { liveDefaults } from './role-dependents.ts'
 import { type FoundRole, RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
 
 const CREATE = maskOf('create')
-/** These hold SQL values and expressions, or what a domain has lent to a table. */
-const WITHOUT_AUTHORS: ReadonlySet<string> = new Set(['expression', 'values', 'initial', 'type'])
+/** These hold SQL values and expressions. */
+const WITHOUT_AUTHORS: ReadonlySet<string> = new Set(['expression', 'values', 'initial'])
 
-/** F26: a copy of a definition in which `to` has written what `from` had. */
-function withAuthor<Part>(part: Part, from: number, to: number): Part {
-  if (Array.isArray(part)) return part.map((item) => withAuthor(item, from, to)) as Part
-  if (typeof part !== 'object' || part?.constructor !== Object || 'copyOf' in part) return part
-  const entries = Object.entries(part).map(([field, value]) => {
-    if (field === 'author') return [field, value === from ? to : value]
-    return [field, WITHOUT_AUTHORS.has(field) ? value : withAuthor(value, from, to)]
+/**
+ * F26: a definition in which `to` has written what `from` had. It is `part` itself if there was nothing. What a domain
+ * has lent to a table changes only with `includesLent`.
+ */
+function withAuthor<Part>(part: Part, from: number, to: number, includesLent = false): Part {
+  if (Array.isArray(part)) {
+    const items = part.map((item) => withAuthor(item, from, to, includesLent))
+    return items.every((item, at) => item === part[at]) ? part : (items as Part)
+  }
+  if (typeof part !== 'object' || part?.constructor !== Object) return part
+  if ('copyOf' in part && !includesLent) return part
+  const changed = Object.entries(part).flatMap(([field, value]) => {
+    if (field === 'author') return value === from ? [[field, to]] : []
+    if (WITHOUT_AUTHORS.has(field) || (field === 'type' && !includesLent)) return []
+    const after = withAuthor(value, from, to, includesLent)
+    return Object.is(after, value) ? [] : [[field, after]]
   })
-  return Object.fromEntries(entries) as Part
+  return changed.length === 0 ? part : { ...part, ...Object.fromEntries(changed) }
 }
 
 function transfer(definitions: Definitions, change: AccessChange, target: OwnedObject, to: number): void {
@@ -189,11 +199,17 @@ export const reassignOwned: RunnerOf<'reassign owned'> = (host, call, { roles, t
   withOldOwners(host, call, [roles, to], done, (oids, heir, own) => {
     const change = new AccessChange(call)
     for (const object of allObjects(call)) {
-      if (heir === undefined || !oids.has(change.securable(object).owner)) continue
+      const isOwner = oids.has(change.securable(object).owner)
+      const member = typeof object !== 'string' && 'kind' in object ? object : null
+      // A role can have written triggers, views and expressions for the objects of others.
+      const authors = member === null ? [] : authorsIn(member).filter((author) => oids.has(author))
+      if (heir === undefined || (!isOwner && authors.length === 0)) continue
       const owner = ownerOid(heir, object)
       if (owner === null || (own !== null && owner !== heir.oid))
         throw new SqlFailure('INVALID_GRANT', [`role "${heir.name}" cannot own these objects`], to.at)
-      transfer(call.definitions, change, object, owner)
+      if (isOwner) transfer(call.definitions, change, object, owner)
+      if (member !== null)
+        for (const author of authors) change.put(withAuthor(change.current(member), author, owner, true))
     }
     change.propose(host, 'REASSIGN OWNED', undefined, done)
   })

@@ -1,7 +1,14 @@
 /** What replicas need to know of owners and grants (F2, F24): when they change, and which roles they name. */
 
 import { type Access, PUBLIC_ROLE } from './access.ts'
-import { type Definitions, type NamespaceDefinition, type TableDefinition, triggersOf } from './definition.ts'
+import {
+  type Definitions,
+  isTable,
+  type NamespaceDefinition,
+  type TableDefinition,
+  triggersOf,
+} from './definition.ts'
+import { gatewayExpressionsOf } from './gateway-expressions.ts'
 import type { SchemaObject } from './objects.ts'
 import { conditionsOfPolicy, policiesOf } from './policies.ts'
 
@@ -30,15 +37,31 @@ export function hasAccess(definition: AnyDefinition | undefined): boolean {
   return definition !== undefined && accessesOf(definition).some((access) => access !== undefined)
 }
 
-/** The role objects that a definition names as owner, grantee or grantor. */
+/** The role objects that a definition names as owner, grantee, grantor or author. */
 export function rolesNamedIn(definition: AnyDefinition, definitions: Definitions): readonly number[] {
   const named = accessesOf(definition).flatMap((access) => [
     access?.owner ?? PUBLIC_ROLE,
     ...(access?.grants?.flatMap(({ grantee, grantor }) => [grantee, grantor]) ?? []),
   ])
-  if ('author' in definition && definition.author !== undefined) named.push(definition.author)
-  if ('triggers' in definition) named.push(...triggersOf(definition).map(({ author }) => author))
-  for (const policy of 'rowSecurity' in definition ? policiesOf(definition) : [])
-    named.push(...policy.roles, ...conditionsOfPolicy(policy).map(({ author }) => author))
+  if ('rowSecurity' in definition) named.push(...policiesOf(definition).flatMap(({ roles }) => roles))
+  named.push(...authorsIn(definition))
   return [...new Set(named)].filter((oid) => definitions.objectByOid(oid)?.kind === 'role')
+}
+
+/** F26: the authors of the code in a definition. */
+export function authorsIn(definition: AnyDefinition): readonly number[] {
+  if (!('kind' in definition)) return []
+  if (definition.kind === 'domain')
+    return [definition.default, ...definition.checks.map(({ condition }) => condition)].flatMap(
+      (stored) => stored?.gateway?.author ?? [],
+    )
+  if (!isTable(definition))
+    return 'author' in definition && definition.author !== undefined ? [definition.author] : []
+  const versions = definition.pending === undefined ? [definition] : [definition, definition.pending]
+  const code = [
+    ...triggersOf(definition),
+    ...policiesOf(definition).flatMap(conditionsOfPolicy),
+    ...versions.flatMap(gatewayExpressionsOf).map(({ gateway }) => gateway),
+  ]
+  return [...new Set(code.map(({ author }) => author))]
 }
