@@ -109,3 +109,15 @@ test("F26: a role that wrote code for another's objects can be dropped only afte
     await roles.run('a@a', 'INSERT INTO t (id) VALUES (1)', 'SELECT 1::d', 'TABLE v')
   }
 })
+
+test("F27: the account role user needs CONNECT to read or call the routines in a role's database", async () => {
+  const roles = await withTenants()
+  await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
+  await roles.run('a@a', "CREATE FUNCTION token() RETURNS text LANGUAGE sql AS 'SELECT ''secret'''")
+  await roles.run('root@a', "CREATE FUNCTION of_root() RETURNS int LANGUAGE sql AS 'SELECT 1'")
+  assert.equal(await roles.ask('u@a', "SELECT prosrc FROM pg_proc WHERE proname = 'token'"), '')
+  assert.match(await roles.ask('u@a', 'SELECT token()'), DENIED)
+  assert.equal(await roles.ask('u@a', 'SELECT of_root()'), '1')
+  await roles.run('a@a', 'GRANT CONNECT ON DATABASE a TO u')
+  assert.equal(await roles.ask('u@a', 'SELECT token()'), 'secret')
+})

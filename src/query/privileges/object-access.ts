@@ -9,7 +9,7 @@ import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { foldViews } from '../../sql/binder/view-inputs.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { OWNERSHIP, type RolePrivileges } from '../../sql/privileges/role-privileges.ts'
-import { ALL_OF, maskOf } from '../../sql/privileges/securable.ts'
+import { ALL_OF, maskOf, securableDatabase } from '../../sql/privileges/securable.ts'
 import {
   type AccessLevel,
   type Definitions,
@@ -19,6 +19,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import {
+  ROOT_AUTHOR,
   type RoutineDefinition,
   SERVICE_AUTHOR,
   type SequenceDefinition,
@@ -201,8 +202,16 @@ export function mayUseType(actor: Actor, definitions: Definitions, owner: Namesp
 }
 
 /** F25: an account role may call a SECURITY DEFINER routine only if it has its author's privileges anyway. */
-function roleMayExecute(role: SqlRole, { isSecurityDefiner, author }: RoutineDefinition): boolean {
-  return isAtLeast(role, !isSecurityDefiner ? 'user' : author === SERVICE_AUTHOR ? 'service' : 'dba')
+function roleMayExecute(role: SqlRole, routine: RoutineDefinition, actor: Actor): boolean {
+  if (routine.isSecurityDefiner) return isAtLeast(role, routine.author === SERVICE_AUTHOR ? 'service' : 'dba')
+  return isService(role) || (role === 'user' && !isInDatabaseOfRole(routine, actor))
+}
+
+/** F27: what a role writes in a role's database is not for every account to read or call. */
+function isInDatabaseOfRole({ author, namespace }: RoutineDefinition, { holders }: Actor): boolean {
+  const definitions = holders?.[0]?.privileges.definitions
+  if (definitions === undefined || author === ROOT_AUTHOR || author === SERVICE_AUTHOR) return false
+  return securableDatabase(definitions, databaseOf(namespace)).owner !== ROOT_AUTHOR
 }
 
 function isExecutable(privileges: RolePrivileges, routine: RoutineDefinition, isStored: boolean): boolean {
@@ -213,7 +222,7 @@ function isExecutable(privileges: RolePrivileges, routine: RoutineDefinition, is
 export function mayExecute(actor: Actor, routine: RoutineDefinition, isStored = false): boolean {
   return allows(
     actor,
-    (role) => roleMayExecute(role, routine),
+    (role) => roleMayExecute(role, routine, actor),
     (privileges) => isExecutable(privileges, routine, isStored),
   )
 }
@@ -223,7 +232,7 @@ export function authorizeExecution(actor: Actor, routine: RoutineDefinition, isS
   if (mayExecute(actor, routine, isStored)) return
   const denied = deniedRole(
     actor,
-    (role) => roleMayExecute(role, routine),
+    (role) => roleMayExecute(role, routine, actor),
     (privileges) => isExecutable(privileges, routine, isStored),
   )
   if (denied?.privileges.mayConnect(databaseOf(routine.namespace)))
