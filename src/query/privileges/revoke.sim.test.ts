@@ -19,8 +19,12 @@ const STATEMENTS = [
   'CREATE TABLE IF NOT EXISTS w (id int); DROP TABLE w',
 ]
 
-test('F24: an acknowledged REVOKE holds on a node that has not applied it', () => {
-  const cluster = new SmallCluster()
+test('F24: an acknowledged REVOKE holds on a node that has not applied it', () =>
+  revokeIn(new SmallCluster()))
+
+test('F24: it holds with shards too', () => revokeIn(new SmallCluster({ params: { shards: 2 } })))
+
+function revokeIn(cluster: SmallCluster): void {
   const { leader, follower, network, machines } = cluster
   const root = clientOf(cluster, 'root', machines.indexOf(leader))
   const run = (text: string): void => assert.doesNotMatch(root.query(text), /^ERROR/, text)
@@ -46,4 +50,4 @@ test('F24: an acknowledged REVOKE holds on a node that has not applied it', () =
     return granted.startsWith('ERROR') || !revoked.startsWith('ERROR 42501') ? [text, granted, revoked] : []
   })
   assert.deepEqual(outcomes.flat(), [])
-})
+}
