@@ -149,7 +149,7 @@ export class RequestTransaction {
     if (!isUnchanged(actor, options.principal)) return this.#retry(refusedWith('ACCOUNT_CHANGED'), false)
     let call: StatementCall
     try {
-      call = this.#executor.callOf(last, actor)
+      call = this.#executor.callOf(last)
     } catch (error) {
       return this.#end(outcomeOfThrown(host, error))
     }
