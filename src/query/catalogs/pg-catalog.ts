@@ -202,9 +202,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
           : kind === 'i'
             ? ACCESS_METHODS[declaredMethodOf(relation.index ?? {})]
             : 0,
-      reloptions:
-        relation.index?.storageParameters ??
-        (relation.member.kind === 'view' ? viewOptions(relation.member) : null),
+      reloptions: relation.index?.storageParameters ?? optionsOfView(relation),
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
       relpersistence: 'p',
@@ -511,4 +509,9 @@ function* indexView(objects: CatalogObjects): Generator<SystemRow> {
     const indexdef = lookup.indexText(oid, 0, false)
     yield { schemaname: objects.schemaName(namespace), tablename: member.name, indexname: name, indexdef }
   }
+}
+
+function optionsOfView({ member }: CatalogRelation): string[] | null {
+  const names = member.kind === 'view' ? viewOptions(member) : []
+  return names.length === 0 ? null : names.map((name) => `${name}=true`)
 }

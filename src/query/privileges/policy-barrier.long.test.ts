@@ -25,3 +25,36 @@ test('F24: a request of one write under policies commits with the grants of its 
     await roles.node.rowsAs(ann, text)
   assert.equal(await roles.ask('root', 'SELECT id, title FROM doc ORDER BY id'), '2|secret, 4|new')
 })
+
+const BARRIER_VIEW = `CREATE TABLE member (name text, tenant text); INSERT INTO member VALUES ('ann', 'ann');
+  CREATE VIEW own WITH (security_barrier) AS SELECT id, title FROM doc
+    WHERE tenant IN (SELECT tenant FROM member WHERE name = current_user);
+  GRANT SELECT ON own TO ann`
+
+test("F28: a reader's expressions never see the rows that a security_barrier view hides", async () => {
+  const roles = await withDocuments(BARRIER_VIEW)
+  for (const [text, rows] of [
+    ['SELECT id FROM own WHERE title::int > 1', '3'],
+    ['SELECT n FROM (SELECT title::int AS n FROM own) o WHERE n = 3', '3'],
+    ['SELECT id FROM own ORDER BY title::int DESC LIMIT 1', '3'],
+    ['SELECT max(title::int) FROM own', '3'],
+    ['SELECT b.id FROM own a JOIN own b ON b.title::int = a.id + 2', '3'],
+    ['SELECT n FROM generate_series(2, 3) n WHERE EXISTS (SELECT FROM own WHERE title::int = n)', '3'],
+    ['SELECT id FROM own WHERE id > 1 AND title::int > 0', '3'],
+  ] as const)
+    assert.equal(await roles.ask('ann', text), rows, text)
+  assert.match(await roles.ask('ann', 'EXPLAIN SELECT * FROM own WHERE id = 3'), /doc where id = 3/)
+})
+
+test('F28: dumps and exports keep security_barrier, and OR REPLACE sets it again', async () => {
+  const roles = await withDocuments(BARRIER_VIEW)
+  const options = "SELECT reloptions FROM pg_class WHERE relname = 'own'"
+  assert.equal(await roles.ask('root', options), '{security_barrier=true}')
+  assert.match(await roles.ask('root', 'SELECT * FROM system.definitions'), /WITH \(security_barrier\) AS/)
+  const query = 'SELECT id, title FROM doc'
+  await roles.run(
+    'root',
+    `CREATE OR REPLACE VIEW own WITH (security_barrier = off, security_invoker) AS ${query}`,
+  )
+  assert.equal(await roles.ask('root', options), '{security_invoker=true}')
+})

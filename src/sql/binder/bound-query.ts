@@ -113,7 +113,13 @@ export type Source =
   | TableSource
   | SecuredSource
   | JoinSource
-  | { readonly kind: 'query'; readonly relation: number; readonly query: BoundQuery }
+  /** `isBarrier` is set for a view with security_barrier (F28). */
+  | {
+      readonly kind: 'query'
+      readonly relation: number
+      readonly query: BoundQuery
+      readonly isBarrier?: true
+    }
   | { readonly kind: 'common table'; readonly relation: number; readonly table: CommonTable }
   /** A SELECT without FROM reads one row without columns. */
   | { readonly kind: 'values'; readonly relation: number; readonly rows: readonly (readonly Expression[])[] }

@@ -185,7 +185,13 @@ class FromBinder {
       names,
       rowTypeOf(syntax, view, () => viewFields(view, all), this.#environment),
     )
-    return this.#labeled({ kind: 'query', relation, query }, syntax.alias || syntax.table.name, names)
+    const source = {
+      kind: 'query',
+      relation,
+      query,
+      ...(view.isBarrier && { isBarrier: true as const }),
+    } as const
+    return this.#labeled(source, syntax.alias || syntax.table.name, names)
   }
 
   #query(syntax: Of<'query'>, preceding: SourceNames): BoundSource {

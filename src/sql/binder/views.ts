@@ -15,8 +15,6 @@ import { parseStoredView } from './view-stars.ts'
 
 /** Units of the cost meter for parsing one character of a view. */
 export const CHARACTER_COST = 200
-/** It skips no row, and the planner moves no condition below it. */
-const NO_OFFSET = { kind: 'constant', type: { kind: 'bigint' }, value: null } as const
 
 /** The environment in which the text of a view is read, in a session that has `around`. */
 export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): SqlEnvironment {
@@ -34,12 +32,7 @@ export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): S
 export function bindView(view: ViewDefinition, { statement }: Environment, at: number): BoundSelect {
   const { query, context } = openView(view, statement.context, at)
   const views = [...(context.views ?? []), view]
-  const bound = statement.within({ ...context, views }, () =>
-    statement.bindQuery(query, ownEnvironment(statement)),
-  )
-  // Without a grant, every reader of the view may read its tables too.
-  const isBarrier = view.isBarrier && views.some(({ access }) => access !== undefined)
-  return isBarrier ? { ...bound, query: { ...bound.query, offset: bound.query.offset ?? NO_OFFSET } } : bound
+  return statement.within({ ...context, views }, () => statement.bindQuery(query, ownEnvironment(statement)))
 }
 
 /** Stored text sees nothing of the query around it. */

@@ -25,6 +25,7 @@ export interface CreateViewSyntax extends Positioned {
   readonly isReplace: boolean
   /** WITH (security_invoker). */
   readonly isInvoker?: true
+  /** WITH (security_barrier). */
   readonly isBarrier?: true
   readonly columns: readonly Name[]
   readonly query: QuerySyntax

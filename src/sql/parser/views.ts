@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import type { NameStatementSyntax, ViewChange } from './name-syntax.ts'
 import { parseOptions } from './options.ts'
+import type { OptionSyntax } from './syntax.ts'
 import { parseCascade, selectInto } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -52,21 +53,12 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): N
   reader.literalTokens.fill(-1)
   const text = reader.between(textAt, reader.at - 1)
   const invoker = options.some(({ name }) => name === 'security_invoker') && { isInvoker: true as const }
-  const isBarrier = options.some(({ name, value }) =>
-    /^security_barrier=(?!f|n|off|0)/i.test(`${name}=${value}`),
-  )
-  return {
-    kind: 'create view',
-    view,
-    isReplace,
-    ...invoker,
-    ...(isBarrier && { isBarrier }),
-    columns,
-    query,
-    text,
-    textAt,
-    at,
-  }
+  const barrier = options.some(isBarrier) && { isBarrier: true as const }
+  return { kind: 'create view', view, isReplace, ...invoker, ...barrier, columns, query, text, textAt, at }
+}
+
+function isBarrier({ name, value }: OptionSyntax): boolean {
+  return name === 'security_barrier' && !/^(false|off|no|0)$/i.test(`${value}`)
 }
 
 function parseChange(reader: TokenReader): ViewChange {

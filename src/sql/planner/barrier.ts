@@ -1,10 +1,11 @@
 /**
  * The barrier of row-level security (F28). An error or an effect of an expression could reveal a row, so only leakproof
- * conditions are evaluated before the policies.
+ * conditions are evaluated before the policies, or before those of a view with security_barrier.
  */
 
 import type { BoundQuery, SecuredSource, TableSource } from '../binder/bound-query.ts'
-import type { Expression } from '../expression/expression.ts'
+import { indexOf } from '../binder/column-numbers.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
 import { comparisonOf } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
@@ -58,6 +59,12 @@ function isPlainColumn(operand: Expression): boolean {
   if (operand.function !== FUNCTION.cast || from?.kind !== 'column') return false
   const isExact = from.type.kind === operand.type.kind || from.type.kind in INTEGER_DIGITS
   return isExact && isPlainColumn(from) && isWidening(from.type, operand.type)
+}
+
+/** For a view with security_barrier. Its computed columns could fail for a row that its conditions would remove. */
+export function mayEnterView(condition: Expression, { items }: BoundQuery): boolean {
+  const isPlain = (column: number): boolean => items[indexOf(column)]?.kind === 'column'
+  return isLeakproof(condition) && [...columnsOf(condition)].every(isPlain)
 }
 
 export function withoutPolicies({ relation, table, isDeleted }: SecuredSource): TableSource {

@@ -7,7 +7,7 @@ import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
 import { isVolatile, maySuspend, rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { withImpliedByOr } from './alternatives.ts'
-import { isLeakproof, withoutPolicies } from './barrier.ts'
+import { isLeakproof, mayEnterView, withoutPolicies } from './barrier.ts'
 import { withComputedKeys } from './computed-keys.ts'
 import {
   isMovable,
@@ -162,6 +162,11 @@ function planLeaf(
   request: OrderRequest,
   scope: PlanScope,
 ): PlanNode {
+  if (source.kind === 'query' && source.isBarrier) {
+    const [below, above] = partition(conjuncts, (one) => mayEnterView(one, source.query))
+    scope.planning.filteredLate.add(source.relation)
+    return filtered(planSource(source, below, request, scope), above)
+  }
   if (source.kind !== 'secured table') return planSource(source, conjuncts, request, scope)
   const [below, above] = partition(conjuncts, isLeakproof)
   const node = planFrom(withoutPolicies(source), [...source.conditions, ...below], request, scope)

@@ -98,7 +98,7 @@ function simpleView(
   planning: Planning,
 ): BoundQuery | null {
   const inlined = leaf.kind === 'common table' && isInlined(leaf.table, planning) ? leaf.table.query : null
-  const query = leaf.kind === 'query' ? leaf.query : inlined
+  const query = leaf.kind === 'query' && !leaf.isBarrier ? leaf.query : inlined
   if (query === null || query.isVolatile || !onlyFilters(query)) return null
   if (query.distinct !== null || query.order.length > 0) return null
   const outer = new Set(block.outer.map(({ column }) => column))

@@ -72,7 +72,7 @@ export class Planning {
   readonly equalColumns = new Map<number, readonly ColumnExpression[]>()
   /** How inOrder() plans the nodes again that it cannot derive from their inputs. */
   readonly reorders = new Map<PlanNode, Reorder>()
-  /** F28: the tables whose scans may return rows that their policies hide, which a later operator removes. */
+  /** F28: the tables and views whose scans may return hidden rows, which a later operator removes. */
   readonly filteredLate = new Set<number>()
   readonly shared = new Map<CommonTable, SharedTable>()
   /** The subquery that is being planned is in a branch of CASE or COALESCE, so its constants must not fail early. */

@@ -27,18 +27,18 @@ import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../sch
 import { neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf } from '../schema/object-kinds.ts'
 import { allUsersOf, inDependencyOrder, isIdentitySequence } from '../schema/object-users.ts'
-import type {
-  CompositeDefinition,
-  DatabaseDefinition,
-  DomainDefinition,
-  EnumDefinition,
-  ExtensionDefinition,
-  RoutineDefinition,
-  SchemaObject,
-  SequenceDefinition,
-  ViewDefinition,
+import {
+  type CompositeDefinition,
+  type DatabaseDefinition,
+  type DomainDefinition,
+  type EnumDefinition,
+  type ExtensionDefinition,
+  type RoutineDefinition,
+  type SchemaObject,
+  type SequenceDefinition,
+  type ViewDefinition,
+  viewOptions,
 } from '../schema/objects.ts'
-import { viewOptions } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
 import { withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
@@ -573,9 +573,10 @@ export class SchemaDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
-    const options = viewOptions(view)?.join(', ')
+    const set = viewOptions(view)
+    const options = set.length > 0 ? ` WITH (${set.join(', ')})` : ''
     const query = withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)
-    const create = `CREATE VIEW ${name} (${names})${options ? ` WITH (${options})` : ''} AS ${query}`
+    const create = `CREATE VIEW ${name} (${names})${options} AS ${query}`
     const statements = [
       this.#inSearchPath(view, create),
       ...(view.access === undefined ? ownerOf(`VIEW ${name}`, view.author) : []),

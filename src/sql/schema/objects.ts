@@ -142,7 +142,7 @@ export interface ViewDefinition extends ObjectBase, StoredNames {
   readonly author?: number
   /** security_invoker: a grant on it does not extend to its tables. From cluster version 17 on. */
   readonly isInvoker?: boolean | undefined
-  /** security_barrier: the conditions of its readers run after its own. From cluster version 17 on. */
+  /** security_barrier: a reader's expressions see only the rows that it returns (F28). Likewise. */
   readonly isBarrier?: boolean | undefined
 }
 
@@ -340,16 +340,12 @@ export function isUserType(member: { readonly kind: string }): member is UserTyp
   return member.kind === 'enum' || member.kind === 'composite' || member.kind === 'domain'
 }
 
-/** As in pg_class.reloptions. */
-export function viewOptions({ isInvoker, isBarrier }: ViewDefinition): string[] | null {
-  const options = [
-    ...(isInvoker ? ['security_invoker=true'] : []),
-    ...(isBarrier ? ['security_barrier=true'] : []),
-  ]
-  return options.length === 0 ? null : options
-}
-
 /** F26: a view without an author can still reach a routine, through a check that one of its domains gets later. */
 export function limitingAuthor({ author, access }: ViewDefinition): number {
   return author ?? access?.owner ?? ROOT_AUTHOR
+}
+
+/** The names of the options that are set, as in CREATE VIEW … WITH. */
+export function viewOptions({ isBarrier, isInvoker }: ViewDefinition): readonly string[] {
+  return [...(isBarrier ? ['security_barrier'] : []), ...(isInvoker ? ['security_invoker'] : [])]
 }
