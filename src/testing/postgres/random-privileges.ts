@@ -1,6 +1,7 @@
 /**
- * Generated owners, memberships, grants and statements of several roles. Each statement must be allowed or denied as in
- * PostgreSQL, and return its rows. Errors are not compared, because Kvorum reports a hidden object as missing.
+ * Generated owners, memberships, grants, policies and statements of several roles. Each statement must be allowed or
+ * denied as in PostgreSQL, and return its rows. Errors are not compared, because Kvorum reports a hidden object as
+ * missing.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -17,6 +18,7 @@ const SCHEMAS = ['one', 'two']
 const TABLES = ['one.a', 'one.b', 'two.c']
 const VIEWS = ['one.v', 'two.w']
 const TABLE_PRIVILEGES = ['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'TRUNCATE', 'REFERENCES', 'TRIGGER']
+const POLICIES = ['p', 'q', 'r', 's']
 
 const SET_UP = [
   ...ROLES.map((role) => `CREATE ROLE ${role}${LOGINS.includes(role) ? ' LOGIN' : ''}`),
@@ -50,7 +52,14 @@ class PrivilegeStatements {
       [2, () => [login, c.chance(50) ? 'RESET ROLE' : `SET ROLE ${c.pick(ROLES)}`]],
       [2, () => [login, this.#defaults()]],
       [10, () => [login, this.#definition()]],
-      [30, () => [login, this.#access()]],
+      [3, () => ['root', this.#rowSecurity()]],
+      [1, () => [login, this.#rowSecurity()]],
+      [8, () => [c.pick(['root', 'root', login]), this.#policy()]],
+      [1, () => ['root', `ALTER ROLE ${c.pick(ROLES)} ${c.chance(25) ? '' : 'NO'}BYPASSRLS`]],
+      // Policies only matter for tables that have rows, and that others may use.
+      [2, () => ['root', `GRANT SELECT, INSERT, UPDATE, DELETE ON ${c.pick(TABLES)} TO ${c.pick(ROLES)}`]],
+      [3, () => ['root', this.#rows()]],
+      [45, () => [login, this.#access()]],
     )
   }
 
@@ -114,6 +123,47 @@ class PrivilegeStatements {
       [1, () => `COMMENT ON TABLE ${table} IS 'text'`],
       [1, () => `TRUNCATE ${table}`],
     )
+  }
+
+  #rowSecurity(): string {
+    const c = this.#choices
+    const action = c.pick(['ENABLE', 'ENABLE', 'ENABLE', 'DISABLE', 'FORCE', 'FORCE', 'NO FORCE'])
+    return `ALTER TABLE ${c.pick(TABLES)} ${action} ROW LEVEL SECURITY`
+  }
+
+  #policy(): string {
+    const c = this.#choices
+    const policy = `${c.pick(POLICIES)} ON ${c.pick(TABLES)}`
+    const command = c.pick(['ALL', 'ALL', 'SELECT', 'SELECT', 'INSERT', 'UPDATE', 'DELETE'])
+    const kind = c.chance(25) ? 'RESTRICTIVE' : 'PERMISSIVE'
+    const roles = c.chance(50) ? '' : `TO ${c.some(ROLES, 3)}`
+    const using = command !== 'INSERT' && c.chance(90) ? `USING (${this.#condition()})` : ''
+    const mayCheck = command !== 'SELECT' && command !== 'DELETE'
+    const check = mayCheck && c.chance(using === '' ? 90 : 40) ? `WITH CHECK (${this.#condition()})` : ''
+    return c.weighted(
+      [6, () => `CREATE POLICY ${policy} AS ${kind} FOR ${command} ${roles} ${using} ${check}`],
+      [1, () => `ALTER POLICY ${policy} ${roles} ${using} ${check}`],
+      [2, () => `DROP POLICY ${policy}`],
+    )
+  }
+
+  /** It has no subquery, because the author of a policy needs SELECT on what it reads (F26). */
+  #condition(): string {
+    const c = this.#choices
+    return c.pick([
+      'true',
+      `id % 2 = ${c.below(2)}`,
+      `id <> ${c.below(6)}`,
+      `n < ${1 + c.below(4)}`,
+      `n > 0 OR current_user = '${c.pick(ROLES)}'`,
+      `nullif(n, ${c.below(5)}) >= 0`,
+    ])
+  }
+
+  #rows(): string {
+    const c = this.#choices
+    const rows = `SELECT id, (id + ${c.below(5)}) % 5 FROM generate_series(0, 4) id`
+    return `INSERT INTO ${c.pick(TABLES)} ${rows} ON CONFLICT DO NOTHING`
   }
 
   #access(): string {
