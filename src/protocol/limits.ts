@@ -235,7 +235,7 @@ export const limits = {
   sqlRelations: 4_000,
   /** Grouping sets in one GROUP BY, after ROLLUP and CUBE are expanded. */
   sqlGroupingSets: 4_096,
-  /** CPU cost of planning, and again of compiling, a query with joins, subqueries, windows or the like. */
+  /** CPU cost of planning, and again of compiling, a query with joins, subqueries, long policies or the like. */
   sqlPlanningCost: 150_000_000,
   /** Parsed statements that a node caches. */
   sqlShapes: 2_048,

@@ -58,3 +58,25 @@ test('F28: dumps and exports keep security_barrier, and OR REPLACE sets it again
   )
   assert.equal(await roles.ask('root', options), '{security_invoker=true}')
 })
+
+test('F22: a condition with a long call can filter any table of a join, in a policy or in WHERE', async () => {
+  const matches = "to_tsvector('simple', title) @@ '3'"
+  const roles = await withDocuments(`GRANT ALL ON doc TO ann; ALTER TABLE doc ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY found ON doc USING (${matches})`)
+  assert.equal(await roles.ask('ann', 'SELECT a.id, b.id FROM doc a, doc b'), '3|3')
+  const written = `SELECT n, id FROM generate_series(1, 1) n, doc WHERE ${matches}`
+  assert.equal(await roles.ask('root', written), '1|3')
+})
+
+test('F28: long policies count towards the planning limit, even in a statement on one table', async () => {
+  const condition = Array.from({ length: 1_000 }, (_, n) => `id + ${n} = 1`).join(' OR ')
+  const policy = (n: number): string => `CREATE POLICY p${n} ON doc USING (${condition})`
+  const roles = await withDocuments(
+    'GRANT ALL ON doc TO ann; ALTER TABLE doc ENABLE ROW LEVEL SECURITY',
+    policy(0),
+  )
+  assert.equal(await roles.ask('ann', 'SELECT id FROM doc'), '1')
+  for (let n = 1; n < 8; n++) await roles.run('root', policy(n))
+  for (const text of ['SELECT id FROM doc', "UPDATE doc SET title = ''", 'INSERT INTO doc VALUES (0)'])
+    assert.match(await roles.ask('ann', text), /^ERROR 54001 .*sqlPlanningCost/, text)
+})

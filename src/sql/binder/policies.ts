@@ -24,6 +24,9 @@ import type { PlanContext, StatementBinding, TablePolicies } from './statement.t
 import { openView, ownEnvironment } from './views.ts'
 import type { PolicyCheck, WriteChecks } from './write-operation.ts'
 
+/** Beyond it, the planning limit applies, because a short statement could otherwise stall the node for seconds. */
+const SIMPLE_POLICY_LENGTH = 10_000
+
 const FALSE: Expression = { kind: 'constant', type: BOOLEAN, value: false }
 
 /** Subjects a table in FROM to its policies. StatementBinding.complete() puts them into the block. */
@@ -150,6 +153,8 @@ class PolicyBinder implements TablePolicies {
     const { inPolicies: enclosing = [], views = [] } = this.#context
     if (stored.sources.length > 1 && enclosing.some((policy) => policy.table.oid === table.oid))
       throw new SqlFailure('RECURSIVE_POLICY', [table.name])
+    statement.policyLength += stored.text.length
+    if (statement.policyLength > SIMPLE_POLICY_LENGTH) statement.isSimple = false
     const { query, context } = openView(conditionView(stored, table.namespace), this.#context, this.#at)
     const { from, where } = query.body as SelectSyntax
     const syntax = from as Extract<SourceSyntax, { readonly kind: 'table' }>

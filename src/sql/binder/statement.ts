@@ -137,7 +137,9 @@ export class StatementBinding {
   relations = 0
   /** How often a recursive query was bound again with wider types. */
   widenings = 0
-  /** So far it has no join, nested query, window, set-returning function or grouping sets. */
+  /** The characters of the policies that have been bound. */
+  policyLength = 0
+  /** So far it has no join, nested query, window, set-returning function, grouping sets or long policies. */
   isSimple = true
   #nesting = 0
 
