@@ -35,6 +35,7 @@ import {
 } from '../sql/schema/resolver.ts'
 import { builtinNamed, missingType } from '../sql/types/postgres/type-names.ts'
 import type { TypeSyntax } from '../sql/types/type-syntax.ts'
+import { noteAllowed, wasAllowed } from './privileges/allowed-names.ts'
 import { databaseDenial } from './privileges/denials.ts'
 import { asAuthor, isAdministrator, isService, sharesDatabase } from './privileges/holders.ts'
 import {
@@ -51,6 +52,8 @@ import { schemaQuotaFailure } from './privileges/schema-changes.ts'
 export interface NamedUse extends RelationAccess {
   readonly name: QualifiedName
 }
+
+const REPEATED_KINDS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete'])
 
 /** Names must resolve exactly as they will for the statement. The default environment is that of `classic`. */
 type Names = Omit<NameResolution, 'environment'> & { readonly environment?: SqlEnvironment }
@@ -103,6 +106,8 @@ export function authorizeStatement(
 ): void {
   const { role } = actor
   if (isAtLeast(role, 'dba')) return
+  const isRepeatable = declared.length === 0 && !isEarly && REPEATED_KINDS.has(statement.kind)
+  if (isRepeatable && wasAllowed(actor, statement, names)) return
   const resolution = { environment: CLASSIC, ...names }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
   const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.definitions, statement.at) : null
@@ -119,6 +124,7 @@ export function authorizeStatement(
     authorizeNamedUse(actor, resolution, use, isEarly)
   if (resolution.environment.dialect === 'postgres')
     for (const type of typesNamedIn(statement)) authorizeTypeName(actor, resolution, type)
+  if (isRepeatable) noteAllowed(actor, statement, resolution)
 }
 
 /** For a role below `service`. The privilege to create a shared table is checked on the planned change. */
