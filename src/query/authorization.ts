@@ -249,13 +249,12 @@ function authorizeUse(actor: Actor, used: RelationUse, definitions: Definitions,
   const { relation, use, views, needs, at } = used
   authorizeOwnRows(actor, used)
   // P13: locking a row requires the privilege to write it.
-  const access = {
-    use: use === 'read' ? use : 'write to',
-    isStored: (views ?? used.inPolicies) !== undefined,
-  } as const
-  if (needs === undefined) return authorizeAccess(actor, definitions, relation, access, at)
+  const kind = use === 'read' ? use : 'write to'
+  const isStored = (views ?? used.inPolicies) !== undefined
+  if (needs === undefined) return authorizeAccess(actor, definitions, relation, { use: kind, isStored }, at)
+  const position = use === 'lock' ? start : at
   for (const privileges of needs)
-    authorizeAccess(actor, definitions, relation, { ...access, privileges }, use === 'lock' ? start : at)
+    authorizeAccess(actor, definitions, relation, { use: kind, isStored, privileges }, position)
 }
 
 /** F26: the rows of the session's account are only for code whose author could impersonate it. */
