@@ -352,7 +352,9 @@ const usesCache = new WeakMap<StatementSyntax, readonly NamedUse[]>()
 function queryUses(statement: StatementSyntax, dialect: Dialect): readonly NamedUse[] {
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
-  const found = writesIn(statement).map(({ table }): NamedUse => ({ name: table, use: 'write to' }))
+  const found = writesIn(statement).map(
+    ({ table, kind }): NamedUse => ({ name: table, use: 'write to', privileges: maskOf(kind) }),
+  )
   for (const name of tablesInFrom(statement, dialect)) found.push({ name, use: 'read' })
   usesCache.set(statement, found)
   return found
