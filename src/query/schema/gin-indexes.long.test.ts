@@ -1,7 +1,7 @@
 /** GIN indexes (F19): their entries on every write path, and their limits, which are lowered here. */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -13,7 +13,9 @@ import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
 
-Object.assign(limits, { sqlRowTokens: 100, sqlChangedTokens: 300 })
+const { sqlRowTokens, sqlChangedTokens } = limits
+before(() => Object.assign(limits, { sqlRowTokens: 100, sqlChangedTokens: 300 }))
+after(() => Object.assign(limits, { sqlRowTokens, sqlChangedTokens }))
 
 /** Each element counts as two tokens, because of its size. */
 const tags = (count: number, from = 0): string =>
