@@ -32,6 +32,8 @@ export const APPS: readonly Application[] = [
   app('better-auth', `${MODULES}better-auth`, NODE_22),
   app('graphile-worker', `${MODULES}graphile-worker`, NODE_22),
 ]
+/** These count connections, list accounts, or disable foreign keys for fixtures. */
+const ADMINISTRATORS = ['postgres-exporter', 'pgcli', 'active-record']
 /** How often the leader is killed, if more than once. */
 const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5 }
 
@@ -42,7 +44,8 @@ export function runApp(
 ): Promise<StepResults> {
   return runSteps('apps', server, async ({ cwd, newEnvironment, print }) => {
     const own = { HOME: cwd, PORT: `${await freePorts(2)}`, INSTALLED: program.needs }
-    const ended = runApplication({ ...program, cwd }, { ...(await newEnvironment()), ...own }, print)
+    const environment = await newEnvironment(ADMINISTRATORS.includes(program.name))
+    const ended = runApplication({ ...program, cwd }, { ...environment, ...own }, print)
     // A program that ends without a failover has failed.
     while (!existsSync(`${cwd}/serving`)) if (await Promise.race([ended, sleep(50)])) return false
     try {

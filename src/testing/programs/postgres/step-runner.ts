@@ -35,7 +35,7 @@ export interface StepResults {
 interface Workspace {
   readonly cwd: string
   /** Creates a database, and returns the variables for a program that uses it. */
-  newEnvironment(): Promise<Record<string, string>>
+  newEnvironment(isAdministrator?: boolean): Promise<Record<string, string>>
   print(text: string): void
 }
 
@@ -61,9 +61,9 @@ export async function runSteps(
     cpSync(`${PROGRAMS}${folder}`, cwd, { recursive: true })
     cpSync(`${PROGRAMS}orms/steps.mjs`, `${cwd}/steps.mjs`)
     const hasPassed = await withStatementProxy(server.port, { failed }, (port) => {
-      const newEnvironment = async () => {
+      const newEnvironment = async (isAdministrator = false) => {
         const name = await createOwnedDatabase(server)
-        return { ...ENVIRONMENT, DATABASE_URL: databaseUrl(port, name, name) }
+        return { ...ENVIRONMENT, DATABASE_URL: databaseUrl(port, name, isAdministrator ? undefined : name) }
       }
       return run({ cwd, newEnvironment, print })
     })
