@@ -26,7 +26,7 @@ import type { NodeConfig } from '../../server/config.ts'
 import type { NodeInitializer } from '../../server/main.ts'
 import type { PostgresImage } from '../../server/postgres-image.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { quoteLiteral } from '../../sql/functions/quotes.ts'
+import { alwaysQuoted, quoteLiteral } from '../../sql/functions/quotes.ts'
 import {
   allowDiscarding,
   beginInitialization,
@@ -148,9 +148,9 @@ export class Initializer implements NodeInitializer {
       }
     }
     const password = quoteLiteral(this.#config.password || randomBytes(24).toString('base64'))
-    const account = `CREATE USER IF NOT EXISTS ${quoted(user)} WITH PASSWORD ${password} ROLE system`
+    const account = `CREATE USER IF NOT EXISTS ${alwaysQuoted(user)} WITH PASSWORD ${password} ROLE system`
     if (!ROOT_NAMES.includes(user)) await run('root', `the user ${user} (POSTGRES_USER)`, account)
-    await run(user, `the database ${database} (POSTGRES_DB)`, `CREATE DATABASE ${quoted(database)}`)
+    await run(user, `the database ${database} (POSTGRES_DB)`, `CREATE DATABASE ${alwaysQuoted(database)}`)
   }
 
   #failure(reason: string, isDiscardable: boolean): Error {
@@ -217,8 +217,4 @@ class ClusterAccess {
     const deadlineMs = this.#clock.monotonicMs() + 30_000
     return { session: this.#session, consistency: 'linearizable', deadlineMs, principal: ROOT }
   }
-}
-
-function quoted(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`
 }

@@ -7,6 +7,7 @@ import type { Actor } from '../../api/actor.ts'
 import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeKind, PrivilegeQuestion } from '../../sql/expression/catalog-lookup.ts'
+import { alwaysQuoted } from '../../sql/functions/quotes.ts'
 import type { RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import {
   maskOf,
@@ -112,7 +113,7 @@ export class PrivilegeInquiry {
   }
 
   #role(given: string | number): number {
-    return typeof given === 'number' ? given : this.#lookup.oidNamed('regrole', quoted(given))
+    return typeof given === 'number' ? given : this.#lookup.oidNamed('regrole', alwaysQuoted(given))
   }
 
   #hasRole(asked: Actor, member: number, role: number, { name, hasOption }: AskedPrivilege): boolean {
@@ -153,7 +154,7 @@ export class PrivilegeInquiry {
     const oid =
       typeof object === 'number'
         ? object
-        : lookup.oidNamed(variant, kind === 'schema' ? quoted(object) : object)
+        : lookup.oidNamed(variant, kind === 'schema' ? alwaysQuoted(object) : object)
     if (lookup.nameOf(variant, oid) === null) return null
     if (kind === 'schema') {
       const namespace = definitions.namespaces.find((each) => each.oid === oid)
@@ -190,10 +191,6 @@ const VARIANTS: Readonly<Partial<Record<PrivilegeKind, 'regnamespace' | 'regproc
   schema: 'regnamespace',
   function: 'regprocedure',
   type: 'regtype',
-}
-
-function quoted(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`
 }
 
 function askedPrivileges({ kind, privileges }: PrivilegeQuestion): AskedPrivilege[] {

@@ -1,7 +1,6 @@
 /** Authorization of a planned schema change by ownership and grants (F25, F27). */
 
 import type { Actor } from '../../api/actor.ts'
-import { limits } from '../../protocol/limits.ts'
 import { hasStorageOptions } from '../../sql/ddl/options.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
@@ -26,7 +25,12 @@ import type {
 import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial } from './denials.ts'
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
-import { authorizeDefaults, authorizeOverload, schemaQuotaFailure } from './schema-changes.ts'
+import {
+  authorizeDefaults,
+  authorizeOverload,
+  checkObjectQuota,
+  schemaQuotaFailure,
+} from './schema-changes.ts'
 
 const CREATE = maskOf('create')
 
@@ -153,12 +157,7 @@ class GrantedChange {
       sqlObjects: definitions.objects.length,
     }
     for (const limit of ['sqlNamespaces', 'sqlTables', 'sqlObjects'] as const)
-      if (added[limit] > 0 && counts[limit] + added[limit] > limits[limit] / 2)
-        throw new SqlFailure(
-          'SCHEMA_LIMIT',
-          ['objects for roles below service', 'half of the cluster limit', limit],
-          this.#at,
-        )
+      if (added[limit] > 0) checkObjectQuota(limit, counts[limit] + added[limit], this.#at)
     const failure = schemaQuotaFailure(this.#actor, definitions, this.#at)
     if (failure !== null) throw failure
   }

@@ -34,6 +34,20 @@ export function schemaQuotaFailure({ role }: Actor, definitions: Definitions, at
   return new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 
+/** R20: the same share of a limit on the number of objects. Throws SqlFailure. */
+export function checkObjectQuota(
+  limit: 'sqlNamespaces' | 'sqlTables' | 'sqlObjects',
+  count: number,
+  at = -1,
+): void {
+  if (count > limits[limit] / 2)
+    throw new SqlFailure(
+      'SCHEMA_LIMIT',
+      ['objects for roles below service', 'half of the cluster limit', limit],
+      at,
+    )
+}
+
 /** The rules for account roles. `committed` is null outside a transaction. Throws SqlFailure. */
 export function authorizeChangeByRole(
   actor: Actor,

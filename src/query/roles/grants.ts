@@ -11,7 +11,7 @@ import type { GrantTarget } from '../../sql/parser/role-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { changedGrants, isSameGrants, namedPrivileges } from '../../sql/privileges/grant-lists.ts'
 import { OWNERSHIP, type RolePrivileges, roleByOid } from '../../sql/privileges/role-privileges.ts'
-import { ALL_OF, defaultGrants, type Securable } from '../../sql/privileges/securable.ts'
+import { initialDefaults, type Securable } from '../../sql/privileges/securable.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { isOwned, isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
@@ -170,8 +170,7 @@ export const alterDefaultPrivileges: RunnerOf<'default privileges'> = (host, cal
         const old = defaults.find(
           (one) => one.database === database && one.namespace === namespace && one.kind === kind,
         )
-        const toPublic = kind === 'routine' || kind === 'type' ? ALL_OF[kind] : 0
-        const builtIn = namespace === 0 ? defaultGrants(kind, oid, toPublic) : []
+        const builtIn = initialDefaults(kind, oid, namespace !== 0)
         const grants = changedGrants(old?.grants ?? builtIn, oid, {
           ...action,
           grantees,

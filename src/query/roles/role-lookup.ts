@@ -4,7 +4,6 @@ import { nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
 import { type Account, ownerOf, type SqlRole, sqlRoleOf } from '../../engine/accounts/account.ts'
-import { limits } from '../../protocol/limits.ts'
 import { ROLES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
@@ -16,6 +15,7 @@ import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator, isService } from '../privileges/holders.ts'
+import { checkObjectQuota } from '../privileges/schema-changes.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { changeSchema } from '../schema/change-schema.ts'
 import { dependentOf } from './role-dependents.ts'
@@ -128,12 +128,7 @@ export function withRoles(
       (one) => !isRoot(one) && definitions.role(one.name)?.account !== ownerOf(one),
     )
     if (unknown.length > 0) {
-      if (!isService(actor.role) && definitions.objects.length + unknown.length > limits.sqlObjects / 2)
-        throw new SqlFailure('SCHEMA_LIMIT', [
-          'objects for roles below service',
-          'half of the cluster limit',
-          'sqlObjects',
-        ])
+      if (!isService(actor.role)) checkObjectQuota('sqlObjects', definitions.objects.length + unknown.length)
       const objects = unknown.flatMap((account, at) => {
         const after = newRole(definitions.nextOid + at, account.name, account)
         return [...vacatedName(definitions, account.name), { oid: after.oid, after }]

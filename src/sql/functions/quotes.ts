@@ -29,3 +29,8 @@ export const quoteFunctions: readonly SqlFunction[] = [
   ),
   define(137, 'quote_ident', 'text -> text', strict(quoteName)),
 ]
+
+/** Quotes a name even if it needs no quotes. */
+export function alwaysQuoted(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}

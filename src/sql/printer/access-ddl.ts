@@ -2,7 +2,7 @@
 
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { roleName } from '../privileges/role-names.ts'
-import { ALL_OF, defaultGrants, mergedGrants, type Securable } from '../privileges/securable.ts'
+import { initialDefaults, mergedGrants, type Securable } from '../privileges/securable.ts'
 import { type DefaultPrivileges, type Grant, PRIVILEGES, PUBLIC_ROLE } from '../schema/access.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { databaseOid, schemaName } from '../schema/namespace-names.ts'
@@ -108,8 +108,7 @@ export function defaultPrivilegesDdl(
   if (namespace !== 0 && schema === undefined) return null
   const scope =
     schema === undefined ? '' : ` IN SCHEMA ${quoteIdentifier(schemaName(definitions, schema.name))}`
-  const toPublic = kind === 'routine' || kind === 'type' ? ALL_OF[kind] : 0
-  const first = schema === undefined ? defaultGrants(kind, role, toPublic) : []
+  const first = initialDefaults(kind, role, schema !== undefined)
   const head = `ALTER DEFAULT PRIVILEGES FOR ROLE ${roleText(definitions, role)}${scope}`
   return {
     statements: grantChanges(definitions, `${kind.toUpperCase()}S`, first, grants).map(

@@ -47,9 +47,14 @@ export const ALL_OF: Readonly<Record<AccessKind, number>> = {
 }
 
 /** The grants of an object for which none are stored. `toPublic` is what every role has. */
-export function defaultGrants(kind: AccessKind, owner: number, toPublic: number): readonly Grant[] {
+function defaultGrants(kind: AccessKind, owner: number, toPublic: number): readonly Grant[] {
   const own = { grantee: owner, grantor: owner, privileges: ALL_OF[kind], options: 0 }
   return toPublic === 0 ? [own] : [{ ...own, grantee: PUBLIC_ROLE, privileges: toPublic }, own]
+}
+
+/** What ALTER DEFAULT PRIVILEGES starts from. The defaults of a schema only add to those of its database. */
+export function initialDefaults(kind: AccessKind, role: number, isInSchema: boolean): readonly Grant[] {
+  return isInSchema ? [] : defaultGrants(kind, role, kind === 'routine' || kind === 'type' ? ALL_OF[kind] : 0)
 }
 
 function securable(

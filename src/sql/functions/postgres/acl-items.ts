@@ -4,6 +4,7 @@ import { SqlFailure } from '../../errors/failure.ts'
 import type { CatalogLookup } from '../../expression/catalog-lookup.ts'
 import { type Grant, PRIVILEGES, PUBLIC_ROLE } from '../../schema/access.ts'
 import type { Value } from '../../types/value.ts'
+import { alwaysQuoted } from '../quotes.ts'
 
 /** In the order of PRIVILEGES. */
 const LETTERS = 'arwdDxtXUCTc'
@@ -29,12 +30,8 @@ const DEFAULT_PRIVILEGES: ReadonlyMap<string, readonly string[]> = new Map(
   }),
 )
 
-function quoted(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`
-}
-
 function nameText(name: string): string {
-  return /^\w*$/.test(name) ? name : quoted(name)
+  return /^\w*$/.test(name) ? name : alwaysQuoted(name)
 }
 
 export function aclItem(grant: Grant, nameOf: (role: number) => string, quotesGrantor = false): string {
@@ -43,7 +40,7 @@ export function aclItem(grant: Grant, nameOf: (role: number) => string, quotesGr
     (privileges >> at) & 1 ? `${letter}${(options >> at) & 1 ? '*' : ''}` : '',
   )
   const to = grantee === PUBLIC_ROLE ? '' : nameText(nameOf(grantee))
-  return `${to}=${letters.join('')}/${(quotesGrantor ? quoted : nameText)(nameOf(grantor))}`
+  return `${to}=${letters.join('')}/${(quotesGrantor ? alwaysQuoted : nameText)(nameOf(grantor))}`
 }
 
 /** acldefault(). These are PostgreSQL's defaults, because pg_dump compares with them. */
@@ -58,7 +55,7 @@ export function defaultAcl(kind: string, ownerName: string): string[] {
 /** The rows of aclexplode(): grantor, grantee, privilege and grant option. */
 export function* explodedAcl(items: readonly (string | null)[], lookup: CatalogLookup): Generator<Value[]> {
   const oidOf = (name: string): number =>
-    name === '' ? PUBLIC_ROLE : lookup.oidNamed('regrole', name.startsWith('"') ? name : quoted(name))
+    name === '' ? PUBLIC_ROLE : lookup.oidNamed('regrole', name.startsWith('"') ? name : alwaysQuoted(name))
   for (const item of items) {
     const [, grantee, letters = '', grantor = ''] = ITEM.exec(item ?? '') ?? []
     if (grantee === undefined) throw new SqlFailure('INVALID_ARGUMENT', [`invalid ACL item: "${item}"`])
