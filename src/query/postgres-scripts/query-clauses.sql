@@ -139,6 +139,14 @@ SELECT 1 AS a FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer) ORDER BY 1;
 --> a integer
 --> 1
 --> NULL
+SELECT 'all' AS a FROM (VALUES (5)) t (n) GROUP BY ROLLUP ('all'::text);
+--> a text
+--> all
+--> all
+SELECT 'all' AS a FROM (VALUES (5)) t (n) GROUP BY ROLLUP ('all'::text) ORDER BY 1;
+--> a text
+--> all
+--> NULL
 CREATE VIEW rolled_up AS SELECT 'all'::text AS a FROM (VALUES (5)) t (n) GROUP BY ROLLUP ('all'::text);
 SELECT * FROM rolled_up ORDER BY 1;
 --> a text

@@ -46,7 +46,10 @@ export function groupKey(
   return scope.hasGroupingSets ? listedConstant(key, items, scope.inputs) : key
 }
 
-/** In PostgreSQL, a constant key stands for the first equal item, which is NULL in the sets that lack the key. */
+/**
+ * In PostgreSQL, a constant key stands for the first equal item, which is NULL in the sets that lack the key. A literal
+ * without a type equals nothing.
+ */
 function listedConstant(key: Expression, items: readonly PlannedItem[], inputs: StatementInputs): Expression {
   // A view has no parameters, and its literals follow those of the statement that reads it.
   const isStored = inputs.environment.dependsOn !== undefined
@@ -56,8 +59,10 @@ function listedConstant(key: Expression, items: readonly PlannedItem[], inputs: 
       : part.kind === 'constant'
   if (inputs.environment.dialect !== 'postgres' || !isConstant(key)) return key
   inputs.meter.charge(COMPARISON_COST * items.length)
-  const constants = items.map(({ expression }) => expression).filter(isConstant)
-  if (constants.includes(key)) return key
+  if (items.some(({ expression }) => expression === key)) return key
+  const constants = items
+    .flatMap(({ expression, inputType }) => (inputType ? [] : expression))
+    .filter(isConstant)
   // With other literals, another item could be the equal one.
   for (const constant of [key, ...constants]) assumeValues(constant, inputs)
   return constants.find((constant) => isSameExpression(constant, key, inputs)) ?? key

@@ -61,13 +61,11 @@ function bindClauses(select: SelectSyntax, { source, names }: BoundSource, block
   const newIndex = (): ExpressionIndex<number> =>
     new ExpressionIndex(select.distinct === 'all' ? [] : inputs.values)
   const aggregates = new AggregateList(statement.newRelation(), newIndex(), isRepeated)
-  if (select.groupingSets !== null) statement.isSimple = false
-  const rowScope = blockScope(environment, { names, first, aggregate: null })
   const hasGroupingSets = select.groupingSets !== null
-  const scope = {
-    ...blockScope(environment, { names, first, aggregate: aggregates.collect }),
-    hasGroupingSets,
-  }
+  if (hasGroupingSets) statement.isSimple = false
+  const rowScope = blockScope(environment, { names, first, aggregate: null })
+  const groupScope = blockScope(environment, { names, first, aggregate: aggregates.collect })
+  const scope = { ...groupScope, hasGroupingSets }
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
   const windows = new WindowList(select.windows, scope, statement, first)
   const setCalls = new SetCallList(statement)
@@ -77,7 +75,8 @@ function bindClauses(select: SelectSyntax, { source, names }: BoundSource, block
   const arranged = arrange(select.distinct, syntax, items, outputScope, newIndex(), isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
   const keyScope = { ...rowScope, hasGroupingSets, setCall: setCalls.collect }
-  const keys = select.group.map((key) => groupKey(key, items, names, keyScope, aggregates))
+  const listed = hasGroupingSets ? withSortedLiterals(items, arranged) : items
+  const keys = select.group.map((key) => groupKey(key, listed, names, keyScope, aggregates))
   const { ofKeys, ofItems } = setCalls.expansions(keys, arranged.items, having)
   let bound: QueryBlock = {
     with: block.with,
@@ -216,6 +215,12 @@ function arrange(
 }
 
 type Arranged = Pick<QueryBlock, 'items' | 'order' | 'distinct'>
+
+/** In PostgreSQL, ORDER BY gives a literal its type before GROUP BY looks for an item that equals its key. */
+function withSortedLiterals(items: readonly PlannedItem[], { order }: Arranged): readonly PlannedItem[] {
+  const sorted = new Set(order.map(({ item }) => item))
+  return items.map((item, at) => (sorted.has(at) ? { ...item, inputType: null } : item))
+}
 
 /** An item that is not compared as it is gets a hidden item for ORDER BY and DISTINCT. */
 function withComparableKeys({ items: listed, order, distinct }: Arranged, inputs: StatementInputs): Arranged {
