@@ -26,6 +26,21 @@ const LENIENT = [
   "INSERT INTO text_paths VALUES ('[1]', '$[0]')",
 ]
 
+/** PostgreSQL's own dumps of these views change their meaning. */
+const HARD_TO_PRINT = [
+  'CREATE EXTENSION citext',
+  'CREATE TABLE senders (id integer, mail citext)',
+  'CREATE TABLE readers (id bigint, mail citext)',
+  "INSERT INTO senders VALUES (1, 'Ann'), (2, 'bob'), (3, 'Cy')",
+  "INSERT INTO readers VALUES (1, 'ANN'), (2, 'Bob'), (4, 'di')",
+  'CREATE VIEW joined AS SELECT mail, s.id FROM senders s JOIN readers USING (mail)',
+  'CREATE VIEW merged AS SELECT j.* FROM (senders NATURAL FULL JOIN readers) j (a) LEFT JOIN readers USING (mail)',
+  "CREATE VIEW compared AS SELECT (mail, id) < ('ANN', 1) a, (mail, id) IS DISTINCT FROM ('BOB', 2) b FROM senders",
+  'CREATE VIEW listed AS SELECT id FROM senders WHERE (mail, id) IN (SELECT mail, id FROM readers)',
+  "CREATE VIEW untyped_item AS SELECT 'all' a, 'all'::text b FROM senders GROUP BY ROLLUP ('all'::text)",
+  "CREATE VIEW second_item AS SELECT 'all'::text a, 'all' b FROM senders GROUP BY ROLLUP (b)",
+]
+
 test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL', { skip }, () =>
   withPostgres(async (postgres) => {
     const calls = new Map(
@@ -35,6 +50,7 @@ test('P25: a dump restores to the same meaning, into Kvorum and into PostgreSQL'
       [
         ...scriptSchema('view-changes.sql'),
         ...LENIENT.map((statement) => ({ statement, isLenient: true })),
+        ...HARD_TO_PRINT.map((statement) => ({ statement })),
         ...generatedSchema(1, 50),
         ...callSchema([...calls.values()], 10),
       ],

@@ -36,7 +36,7 @@ export interface PrintScope {
 }
 
 const PATTERN_OPERATORS: Readonly<Record<string, string>> = { like: '~~', ilike: '~~*', similar: '~' }
-/** PostgreSQL nests the comparisons that it makes of an IN list. A longer list would be too deep to be read back. */
+/** PostgreSQL nests the comparisons that it makes of a list or a row. A longer list would be too deep to be read back. */
 const NESTED_COMPARISONS = 100
 
 export class ExpressionPrinter implements TermPrinter {
@@ -123,15 +123,8 @@ export class ExpressionPrinter implements TermPrinter {
           test,
         ])
       }
-      case 'distinct': {
-        const pair = build.operands('=', this.terms([syntax.left, syntax.right]))
-        const [left, right] = (build.hidesEquality(pair) ? pair.map((term) => build.folded(term)) : pair) as [
-          PrintedTerm,
-          PrintedTerm,
-        ]
-        const test = build.operation('test', [left, ' IS DISTINCT FROM ', right])
-        return syntax.isNegated ? build.not(test) : test
-      }
+      case 'distinct':
+        return syntax.isNegated ? build.not(this.#distinct(syntax)) : this.#distinct(syntax)
       case 'call':
         return callTerm(this, syntax)
       default:
@@ -253,9 +246,30 @@ export class ExpressionPrinter implements TermPrinter {
         symbol === '=' ? 'and' : 'or',
         pairs.map((pair) => build.infix(symbol, ...pair)),
       )
-    const cast = pairs.map((pair) => build.operands(symbol, pair))
+    const cast = pairs.map((pair) => build.plainOperands(symbol, pair))
     const side = (at: number): TextLayout => list(cast.map((pair) => pair[at] as PrintedTerm))
     return { kind: 'quantified', type: BOOLEAN, text: ['(ROW(', side(0), `) ${symbol} ROW(`, side(1), '))'] }
+  }
+
+  /** Rows are compared field by field. */
+  #distinct({ left, right }: Of<'distinct'>): PrintedTerm {
+    const { build } = this
+    const [ours, theirs] =
+      left.kind === 'row' && right.kind === 'row' && left.items.length > 0
+        ? [this.fields(left.items), this.fields(right.items)]
+        : [[this.term(left)], [this.term(right)]]
+    const tests = ours.map((term, at) => {
+      const [first, second] = build.plainOperands('=', [term, theirs[at] ?? unprintable()])
+      return build.operation('test', [first as PrintedTerm, ' IS DISTINCT FROM ', second as PrintedTerm])
+    })
+    return this.#nested('or', tests)
+  }
+
+  #nested(word: 'and' | 'or', tests: readonly PrintedTerm[]): PrintedTerm {
+    const { build } = this
+    return tests.length > NESTED_COMPARISONS
+      ? build.logic(word, tests)
+      : tests.reduce((a, b) => build.logic(word, [a, b]))
   }
 
   #between({ operand, low, high, isSymmetric, isNegated }: Of<'between'>): PrintedTerm {
@@ -277,11 +291,8 @@ export class ExpressionPrinter implements TermPrinter {
       return isNegated ? build.not(test) : test
     }
     const symbol = isNegated ? '<>' : '='
-    const word = isNegated ? 'and' : 'or'
     const either = (tests: readonly PrintedTerm[]): PrintedTerm =>
-      tests.length > NESTED_COMPARISONS
-        ? build.logic(word, tests)
-        : tests.reduce((a, b) => build.logic(word, [a, b]))
+      this.#nested(isNegated ? 'and' : 'or', tests)
     if (operand.kind === 'row') {
       const fields = this.fields(operand.items)
       const row = this.#row(operand, fields)
@@ -329,15 +340,20 @@ export class ExpressionPrinter implements TermPrinter {
     quantifier: 'any' | 'all' | '',
     query: QuerySyntax,
   ): PrintedTerm {
-    const { text, types } = this.#scope.subquery(query)
-    const values = (left.kind === 'row' ? this.fields(left.items) : [this.term(left)]).map(
-      (value, at) =>
-        this.build.operands(symbol, [
-          value,
-          { kind: 'column', type: types[at] ?? TEXT, text: '' },
-        ])[0] as PrintedTerm,
+    const { build } = this
+    const { text: written, types } = this.#scope.subquery(query)
+    const columns = types.map((type, at): PrintedTerm => ({ kind: 'column', type, text: `q.c${at}` }))
+    const cast = (left.kind === 'row' ? this.fields(left.items) : [this.term(left)]).map((value, at) =>
+      build.operands(symbol, [value, columns[at] ?? unprintable()]),
     )
-    const name = this.build.operatorName(symbol, [values[0]?.type ?? TEXT, types[0] ?? TEXT])
+    // One name must find the operators of all fields.
+    const isFolded = cast.length > 1 && cast.some((pair) => build.hidesEquality(pair))
+    const pairs = isFolded ? cast.map((pair) => build.plainOperands(symbol, pair)) : cast
+    const side = (at: number): PrintedTerm[] => pairs.map((pair) => pair[at] as PrintedTerm)
+    const values = side(0)
+    const aliases = types.map((_type, at) => `c${at}`).join(', ')
+    const text = isFolded ? [' SELECT ', list(side(1)), ' FROM (', written, `) q(${aliases})`] : written
+    const name = build.operatorName(symbol, [values[0]?.type ?? TEXT, side(1)[0]?.type ?? TEXT])
     const words =
       name === '=' && quantifier === 'any' ? 'IN' : `${name} ${quantifier.toUpperCase()}`.trimEnd()
     const isNested = left.kind === 'row' && values[0]?.type.kind === 'record'

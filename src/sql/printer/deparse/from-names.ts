@@ -13,6 +13,7 @@ import type { ColumnQualifier, SourceSyntax, WriteSyntax } from '../../parser/qu
 import type { Definitions } from '../../schema/definition.ts'
 import type { ViewSource } from '../../schema/objects.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
+import type { TermPrinter } from './calls.ts'
 
 type Join = Extract<SourceSyntax, { readonly kind: 'join' }>
 
@@ -33,6 +34,12 @@ export interface MergedColumn extends FromColumn {
   readonly sides: readonly Expression[]
 }
 
+/** The two columns that USING compares. */
+interface UsingPair {
+  readonly name: string
+  readonly sides: readonly [Expression, Expression]
+}
+
 /** What the joins around a source require of its columns. */
 interface UsingNames {
   readonly required: ReadonlyMap<Expression | null, string>
@@ -45,6 +52,8 @@ const NO_USING: UsingNames = { required: new Map(), reserved: [] }
 const NAME_COST = 300
 
 export class FromNames {
+  /** USING cannot name the schema of an operator. If one join needs that, all are printed with ON and merge nothing. */
+  readonly avoidsUsing: boolean
   readonly #definitions: Definitions
   readonly #text: BoundText
   readonly #bound: ReadonlyMap<SourceSyntax, SourceNames>
@@ -72,7 +81,7 @@ export class FromNames {
    */
   constructor(
     definitions: Definitions,
-    text: BoundText,
+    { source: text, build }: TermPrinter,
     bound: ReadonlyMap<SourceSyntax, SourceNames>,
     grouped: ReadonlySet<number>,
   ) {
@@ -80,6 +89,10 @@ export class FromNames {
     this.#text = text
     this.#bound = bound
     this.#rowNames = text.rowNames()
+    this.avoidsUsing = [...bound.keys()].some(
+      (source) =>
+        source.kind === 'join' && this.pairsOf(source).some(({ sides }) => build.hidesEquality(sides)),
+    )
     const fixed = [...bound.keys()].filter(
       (source) => this.#rowNames.has(writtenName(source)) && !this.#storedOf(source)?.hasCurrentRow,
     )
@@ -111,6 +124,19 @@ export class FromNames {
 
   usingOf(join: Join): readonly string[] {
     return this.#using.get(join) ?? []
+  }
+
+  pairsOf({ left, right, using, isNatural }: Join): readonly UsingPair[] {
+    const find = (side: SourceSyntax, name: string): NamedColumn | undefined =>
+      this.#namesOf(side).find(name, 'postgres')[0]
+    const column = (side: SourceSyntax, name: string): Expression =>
+      (find(side, name) ?? unprintable()).expression
+    const written = isNatural
+      ? this.starOf(left).flatMap(({ shown: { name } }) =>
+          find(right, name)?.isSystem === false ? [name] : [],
+        )
+      : using.map(({ text }) => text)
+    return written.map((name) => ({ name, sides: [column(left, name), column(right, name)] }))
   }
 
   /** The binder reports each row of a written table as a source. */
@@ -186,7 +212,7 @@ export class FromNames {
   }
 
   isAmbiguous(name: string): boolean {
-    return this.#counts.get(name) !== 1
+    return this.avoidsUsing || this.#counts.get(name) !== 1
   }
 
   #namesOf(source: SourceSyntax): SourceNames {
@@ -250,25 +276,18 @@ export class FromNames {
   }
 
   #join(source: Join, around: UsingNames): readonly FromColumn[] {
-    const { left, right, using, isNatural, join } = source
-    const find = (side: SourceSyntax, name: string): NamedColumn | undefined =>
-      this.#namesOf(side).find(name, 'postgres')[0]
-    const written = isNatural
-      ? this.starOf(left).flatMap(({ shown: { name } }) =>
-          find(right, name)?.isSystem === false ? [name] : [],
-        )
-      : using.map(({ text }) => text)
+    const { left, right, join } = source
     const [required, taken] = [new Map(around.required), new Set(around.reserved)]
     const all = this.starOf(source)
-    const merged = written.map((text, at): MergedColumn => {
+    const merged = this.pairsOf(source).flatMap(({ name: written, sides: pair }, at): MergedColumn[] => {
       const { expression } = all[at] ?? unprintable()
-      const name = required.get(expression) ?? this.#choose(text, taken)
-      const pair = [left, right].map((side) => (find(side, text) ?? unprintable()).expression)
-      for (const side of pair) required.set(side, name)
+      const name = this.avoidsUsing ? written : (required.get(expression) ?? this.#choose(written, taken))
       const sides = join === 'full' ? pair : join === 'right' ? pair.slice(1) : pair.slice(0, 1)
       const column = { expression, name, sides }
       if (!pair.includes(expression)) this.#merged.set(expression, column)
-      return column
+      if (this.avoidsUsing) return []
+      for (const side of pair) required.set(side, name)
+      return [column]
     })
     const names = new Set(merged.map(({ name }) => name))
     this.#using.set(source, [...names])

@@ -183,14 +183,14 @@ export class FromPrinter {
   }
 
   #join(source: Of<'join'>, preceding: readonly SourceSyntax[]): TextLayout {
-    const { join, left, right, on } = source
+    const { join, left, right } = source
     const { build, source: text } = this.#printer
     const [first, second] = [this.text(left, preceding), this.text(right, [...preceding, left])]
     if (text.word(source.at) === ',') return [first, ',', clause(second, HALF_STEP)]
     const using = this.#names.usingOf(source)
-    const isCross = on === null && using.length === 0
+    const condition = this.#names.seeing([left, right], () => this.#condition(source))
+    const isCross = condition === null && using.length === 0
     const word = join === 'inner' || join === 'cross' ? (isCross ? ' CROSS' : '') : ` ${join.toUpperCase()}`
-    const condition = on && this.#names.seeing([left, right], () => this.#printer.typed(on, BOOLEAN))
     return build.enclosed([
       first,
       clause(
@@ -200,6 +200,16 @@ export class FromPrinter {
       condition === null ? '' : [' ON ', build.enclosed(condition.text)],
       using.length > 0 ? [' USING ', nameList(using)] : isCross && word !== ' CROSS' ? ' ON TRUE' : '',
     ])
+  }
+
+  #condition(source: Of<'join'>): PrintedTerm | null {
+    const { build } = this.#printer
+    if (source.on !== null) return this.#printer.typed(source.on, BOOLEAN)
+    const column = (side: Expression): PrintedTerm => this.#column(side) ?? unprintable()
+    const tests = (this.#names.avoidsUsing ? this.#names.pairsOf(source) : []).map(
+      ({ sides: [left, right] }) => build.infix('=', column(left), column(right)),
+    )
+    return tests.length === 0 ? null : build.logic('and', tests)
   }
 
   /** In the plain style, every join has its parentheses already. */

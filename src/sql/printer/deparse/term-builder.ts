@@ -163,8 +163,8 @@ export class TermBuilder {
     return this.style.operator(symbol, extensionOfCall(symbol, operands))
   }
 
-  /** Whether `=` on these needs a schema that CASE, NULLIF and IS DISTINCT FROM cannot name. */
-  hidesEquality(operands: readonly PrintedTerm[]): boolean {
+  /** Whether comparing these needs a schema that CASE, NULLIF, IS DISTINCT FROM, USING and rows cannot name. */
+  hidesEquality(operands: readonly { readonly type: SqlType }[]): boolean {
     const types = operands.map(({ type }) => type)
     return types.every(({ kind }) => kind === 'citext') && this.operatorName('=', types) !== '='
   }
@@ -172,6 +172,12 @@ export class TermBuilder {
   /** The text by which a citext is compared. */
   folded(term: PrintedTerm): PrintedTerm {
     return { kind: 'call', type: TEXT, text: ['lower(', this.cast(term, TEXT).text, ')'] }
+  }
+
+  /** Like `operands`, for a comparison that cannot name the schema of its operator. */
+  plainOperands(symbol: string, terms: readonly PrintedTerm[]): PrintedTerm[] {
+    const cast = this.operands(symbol, terms)
+    return this.hidesEquality(cast) ? cast.map((term) => this.folded(term)) : cast
   }
 
   infix(symbol: string, left: PrintedTerm, right: PrintedTerm, type = BOOLEAN): PrintedTerm {

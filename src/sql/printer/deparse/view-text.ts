@@ -142,7 +142,6 @@ export class StatementPrinter {
       onGroupedByKey: (_table, relation) => grouped.add(relation),
       onSetOperation: (body, types) => this.#types.set(body, types),
     })
-    this.#names = new FromNames(definitions, this.#source, bound, grouped)
     this.#printer = new ExpressionPrinter(this.#source, style, {
       column: (syntax) => {
         const term = this.#from.reference(syntax)
@@ -153,6 +152,7 @@ export class StatementPrinter {
       star: (syntax) => this.#from.star(this.#names.sourceNamed(syntax) ?? unprintable()),
       subquery: (inner) => this.#queryText(inner, { isNamed: false }),
     })
+    this.#names = new FromNames(definitions, this.#printer, bound, grouped)
     this.#from = new FromPrinter(this.#names, this.#printer, {
       query: (inner) => this.#queryText(inner, { isNamed: true }).text,
       input: (input) => style.input(input, this.#commonNames.includes(input.name)),
@@ -369,22 +369,29 @@ export class StatementPrinter {
     )
   }
 
-  #items({ items, from, groupingSets }: SelectSyntax, { types, names }: Output): Item[] {
+  #items({ items, from, group, groupingSets }: SelectSyntax, { types, names }: Output): Item[] {
     const all = this.#expanded(items, from === null ? [] : [from])
     const positions = new Map<TextLayout, number>(
       all.map(({ name }, at) => [quoteIdentifier(names?.[at] ?? name), at]),
     )
-    // Grouping sets tell equal items apart.
-    const counts = new Map<string | undefined, number>()
-    const texts = (groupingSets === null ? [] : all).map(({ term }) => {
+    const textOf = (term: PrintedTerm): string => {
       const text = render(term.text) ?? unprintable()
       this.#source.inputs.meter.charge(CHARACTER_COST * text.length)
-      counts.set(text, (counts.get(text) ?? 0) + 1)
       return text
-    })
+    }
+    const typed = all.map(({ term }, at) => this.#column(term, types?.[at]))
+    // Grouping sets tell equal items apart.
+    const texts = (groupingSets === null ? [] : typed).map(textOf)
+    const counts = new Map<string | undefined, number>()
+    for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1)
+    const casts = groupingSets === null ? [] : group.filter(({ kind }) => kind === 'cast')
+    const keys = new Set<string | undefined>(this.#printer.terms(casts).map(textOf))
     return all.map(({ term, name }, at) => {
+      // With a type, this literal would become a key.
+      if (term.literal !== undefined && keys.has(texts[at]))
+        return { name, term: { ...term, type: (typed[at] as PrintedTerm).type }, isShadowed: true }
       const isShadowed = (counts.get(texts[at]) ?? 0) > 1 || (positions.get(term.text) ?? at) !== at
-      return { name, term: this.#column(term, types?.[at]), isShadowed }
+      return { name, term: typed[at] as PrintedTerm, isShadowed }
     })
   }
 
