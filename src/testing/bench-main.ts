@@ -16,6 +16,7 @@
  *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
  *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
  *   npm run bench -- --routines         triggers and a PL/pgSQL loop, compared with PostgreSQL (routines-bench.ts)
+ *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
@@ -36,7 +37,7 @@
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
- * --routines splits each round into three of one second.
+ * --grants takes --rounds N. It and --routines split each round into three of one second.
  */
 
 import assert from 'node:assert/strict'
@@ -53,6 +54,7 @@ import { commandsBench } from './bench/commands-bench.ts'
 import { copyBench } from './bench/copy-bench.ts'
 import { embeddedBench } from './bench/embedded-bench.ts'
 import { filesBench } from './bench/files-bench.ts'
+import { grantsBench } from './bench/grants-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
 import { httpBench } from './bench/http-bench.ts'
 import { interleavedBench } from './bench/interleaved-bench.ts'
@@ -91,6 +93,7 @@ const { values } = parseArgs({
     files: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
+    grants: { type: 'boolean', default: false },
     routines: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
@@ -125,6 +128,7 @@ function bench(): Promise<readonly object[]> {
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
+  if (values.grants) return grantsBench({ rounds: rounds * seconds, seconds: 1 }, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {

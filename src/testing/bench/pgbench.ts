@@ -6,7 +6,10 @@ import { promisify } from 'node:util'
 import type { PortTarget } from './port-targets.ts'
 import { connectionArgs } from './postgres.ts'
 
-type PgbenchTarget = Pick<PortTarget, 'port' | 'user' | 'cpuUs'>
+interface PgbenchTarget extends Pick<PortTarget, 'port' | 'user' | 'cpuUs'> {
+  /** Variables of libpq, such as PGPASSWORD. */
+  readonly environment?: Readonly<Record<string, string>>
+}
 
 export interface PgbenchReport {
   readonly committed: number
@@ -49,11 +52,13 @@ export async function runPgbench(
 }
 
 async function outputOf(
-  { port, user }: PgbenchTarget,
+  { port, user, environment }: PgbenchTarget,
   args: readonly string[],
   input: string | null = null,
 ): Promise<string> {
-  const running = promisify(execFile)('pgbench', [...connectionArgs(port, user), ...args, 'postgres'])
+  const running = promisify(execFile)('pgbench', [...connectionArgs(port, user), ...args, 'postgres'], {
+    env: { ...process.env, ...environment },
+  })
   running.child.stdin?.end(input ?? undefined)
   return (await running).stdout
 }

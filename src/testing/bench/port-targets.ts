@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../free-ports.ts'
+import { answerText, WireClient } from '../postgres/wire-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { cpuUs, memoryBytes } from '../processes/statistics.ts'
 import { type PostgresServer, startPostgres } from './postgres.ts'
@@ -38,6 +39,19 @@ export async function withPostgresTarget<T>(
   } finally {
     postgres.stop()
   }
+}
+
+/** Returns the answer to the last statement. */
+export async function ask({ port, user }: PortTarget, ...statements: readonly string[]): Promise<string> {
+  const client = await WireClient.open({ host: HOST, port }, { user, database: 'postgres' })
+  let text = ''
+  for (const statement of statements) {
+    const answer = await client.query(statement)
+    assert.ok('tag' in answer, `${statement}: ${JSON.stringify(answer)}`)
+    text = answerText(answer)
+  }
+  client.close()
+  return text
 }
 
 /** A server is idle once it uses at most this share of one core for this long. */

@@ -5,13 +5,12 @@
 
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
-import { answerText, WireClient } from '../postgres/wire-client.ts'
 import { interleave } from './interleave.ts'
 import { entryOf } from './interleaved-bench.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
 import { runPgbench } from './pgbench.ts'
 import type { PgbenchOptions } from './pgbench-bench.ts'
-import { HOST, type PortTarget, withKvorum, withPostgresTarget } from './port-targets.ts'
+import { ask, type PortTarget, withKvorum, withPostgresTarget } from './port-targets.ts'
 
 interface RoutinesOptions extends PgbenchOptions {
   /** Another built checkout, which runs the workloads that need no trigger. */
@@ -79,19 +78,6 @@ export function routinesBench(options: RoutinesOptions, print: Print): Promise<o
       return withKvorum(1, (target) => run([{ ...target, name: other }]), {}, entryOf(other))
     }),
   )
-}
-
-/** Returns the answer to the last statement. */
-async function ask({ port, user }: PortTarget, ...statements: readonly string[]): Promise<string> {
-  const client = await WireClient.open({ host: HOST, port }, { user, database: 'postgres' })
-  let text = ''
-  for (const statement of statements) {
-    const answer = await client.query(statement)
-    assert.ok('tag' in answer, `${statement}: ${JSON.stringify(answer)}`)
-    text = answerText(answer)
-  }
-  client.close()
-  return text
 }
 
 async function compareWrites(
