@@ -121,24 +121,43 @@ export interface Accounts {
   ): void
 }
 
-/** Whether a client that logged in with this verifier may continue: the account is enabled and still has it. */
-function isStillAuthenticated({ now }: LiveAccount, verifier: number): boolean {
-  if (now?.isOn !== true) return false
-  return verifier === 0 ? now.needsNoPassword : now.verifiers.some(({ id }) => id === verifier)
-}
-
 /** The account as seen by a client that logged in with this verifier. It looks dropped once that is revoked. */
 export function throughVerifier(account: LiveAccount, verifier: number): LiveAccount {
-  return {
-    name: account.name,
-    get now() {
-      return isStillAuthenticated(account, verifier) ? account.now : null
-    },
-    get isForgotten() {
-      return account.isForgotten === true
-    },
-    hold: (changed) => account.hold(changed),
+  return new VerifiedAccount(account, verifier)
+}
+
+/** Every request reads `now` several times, and V8 is slow to call the getters of an object literal. */
+class VerifiedAccount implements LiveAccount {
+  readonly name: string
+  readonly #account: LiveAccount
+  readonly #verifier: number
+  /** The newest state of the account that is enabled and has the verifier. */
+  #verified: Account | null = null
+
+  constructor(account: LiveAccount, verifier: number) {
+    this.name = account.name
+    this.#account = account
+    this.#verifier = verifier
   }
+
+  get now(): Account | null {
+    const { now } = this.#account
+    if (now !== this.#verified) this.#verified = isStillAuthenticated(now, this.#verifier) ? now : null
+    return this.#verified
+  }
+
+  get isForgotten(): boolean {
+    return this.#account.isForgotten === true
+  }
+
+  hold(changed: () => void): () => void {
+    return this.#account.hold(changed)
+  }
+}
+
+function isStillAuthenticated(account: Account | null, verifier: number): boolean {
+  if (account?.isOn !== true) return false
+  return verifier === 0 ? account.needsNoPassword : account.verifiers.some(({ id }) => id === verifier)
 }
 
 const RESERVED: readonly string[] = ['root', 'default']

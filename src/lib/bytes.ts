@@ -60,6 +60,11 @@ export function toByteString(bytes: Buffer): ByteString {
   return bytes.toString('latin1')
 }
 
+/** The UTF-8 bytes of a text, one in each character. */
+export function utf8Of(text: string): ByteString {
+  return Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString('latin1')
+}
+
 export function fromByteString(text: ByteString): Buffer {
   const bytes = Buffer.allocUnsafe(text.length)
   writeByteString(bytes, 0, text)

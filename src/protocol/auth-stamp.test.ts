@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeAuthStamp, encodeAuthStamp } from './auth-stamp.ts'
-import { decodeCommand, encodeCommand, skipCommand, withAuthStamp } from './commands.ts'
+import { decodeCommand, encodeCommand, skipCommand } from './commands.ts'
 
 const authStamp = { account: 'ä', revision: 2 ** 33, note: Buffer.from('n') }
 
@@ -10,7 +10,7 @@ test('a warrant stands between the header of a command and its arguments', () =>
   const bytes = encodeAuthStamp(authStamp)
   assert.equal(bytes.toString('hex'), '0102000000c3a4000000000200000001000000' + '6e')
   assert.deepEqual(decodeAuthStamp(bytes), authStamp)
-  const command = withAuthStamp(encodeCommand(200, 3, [Buffer.from('k')]), bytes)
+  const command = encodeCommand(200, 3, [Buffer.from('k')], bytes)
   const expected = [
     '25000000',
     'c800',

@@ -124,48 +124,29 @@ export interface DecodedCommand {
 
 const COMMAND_HEADER_SIZE = 12
 
-function encodedCommandSize(args: readonly Buffer[]): number {
-  let size = COMMAND_HEADER_SIZE
-  for (const arg of args) size += 4 + arg.length
-  return size
-}
-
-/** Writes the command at `offset` and returns the offset after it. The caller reserves encodedCommandSize() bytes. */
-function encodeCommandInto(
-  out: Buffer,
-  offset: number,
+export function encodeCommand(
   code: number,
   database: number,
   args: readonly Buffer[],
-): number {
-  let at = offset + COMMAND_HEADER_SIZE
-  for (const arg of args) {
-    writeU32(out, at, arg.length)
-    copyInto(out, at + 4, arg)
-    at += 4 + arg.length
+  authStamp?: Buffer,
+): Buffer {
+  // The stamp is framed like an argument, but is not counted as one.
+  const parts = authStamp === undefined ? args : [authStamp].concat(args)
+  let size = COMMAND_HEADER_SIZE
+  for (const part of parts) size += 4 + part.length
+  const out = Buffer.allocUnsafe(size)
+  writeU32(out, 0, size - 4)
+  writeU16(out, 4, code)
+  out[6] = database
+  out[7] = authStamp === undefined ? 0 : 1
+  writeU32(out, 8, args.length)
+  let at = COMMAND_HEADER_SIZE
+  for (const part of parts) {
+    writeU32(out, at, part.length)
+    copyInto(out, at + 4, part)
+    at += 4 + part.length
   }
-  writeU32(out, offset, at - offset - 4)
-  writeU16(out, offset + 4, code)
-  out[offset + 6] = database
-  out[offset + 7] = 0
-  writeU32(out, offset + 8, args.length)
-  return at
-}
-
-export function encodeCommand(code: number, database: number, args: readonly Buffer[]): Buffer {
-  const out = Buffer.allocUnsafe(encodedCommandSize(args))
-  encodeCommandInto(out, 0, code, database, args)
   return out
-}
-
-/** Adds an authorization stamp to an encoded command that has none. */
-export function withAuthStamp(command: Buffer, authStamp: Buffer): Buffer {
-  const size = Buffer.allocUnsafe(4)
-  writeU32(size, 0, authStamp.length)
-  const header = Buffer.from(command.subarray(0, COMMAND_HEADER_SIZE))
-  writeU32(header, 0, readU32(header, 0) + size.length + authStamp.length)
-  header[7] = 1
-  return Buffer.concat([header, size, authStamp, command.subarray(COMMAND_HEADER_SIZE)])
 }
 
 /** The offset after the encoded command at `offset`. */
@@ -189,8 +170,10 @@ export function decodeCommand(bytes: Buffer, offset: number): DecodedCommand {
     at += length
   }
   assert(at === end, () => `Command at ${offset} has ${end - at} stray bytes`)
-  const command = { code: commandCodeAt(bytes, offset), database: bytes[offset + 6] as number, args }
-  return hasAuthStamp ? { ...command, authStamp: authStampAt(bytes, offset + COMMAND_HEADER_SIZE) } : command
+  const code = commandCodeAt(bytes, offset)
+  const database = bytes[offset + 6] as number
+  if (!hasAuthStamp) return { code, database, args }
+  return { code, database, args, authStamp: authStampAt(bytes, offset + COMMAND_HEADER_SIZE) }
 }
 
 export function commandCodeAt(bytes: Buffer, offset: number): number {

@@ -15,7 +15,7 @@ import { assert, must } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { type ByteString, fromByteString, readU32, readU64, toByteString } from '../../lib/bytes.ts'
+import { type ByteString, fromByteString, readU32, readU64, utf8Of } from '../../lib/bytes.ts'
 import { INCARNATION } from '../../protocol/shards.ts'
 
 const Format = { first: 1, withHashes: 2 } as const
@@ -115,7 +115,7 @@ export function newAccount(name: string, before: Account | null): Account {
 export const ACCOUNTS_RANGE = { from: PREFIX, to: `${bigEndian32(0)}\x08` } as const
 
 export function accountKey(name: string): ByteString {
-  return PREFIX + toByteString(Buffer.from(name))
+  return PREFIX + utf8Of(name)
 }
 
 /** The inverse of accountKey(). */

@@ -14,6 +14,7 @@ import {
   readU32,
   readU64,
   toByteString,
+  utf8Of,
   writeU32,
   writeU64,
 } from '../../lib/bytes.ts'
@@ -64,7 +65,7 @@ export function schedulePurge(rows: Rows, account: Account): void {
 }
 
 export function queuePurge(rows: Rows, owner: string, atMs: number): void {
-  rows.putIndex(LIST + bigEndian64(atMs) + toByteString(Buffer.from(owner)), encodeId(0))
+  rows.putIndex(LIST + bigEndian64(atMs) + utf8Of(owner), encodeId(0))
 }
 
 /** Does nothing if the name has been given to a new user since its shard finished the purge. */

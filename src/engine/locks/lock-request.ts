@@ -4,7 +4,7 @@
  */
 
 import { bigEndian32 } from '../../lib/big-endian.ts'
-import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import { type ByteString, utf8Of } from '../../lib/bytes.ts'
 
 /** Indexes into this list are stored, so its order must never change. */
 export const LOCK_MODES = ['key share', 'share', 'no key update', 'update', 'shared', 'exclusive'] as const
@@ -41,7 +41,7 @@ export function objectLock(oid: number, mode: ObjectLockMode): LockRequest {
 
 /** On a name that CREATE or RENAME is about to take. `namespace` is '' for a namespace or a database. */
 export function nameLock(namespace: string, name: string): LockRequest {
-  return { name: LOCK_KINDS.name + toByteString(Buffer.from(`${namespace}\0${name}`)), mode: 'exclusive' }
+  return { name: LOCK_KINDS.name + utf8Of(`${namespace}\0${name}`), mode: 'exclusive' }
 }
 
 /** P23: on the id of a private table. Its records exist only as long as this lock does, unless they are committed. */

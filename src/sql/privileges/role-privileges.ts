@@ -57,8 +57,11 @@ export class RolePrivileges {
       known = new Map()
       ofSchemas.set(definitions, known)
     }
-    const privileges = known.get(oid) ?? new RolePrivileges(definitions, oid, isAuthor)
-    known.set(oid, privileges)
+    let privileges = known.get(oid)
+    if (privileges === undefined) {
+      privileges = new RolePrivileges(definitions, oid, isAuthor)
+      known.set(oid, privileges)
+    }
     return privileges
   }
 

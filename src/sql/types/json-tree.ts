@@ -1,5 +1,6 @@
 /** JSON trees: parsed documents with exact numbers, and their canonical text, as PostgreSQL prints jsonb. */
 
+import { utf8Of } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { endOfString } from './json.ts'
@@ -57,11 +58,6 @@ export function parseTree(
 /** Whether a number or keyword continues with this code unit: it is not whitespace, a comma or a closing bracket. */
 function isInWord(unit: number): boolean {
   return unit > 0x20 && unit !== 0x2c && unit !== 0x5d && unit !== 0x7d
-}
-
-/** The UTF-8 bytes of a text, one in each character. */
-export function utf8Of(text: string): string {
-  return Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString('latin1')
 }
 
 /** The members in jsonb's order: by the length of the key in bytes, and then by its bytes. */

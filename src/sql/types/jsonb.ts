@@ -4,6 +4,7 @@
  */
 
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { utf8Of } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkDepth, isJson } from './json.ts'
@@ -15,7 +16,6 @@ import {
   sortedMembers,
   treeText,
   unquote,
-  utf8Of,
 } from './json-tree.ts'
 import type { ObjectValue } from './object-value.ts'
 

@@ -1,11 +1,11 @@
 /** The type `citext` (F17): text that is stored as it was written, and compared in lower case. */
 
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
+import { utf8Of } from '../../../lib/bytes.ts'
 import { EXTENSIONS_LEVEL } from '../../environment.ts'
 import { lowerCase } from '../../functions/case-mapping.ts'
 import { detachedText } from '../../functions/characters.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
-import { utf8Of } from '../json-tree.ts'
 import type { ObjectValue } from '../object-value.ts'
 import { checkNoNul } from '../postgres/bytes-input.ts'
 
