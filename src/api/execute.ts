@@ -53,6 +53,8 @@ export function rulesOf({ account }: Principal): AclRules | null {
  */
 export interface Session {
   readonly id: number
+  /** M17: the shard that has the session's Redis keys. Absent for the databases of the meta group. */
+  readonly shard?: number | undefined
   /** Set by the frontend when the client disconnects: held commands that were not forwarded are dropped (R15). */
   closed: boolean
   /** Owned by the cluster: log index of this session's newest applied write, 0 when none (for WAIT). */
@@ -98,10 +100,12 @@ export interface PeerStatus {
   readonly httpAddress: string
   /** Absent if its Sentinel port is off or not known. */
   readonly sentinelAddress?: string
+  /** That of the first shard. Absent if its Redis Cluster ports are off or not known. */
+  readonly redisClusterAddress?: string
 }
 
 /** M6: one Raft group, as this node's replica knows it. */
-export interface GroupStatus {
+export interface GroupStatus extends Pick<NodeStatus, 'keyspace' | 'libraryTotals'> {
   /** 0 for the meta group, and otherwise the number of the shard. */
   readonly id: number
   readonly role: Role | 'learner'
@@ -311,7 +315,7 @@ export interface BackupApi {
 }
 
 export interface Executor {
-  /** Reads and writes; local commands never get here. */
+  /** Reads and writes, in the group of the session; local commands never get here. */
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void
   /** SQL. */
   readonly sql: SqlExecutor
@@ -322,10 +326,16 @@ export interface Executor {
   readonly backends: Backends
   /** Runs the long work of the whole node, including that of the frontends. */
   readonly scheduler: Scheduler
-  openSession(): Session
+  /** 0 until the node belongs to a cluster. */
+  readonly shardCount: number
+  /** Calls `listener` once the node belongs to a cluster and has started its groups, which may be at once. */
+  whenStarted(listener: () => void): void
+  /** Tells the other nodes where clients reach this node's first Redis Cluster port. */
+  setRedisClusterAddress(address: string): void
+  openSession(shard?: number): Session
   closeSession(session: Session): void
-  /** Every replica's effects of every command, in log order; the returned function ends it. */
-  listen(listener: EffectsListener): () => void
+  /** Every replica's effects of every command of a group, in log order; the returned function ends it. */
+  listen(listener: EffectsListener, group?: number): () => void
   /** Sets the keyspace notification classes (protocol/notification-classes.ts) that effects include; none at first. */
   wantNotifications(classes: number): void
   /** The value that clients gave a replicated setting, as applied here; null when they never did. */
@@ -341,7 +351,7 @@ export interface Executor {
   readonly backups: BackupApi
   readonly waiting: BlockingApi
   /** The rows that RANDOMKEY samples (engine/values/any/scan.ts), chosen by `fraction` in [0, 1). */
-  randomKeyRange(database: number, fraction: number): RandomKeyRange
+  randomKeyRange(database: number, fraction: number, shard?: number): RandomKeyRange
   /** Null at the limit on watchers. `onReady` is called asynchronously until the watch is closed. */
   watch(options: WatchRequest, onReady: () => void, principal?: Principal): WatchCursor | null
   /** The lowest `after` that a watch at this node can serve. */
@@ -351,7 +361,7 @@ export interface Executor {
   readonly commands: ReadonlyMap<string, CommandSpec>
   admin(request: AdminRequest, done: (error: string | null) => void): void
   /** Milliseconds that the engine worked on the command whose `done` runs; once, then 0. */
-  takeExecutedMs(): number
+  takeExecutedMs(shard?: number): number
   /** WAIT: how many other members hold everything this session wrote (every acknowledged write is on a majority). */
   replicasHolding(session: Session): number
   /** SHUTDOWN and SIGTERM: R17. `now` skips the transfer of leadership. */

@@ -153,6 +153,11 @@ function withLaunchOptions(command: Command): Command {
       'Sentinel port of node1, usually 26379, or off (default: off). The other nodes use the next ports.',
       portOrOff,
     )
+    .option(
+      '--redis-cluster-port <PORT>',
+      'First Redis Cluster port of node1, usually 7000, or off (default: off). Each node uses one port per shard.',
+      portOrOff,
+    )
 }
 
 function addLogs(cluster: Command): void {

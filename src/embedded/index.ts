@@ -26,6 +26,8 @@ export interface EmbeddedMember {
   readonly urls: EmbeddedUrls
   /** The address of its Sentinel port, as Redis clients take it. Null unless `sentinelPort` is set. */
   readonly sentinel: { readonly host: string; readonly port: number } | null
+  /** The addresses of its Redis Cluster ports, as cluster clients take them. Empty unless `redisClusterPort` is set. */
+  readonly redisCluster: readonly { readonly host: string; readonly port: number }[]
   /** The absolute path of its data directory. */
   readonly data: string
   /** Its process id, or null while it is down. */
@@ -124,6 +126,7 @@ function memberOf(cluster: EmbeddedCluster, report: ListeningReport, index: numb
     name: report.name,
     urls: { redis: report.redisUrl, http: report.httpUrl, postgres: report.postgresUrl },
     sentinel: report.sentinel,
+    redisCluster: report.redisCluster,
     data: report.data,
     get pid() {
       return cluster.pidOf(index)

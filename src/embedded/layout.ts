@@ -16,6 +16,7 @@ const PORTS = ['redisPort', 'httpPort', 'peerPort'] as const
 export const EMBEDDED_PORTS: PortRange = { lowest: 12_000, blocks: 2_000, size: PORTS.length + 1 }
 /** A range of its own, because other versions of the package share the range above and must agree on its blocks. */
 const SINGLE_PORTS: PortRange = { lowest: 10_000, blocks: 1_000, size: 2 }
+const SHARD_PORTS: PortRange = { lowest: 32_000, blocks: 85, size: 9 }
 /** Settings that describe one node, or that `nodes` replaces. */
 const SINGLE_NODE_SETTINGS = [
   'nodeId',
@@ -25,6 +26,7 @@ const SINGLE_NODE_SETTINGS = [
   'advertiseRedis',
   'advertiseHttp',
   'advertiseSentinel',
+  'advertiseRedisCluster',
 ]
 
 type Texts = Record<string, string>
@@ -45,6 +47,7 @@ export async function planLayout(options: OpenOptions): Promise<EmbeddedLayout> 
   if (given.data !== undefined && (typeof given.data !== 'string' || given.data === ''))
     throw new TypeError('Invalid option data: expected a directory path')
   checkNodes(nodes, settings)
+  checkShardPorts(nodes, settings)
   const kept = settings.data === undefined ? null : directoriesIn(resolve(settings.data), nodes)
   const blocks: PortBlock[] = []
   let temporary: string | null = null
@@ -96,6 +99,16 @@ function checkNodes(nodes: number, settings: Texts): void {
     throw new TypeError(`The option nodes cannot be combined with ${single.join(', ')}`)
 }
 
+function checkShardPorts(nodes: number, { redisClusterPort = 'off', shards }: Texts): void {
+  const isFree = redisClusterPort === '0'
+  if (redisClusterPort !== 'off' && (isFree || nodes > 1) && !(Number(shards) > 0))
+    throw new TypeError('The option redisClusterPort requires shards')
+  if (isFree && Number(shards) >= SHARD_PORTS.size)
+    throw new TypeError(
+      `With more than ${SHARD_PORTS.size - 1} shards, redisClusterPort must name the first port`,
+    )
+}
+
 /**
  * The data directories, as `kvorum start` or `kvorum cluster start` would name them. Another number of nodes than
  * before is refused, because it would not find the data.
@@ -124,9 +137,9 @@ async function portsOf(
   index: number,
 ): Promise<Texts> {
   const first = await reserve(EMBEDDED_PORTS)
-  const portOf = (given: string | undefined, reserved: number): string => {
+  const portOf = (given: string | undefined, reserved: number, step = 1): string => {
     if (given === undefined || given === '0') return String(reserved)
-    return /^\d+$/.test(given) ? String(Number(given) + index) : given
+    return /^\d+$/.test(given) ? String(Number(given) + step * index) : given
   }
   return {
     ...Object.fromEntries(PORTS.map((name, offset) => [name, portOf(settings[name], first + offset)])),
@@ -134,14 +147,24 @@ async function portsOf(
     ...('sentinelPort' in settings && {
       sentinelPort: portOf(settings.sentinelPort, await reserve(SINGLE_PORTS)),
     }),
+    ...('redisClusterPort' in settings && {
+      redisClusterPort: portOf(
+        settings.redisClusterPort,
+        await reserve(SHARD_PORTS),
+        Number(settings.shards),
+      ),
+    }),
   }
 }
 
 type NodeTexts = Pick<StartRequest, 'settings' | 'defaults'>
 
 function singleNode(settings: Texts, own: Texts): NodeTexts {
+  // A node refuses 0 for this port.
+  const given =
+    own.redisClusterPort === undefined ? settings : { ...settings, redisClusterPort: own.redisClusterPort }
   return {
-    settings: 'data' in settings ? { ...settings, data: own.data as string } : settings,
+    settings: 'data' in given ? { ...given, data: own.data as string } : given,
     defaults: own,
   }
 }

@@ -27,6 +27,8 @@ export interface StartSettings {
   postgresPort: number | 'off'
   /** Off by default. 0 is a free port. With `nodes`, the first of consecutive ports. */
   sentinelPort: number | 'off'
+  /** Off by default. The first of one port per shard. 0 picks free ports, for up to 8 shards. */
+  redisClusterPort: number | 'off'
   /** By default, a free port, or 9090 with `cluster`. With `nodes`, the first of consecutive ports. */
   peerPort: number
   /** The members of the cluster that this node belongs to, as `name=host:port` with peer ports, or `dns:NAME`. */
@@ -46,6 +48,7 @@ export interface StartSettings {
   advertiseRedis: string
   advertiseHttp: string
   advertiseSentinel: string
+  advertiseRedisCluster: string
   sentinelMasterName: string
   sentinelAuth: boolean
   allowedHosts: List

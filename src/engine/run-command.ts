@@ -1,4 +1,5 @@
 /** Command dispatch: the checks that the engine applies around every command's implementation. */
+
 import { AssertionError } from '../lib/assert.ts'
 import { wrongArity } from '../protocol/arguments.ts'
 import { hasArity } from '../protocol/check-command.ts'
@@ -16,6 +17,7 @@ import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { ORDERS_LEVEL } from './level.ts'
+import { checkOwnKeys } from './shards/own-rows.ts'
 import { CommandAborted } from './state/abort.ts'
 
 const DISK_FULL = errorCodeReply('DISK_FULL')
@@ -50,6 +52,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
 
 export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
   if (!hasArity(row, args.length)) return wrongArity(row)
+  checkOwnKeys(context.sharding, row, args)
   if (context.growthRefused && grows(row, args)) return DISK_FULL
   if (context.isMetered) context.mayGrow ||= addsData(row)
   else if (context.rows.legacyEntryIsFull && writesRecords(row)) return ENTRY_FULL

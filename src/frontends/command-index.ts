@@ -4,10 +4,9 @@
  * type parameter D is the FrontendContext, which owns this index and so cannot be imported here.
  */
 
-import type { Principal } from '../api/execute.ts'
 import type { AclCommandKind } from '../engine/accounts/acl/command-rules.ts'
 import { assert } from '../lib/assert.ts'
-import type { CommandSpec } from '../protocol/commands.ts'
+import type { Command, CommandSpec } from '../protocol/commands.ts'
 import type { RedisClient } from './connection/client.ts'
 import { NameTable } from './resp/names.ts'
 import { CommandDurations, CommandStats } from './stats/command-stats.ts'
@@ -41,9 +40,14 @@ export interface LocalCommandOf<D> {
 export interface RemotePartOf<D> {
   readonly spec: CommandSpec
   /** Converts the client's arguments to the executor's at submission. By default they are the same. */
-  readonly prepare?: (args: readonly Buffer[], database: number, frontend: D) => readonly Buffer[]
+  readonly prepare?: (
+    client: RedisClient,
+    args: readonly Buffer[],
+    frontend: D,
+    database: number,
+  ) => readonly Buffer[]
   /** Converts the executor's reply to the client's, as soon as it arrives. */
-  readonly finish: (reply: Buffer, frontend: D, database: number, principal: Principal) => Buffer
+  readonly finish: (reply: Buffer, client: RedisClient, command: Command, frontend: D) => Buffer
 }
 
 export interface CommandEntryOf<D> {

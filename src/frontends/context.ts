@@ -7,6 +7,7 @@ import type { Executor, Session } from '../api/execute.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { RefusalReporter } from '../transport/refusal-reporter.ts'
+import { ClusterTopology } from './cluster/topology.ts'
 import { CommandIndex, type LocalCommandOf } from './command-index.ts'
 import { BackupLeases } from './commands/backup-leases.ts'
 import { BackupList } from './commands/backup-list.ts'
@@ -47,6 +48,7 @@ export class FrontendContext {
   readonly slow: SlowCommands
   readonly gate: Gate
   readonly pushes: PushServices
+  readonly topology: ClusterTopology
   readonly backups: BackupLeases
   readonly backupList: BackupList
   readonly clientLimit: ClientLimit
@@ -79,6 +81,8 @@ export class FrontendContext {
   httpPort = 0
   postgresPort: number | null = null
   sentinelPort: number | null = null
+  /** That of shard K is at index K - 1. It is empty until all are open. */
+  redisClusterPorts: readonly number[] = []
   /** The open client connections of all ports. */
   sockets: ReadonlySet<unknown> = new Set()
   /** The node reports that it is not ready, but still serves. */
@@ -124,6 +128,7 @@ export class FrontendContext {
       this.gate.budget,
     )
     this.pushes = new PushServices(options, this.clients.resp)
+    this.topology = new ClusterTopology(this.executor, this.clock)
     this.backups = new BackupLeases(this)
     this.backupList = new BackupList(this.clock, options.backupPlan ?? (() => null))
     this.clientLimit = new ClientLimit(options.config.maxClients, options.log)

@@ -1,9 +1,10 @@
 /**
  * Startup and graceful shutdown (R17) of a node's listeners: the Redis port (RESP, inline text, HTTP health checks),
- * the HTTP port (all of that and every route), the PostgreSQL port and the Sentinel port.
+ * the HTTP port (all of that and every route), the PostgreSQL port, the Sentinel port and the Redis Cluster ports.
  */
 import type { Socket } from 'node:net'
 import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
+import { openShardPorts } from './cluster/shard-ports.ts'
 import { FrontendContext } from './context.ts'
 import { HttpFrontend } from './http/server.ts'
 import { type HttpScope, Listener, type PortService } from './listener.ts'
@@ -48,6 +49,7 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
   await frontend.clientLimit.refresh(sockets)
   const http = new HttpFrontend(frontend)
   const tls = options.tls ?? NO_TLS
+  const redisTls = config.onePort ? tls.http : tls.redis
   const serving = (scope: HttpScope): PortService => ({
     commands: frontend.commands,
     takeHttp: (socket, isTrusted) => http.take(socket, scope, isTrusted),
@@ -63,11 +65,16 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     if (config.postgresPort !== null)
       frontend.postgresPort = await postgres.listen(config.host, config.postgresPort)
     if (config.sentinelPort !== null) {
-      const sentinel = sentinelListener(frontend, sockets, config.onePort ? tls.http : tls.redis)
+      const sentinel = sentinelListener(frontend, sockets, redisTls)
       listeners.push(sentinel)
       frontend.sentinelPort = await sentinel.listen(config.host, config.sentinelPort)
     }
     await http.open()
+    await openShardPorts(frontend, options, (service) => {
+      const listener = new Listener(frontend, service, sockets, redisTls)
+      listeners.push(listener)
+      return listener
+    })
   } catch (error) {
     for (const listener of listeners) listener.stopAccepting()
     http.close(() => {})

@@ -10,8 +10,7 @@ import { REFUSED_MS, refuseConnection } from './connection/lingering-close.ts'
 import { createTcpServer, isTrusted, listenOn, REMOTE_DENIED } from './connection/tcp-server.ts'
 import type { FrontendContext } from './context.ts'
 import { takePeer } from './peer-upgrade.ts'
-import type { Commands } from './registry/commands.ts'
-import { RespConnection } from './resp/connection.ts'
+import { RespConnection, type RespService } from './resp/connection.ts'
 import { TlsNegotiator } from './security/tls-negotiator.ts'
 import type { TlsPort } from './security/tls-port.ts'
 import { sniff } from './sniffer.ts'
@@ -20,8 +19,7 @@ import { sniff } from './sniffer.ts'
 export type HttpScope = 'all' | 'health'
 
 /** What a port serves. */
-export interface PortService {
-  readonly commands: Commands
+export interface PortService extends RespService {
   /** Null for a port that speaks only RESP: no HTTP, no text protocol and no peers. */
   readonly takeHttp: ((socket: Socket, isTrusted: boolean) => void) | null
 }
@@ -191,11 +189,8 @@ export class Listener {
     if (!isTrusted(this.#frontend, socket)) {
       return this.#refuseRemote(socket, `-DENIED ${REMOTE_DENIED}\r\n`)
     }
-    const connection: RespConnection = new RespConnection(
-      this.#frontend,
-      this.#service.commands,
-      socket,
-      () => this.#resp.delete(connection),
+    const connection: RespConnection = new RespConnection(this.#frontend, this.#service, socket, () =>
+      this.#resp.delete(connection),
     )
     this.#resp.add(connection)
     if (this.#frontend.isClosing) connection.finish()

@@ -10,6 +10,8 @@ import { limits } from '../protocol/limits.ts'
 
 export interface ScanPosition {
   readonly database: number
+  /** As in Session. */
+  readonly shard?: number | undefined
   /** The engine's opaque cursor from the last page. */
   readonly resume: Buffer
 }

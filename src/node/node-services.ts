@@ -1,7 +1,7 @@
 /**
  * NodeServices: the services that a node runs on top of its groups, which they know only through their interface.
- * Accounts, connections, memory pools, watches and topics exist once. Each group has a QueryHost, lock holders and
- * leader jobs.
+ * Accounts, connections, memory pools, watches and topics exist once. Each group has a QueryHost, lock holders,
+ * blocked clients and leader jobs.
  */
 
 import type { Backends } from '../api/backends.ts'
@@ -23,8 +23,7 @@ import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
 import type { PasswordRules } from '../services/accounts/password-rules.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
-import { BlockedClients } from '../services/blocking/blocked-clients.ts'
-import { blockingHost } from '../services/blocking/host.ts'
+import { BlockedByGroup } from '../services/blocking/blocked-by-group.ts'
 import { leaderJobs } from '../services/jobs/leader-jobs.ts'
 import { Listings } from '../services/listings.ts'
 import { catalogJobs } from '../services/shards/catalog-jobs.ts'
@@ -63,7 +62,7 @@ export class NodeServices {
   readonly fileStore: FileStore
   readonly live: LiveService
   readonly topics: TopicService
-  readonly waiting: BlockedClients
+  readonly waiting: BlockedByGroup
   readonly hosts: GroupHosts
   readonly #relay: Relay
   readonly #files: NodeServicesOptions['files']
@@ -101,8 +100,8 @@ export class NodeServices {
     this.fileStore = new FileStore(host, random)
     this.live = new LiveService(host, this.sql.reads)
     this.topics = new TopicService(host)
-    this.waiting = new BlockedClients(blockingHost(meta, blockingClock))
-    for (const listener of [this.watches, this.accounts, this.live, this.waiting]) meta.listen(listener)
+    this.waiting = new BlockedByGroup(blockingClock)
+    for (const listener of [this.watches, this.accounts, this.live]) meta.listen(listener)
     this.#serve(host)
   }
 
@@ -134,6 +133,7 @@ export class NodeServices {
   }
 
   #serve({ group, holders }: QueryHost): void {
+    this.waiting.add(group)
     group.listen(holders)
     for (const job of leaderJobs(group.state)) group.addLeaderJob(job)
   }

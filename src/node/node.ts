@@ -98,6 +98,9 @@ export class Node implements Executor {
   /** Where clients reach the frontends. */
   #addresses: { readonly redisAddress: string; readonly httpAddress: string }
   #sentinelAddress: string | undefined
+  #redisClusterAddress = ''
+  /** Null once the groups have started. */
+  #startListeners: (() => void)[] | null = []
   readonly #leaderListeners = new Set<() => void>()
   #nextSession = 1
   #stopped = false
@@ -214,12 +217,30 @@ export class Node implements Executor {
     this.#announce()
   }
 
-  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    this.group.execute(command, options, done)
+  setRedisClusterAddress(address: string): void {
+    this.#redisClusterAddress = address
+    this.#announce()
   }
 
-  openSession(): Session {
-    return this.group.openSession(this.#nextSession++)
+  get shardCount(): number {
+    return this.groups.shards.length
+  }
+
+  whenStarted(listener: () => void): void {
+    if (this.#startListeners === null) listener()
+    else this.#startListeners.push(listener)
+  }
+
+  #groupOf(id = META_GROUP): RaftGroup {
+    return must(this.groups.all[id], 'group')
+  }
+
+  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    this.#groupOf(options.session.shard).execute(command, options, done)
+  }
+
+  openSession(shard?: number): Session {
+    return this.group.openSession(this.#nextSession++, shard)
   }
 
   closeSession(session: Session): void {
@@ -227,12 +248,12 @@ export class Node implements Executor {
     this.#services.waiting.leave(session)
   }
 
-  listen(listener: EffectsListener): () => void {
-    return this.group.listen(listener)
+  listen(listener: EffectsListener, group?: number): () => void {
+    return this.#groupOf(group).listen(listener)
   }
 
   wantNotifications(classes: number): void {
-    this.engine.wantNotifications(classes)
+    for (const engine of this.engines) engine.wantNotifications(classes)
   }
 
   awaitShards(options: ExecuteOptions, done: ShardsDone): void {
@@ -246,7 +267,15 @@ export class Node implements Executor {
   status(): NodeStatus {
     const { self, bootId } = this.#resources
     const { version, machine = null } = this.#options
-    const identity = { self, bootId, clusterId: this.#clusterId, version, machine, ...this.#addresses }
+    const identity = {
+      self,
+      bootId,
+      clusterId: this.#clusterId,
+      version,
+      machine,
+      redisClusterAddress: this.#redisClusterAddress,
+      ...this.#addresses,
+    }
     return this.group.status(identity, () => this.#bootstrap.status().reasons)
   }
 
@@ -267,8 +296,8 @@ export class Node implements Executor {
     return this.#services.watches.open(options, onReady, principal)
   }
 
-  randomKeyRange(database: number, fraction: number): RandomKeyRange {
-    return this.group.randomKeyPosition(database, fraction)
+  randomKeyRange(database: number, fraction: number, shard?: number): RandomKeyRange {
+    return this.#groupOf(shard).randomKeyPosition(database, fraction)
   }
 
   get oldestWatchRevision(): number {
@@ -302,8 +331,8 @@ export class Node implements Executor {
     return this.#schedule?.isHanging === true || this.#requestedBackups?.isHanging === true
   }
 
-  takeExecutedMs(): number {
-    return this.engine.takeExecutedMs()
+  takeExecutedMs(shard = META_GROUP): number {
+    return must(this.engines[shard], 'engine').takeExecutedMs()
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
@@ -311,7 +340,7 @@ export class Node implements Executor {
   }
 
   replicasHolding(session: Session): number {
-    return this.group.replicasHolding(session.lastWrite)
+    return this.#groupOf(session.shard).replicasHolding(session)
   }
 
   shutdown(now: boolean): void {
@@ -439,6 +468,8 @@ export class Node implements Executor {
     this.#replicas.start(start, () => {
       this.#startBackgroundWork()
       this.#checkList(members)
+      for (const listener of this.#startListeners ?? []) listener()
+      this.#startListeners = null
     })
   }
 
@@ -496,6 +527,10 @@ export class Node implements Executor {
     const { self, bootId } = this.#resources
     const settings = { ...this.#options.settings, ...this.#addresses }
     const hello = helloOf(self, bootId, this.#clusterId, settings)
-    this.#transport.setHello({ ...hello, sentinelAddress: this.#sentinelAddress })
+    this.#transport.setHello({
+      ...hello,
+      sentinelAddress: this.#sentinelAddress,
+      redisClusterAddress: this.#redisClusterAddress,
+    })
   }
 }

@@ -1,4 +1,4 @@
-/** Distribution (M2): the numbers of Raft groups, and the slots that assign owners to shards. It must never change. */
+/** Distribution (M2): the numbers of Raft groups, and the slots that assign owners and keys to shards. It must never change. */
 
 /** The group that every cluster has. Shards are the groups from 1 on. */
 export const META_GROUP = 0
@@ -6,6 +6,8 @@ export const SHARDS_MAX = 64
 export const SLOT_COUNT = 16_384
 /** Separates an owner's name from its incarnation. No name contains it, so all incarnations of one sort together. */
 export const INCARNATION = '\x01'
+
+const [OPENING_BRACE, CLOSING_BRACE] = [0x7b, 0x7d]
 
 const CRC16 = Uint16Array.from({ length: 256 }, (_, byte) => {
   let crc = byte << 8
@@ -18,6 +20,18 @@ export function slotOf(bytes: Buffer): number {
   let crc = 0
   for (const byte of bytes) crc = ((crc << 8) & 0xffff) ^ (CRC16[(crc >> 8) ^ byte] as number)
   return crc % SLOT_COUNT
+}
+
+/** The slot of a Redis key. If the key has a hash tag, such as `{user1}`, only that counts. */
+export function keySlot(key: Buffer): number {
+  const open = key.indexOf(OPENING_BRACE)
+  const close = open < 0 ? -1 : key.indexOf(CLOSING_BRACE, open + 1)
+  return slotOf(close > open + 1 ? key.subarray(open + 1, close) : key)
+}
+
+/** For the shard after the last, it is SLOT_COUNT. */
+export function firstSlotOf(shard: number, shards: number): number {
+  return Math.ceil(((shard - 1) * SLOT_COUNT) / shards)
 }
 
 export function shardOfSlot(slot: number, shards: number): number {

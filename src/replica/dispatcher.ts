@@ -7,6 +7,7 @@ import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
 import { rulesOf } from '../api/execute.ts'
 import type { OwnCommand } from '../api/group.ts'
 import { levelOf } from '../engine/commands/command-level.ts'
+import { publish } from '../engine/effects/publish.ts'
 import { shardCommands } from '../engine/shards/commands.ts'
 import { assert } from '../lib/assert.ts'
 import { argumentBytes, type Command } from '../protocol/commands.ts'
@@ -98,12 +99,15 @@ export class Dispatcher {
       previous?.done !== null,
       "A client's newest write was answered while other requests still wait for it",
     )
+    // A Redis transaction or script must be answered at once, because CLIENT TRACKING records its reads with the reply.
+    const deliveries =
+      options.session.shard === undefined || command.spec.code === publish.code ? this.#deliveries : null
     const write: PendingWrite = {
       session,
       encoded: encodeWrite(command, options, this.#options.engine.engineLevel),
       deadlineMs,
       awaitsOutcome: options.awaitsOutcome === true,
-      done: reportingAccountChange(options.principal, this.#deliveries?.delaying(done) ?? done),
+      done: reportingAccountChange(options.principal, deliveries?.delaying(done) ?? done),
       sequence: 0,
       readsBefore: session.reads.length === 0 ? null : session.reads.slice(),
       readsAfter: null,

@@ -33,6 +33,8 @@ export function groupStatus(options: GroupOptions, { replica, preferredLeader }:
     lagEntries: lag.commitIndex - applier.index,
     lagMs,
     catalogVersion: engine.sharding.version,
+    keyspace: engine.keyspace(),
+    libraryTotals: engine.libraryTotals,
     storeBytes: tableBytes + memtableBytes,
     logBytes: log.bytesSince(group, firstIndex),
     isCaughtUp:

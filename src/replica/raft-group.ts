@@ -145,8 +145,8 @@ export class RaftGroup implements Group {
     must(this.#dispatcher, 'started group').submit(command, done, awaitsOutcome)
   }
 
-  openSession(id: number): Session {
-    return newSession(id)
+  openSession(id: number, shard?: number): Session {
+    return newSession(id, shard)
   }
 
   ownReadOptions(consistency: Consistency): ExecuteOptions {
@@ -353,11 +353,12 @@ export class RaftGroup implements Group {
   }
 
   /**
-   * WAIT: the number of other members that certainly have the log up to `index`. A follower knows only that every
+   * WAIT: the number of other members that certainly have the session's writes. A follower knows only that every
    * acknowledged write is on a majority.
    */
-  replicasHolding(index: number): number {
+  replicasHolding(session: Session): number {
     if (this.replica === null) return 0
+    const index = sessionIn(this.id, session).lastWrite
     const { core, configuration } = this.replica
     const majority = Math.floor(configuration.confState.voters.length / 2)
     if (core.role !== 'leader') return majority

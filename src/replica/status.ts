@@ -25,6 +25,7 @@ export interface NodeIdentity {
   readonly machine: (() => MachineMetrics) | null
   readonly redisAddress: string
   readonly httpAddress: string
+  readonly redisClusterAddress?: string
 }
 
 export interface StatusSources extends CounterSources {
@@ -219,14 +220,17 @@ function rolesOf(peer: PeerId, configuration: Configuration, matches: ReadonlyMa
 function clientAddresses(
   member: Member,
   peer: ConnectedPeer | undefined,
-): Pick<PeerStatus, 'redisAddress' | 'httpAddress' | 'sentinelAddress'> {
+): Pick<PeerStatus, 'redisAddress' | 'httpAddress' | 'sentinelAddress' | 'redisClusterAddress'> {
   const hosts = [hostOf(member.peerAddress), peer?.cameFrom ?? '']
   if (peer === undefined || hosts.every(isWildcardHost)) return { redisAddress: '', httpAddress: '' }
-  const { redisAddress, httpAddress, sentinelAddress } = peer.info
+  const { redisAddress, httpAddress, sentinelAddress, redisClusterAddress } = peer.info
   return {
     redisAddress: connectableAddress(redisAddress, ...hosts),
     httpAddress: connectableAddress(httpAddress, ...hosts),
     ...(sentinelAddress ? { sentinelAddress: connectableAddress(sentinelAddress, ...hosts) } : {}),
+    ...(redisClusterAddress
+      ? { redisClusterAddress: connectableAddress(redisClusterAddress, ...hosts) }
+      : {}),
   }
 }
 
@@ -238,7 +242,10 @@ function selfPeer(
   const host = hostOf(member.peerAddress)
   const redisAddress = connectableAddress(identity.redisAddress, host)
   const httpAddress = connectableAddress(identity.httpAddress, host)
-  return { member, ...roles, reachable: true, lastHeardMs: 0, redisAddress, httpAddress }
+  const cluster = identity.redisClusterAddress && {
+    redisClusterAddress: connectableAddress(identity.redisClusterAddress, host),
+  }
+  return { member, ...roles, reachable: true, lastHeardMs: 0, redisAddress, httpAddress, ...cluster }
 }
 
 function identityFields(identity: NodeIdentity, { redisAddress, httpAddress }: PeerStatus) {

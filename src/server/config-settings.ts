@@ -73,6 +73,12 @@ export const settings = {
     false,
     'Require authentication on the Sentinel port. Otherwise, anyone who can connect may see the addresses of the nodes.',
   ),
+  redisClusterPort: visible(
+    'redis-cluster-port',
+    values.optionalPort,
+    null,
+    'First port for Redis Cluster clients, usually 7000. Each shard has one port. Their keys are separate from those of --redis-port.',
+  ),
   peerPort: visible('peer-port', values.port, 9090, 'Port for traffic between nodes.'),
   addr: visible(
     'addr',
@@ -137,6 +143,12 @@ export const settings = {
     values.address,
     '',
     'Sentinel address to advertise to clients. Defaults to the host of the Redis address and the Sentinel port.',
+  ),
+  advertiseRedisCluster: visible(
+    'advertise-redis-cluster',
+    values.address,
+    '',
+    'Address of the first Redis Cluster port to advertise to clients. Defaults to the host of the Redis address and that port.',
   ),
   allowedHosts: visible(
     'allowed-hosts',

@@ -225,8 +225,11 @@ function checkPorts(config: NodeConfig, problems: string[]): void {
     HTTP: config.httpPort,
     PostgreSQL: config.postgresPort,
     Sentinel: config.sentinelPort,
+    'Redis Cluster': config.redisClusterPort,
     peers: config.hasPeerPort ? config.peerPort : null,
   }).filter(([, port]) => port !== null && port !== 0)
+  if (config.redisClusterPort === 0)
+    problems.push('--redis-cluster-port cannot be 0, because the shards need consecutive ports')
   const ports = used.map(([, port]) => port)
   if (new Set(ports).size < ports.length)
     problems.push(

@@ -130,6 +130,9 @@ function listeningReport(config: NodeConfig, opened: Node, frontends: Frontends)
   const redisScheme = `redis${secure(config.onePort ? tlsHttp : config.tlsRedis)}`
   const path = (file: string): string => (file === '' ? '' : resolve(file))
   const { postgresPort, sentinelPort } = frontends
+  const first = config.redisClusterPort
+  // A node that has yet to join knows only of the first shard's port.
+  const shards = opened.shardCount || config.shards || 1
   const sslMode = secure(config.tlsPostgres) === '' ? '' : '?sslmode=require'
   const root = login === '' ? 'root@' : `root${login}`
   return {
@@ -143,6 +146,8 @@ function listeningReport(config: NodeConfig, opened: Node, frontends: Frontends)
         ? ''
         : `postgres://${root}${formatHostPort(host, postgresPort)}/postgres${sslMode}`,
     sentinel: sentinelPort === null ? null : { host, port: sentinelPort },
+    redisCluster:
+      first === null ? [] : Array.from({ length: shards }, (_, at) => ({ host, port: first + at })),
     password,
     hasCluster: config.cluster.length > 0,
     tls: { cert: path(tlsCert), key: path(tlsKey), ca: path(tlsCa), passphrase: config.tlsKeyPassphrase },

@@ -29,6 +29,8 @@ export interface ListeningReport {
   readonly postgresUrl: string
   /** Null if the port is off. */
   readonly sentinel: { readonly host: string; readonly port: number } | null
+  /** One address for each shard. Empty if the ports are off. */
+  readonly redisCluster: readonly { readonly host: string; readonly port: number }[]
   readonly password: string
   /** The node was given a list of members, or a DNS name. */
   readonly hasCluster: boolean

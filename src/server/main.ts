@@ -226,6 +226,7 @@ class NodeProcess {
         log: (level, message, fields) => logger[level](message, fields),
         logLevel: this.#log,
         backupPlan,
+        onListenFailure: (error) => this.#failToStart(error),
         ...(this.#configFile === '' ? {} : { rewriteConfig: new ConfigFile(this.#configFile).rewrite }),
         ...(tls === null ? {} : { tls: tls.ports, certificateEndsMs: () => tls.endsAtMs }),
         acceptPeer: this.#config.hasPeerPort ? null : (socket) => node.acceptPeer(new RealConnection(socket)),

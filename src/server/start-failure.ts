@@ -2,15 +2,17 @@
  * Startup error messages: names the setting behind a system error, and says what to do. Other errors keep their own
  * message.
  */
+
 import { errorCode } from '../lib/coded-error.ts'
 import { bracketed } from '../lib/host-port.ts'
+import { SHARDS_MAX } from '../protocol/shards.ts'
 import type { NodeConfig } from './config.ts'
 
 type PortConfig = Pick<
   NodeConfig,
   'host' | 'redisPort' | 'httpPort' | 'peerPort' | 'onePort' | 'hasPeerPort'
 > &
-  Partial<Pick<NodeConfig, 'postgresPort' | 'sentinelPort'>>
+  Partial<Pick<NodeConfig, 'postgresPort' | 'sentinelPort' | 'redisClusterPort'>>
 export type FailingConfig = PortConfig & Pick<NodeConfig, 'data'>
 
 /** The fields that Node.js adds to the error of a failed system call. */
@@ -62,6 +64,9 @@ function flagOfPort(port: number | undefined, config: PortConfig): string {
   if (config.hasPeerPort && port === config.peerPort) return '--peer-port'
   if (port !== undefined && port === config.postgresPort) return '--postgres-port'
   if (port !== undefined && port === config.sentinelPort) return '--sentinel-port'
+  const first = config.redisClusterPort ?? Number.NaN
+  const isOfShard = port !== undefined && port >= first && port < first + SHARDS_MAX
+  if (isOfShard && port !== config.httpPort && port !== config.redisPort) return '--redis-cluster-port'
   if (config.onePort) return '--addr'
   return port === config.httpPort ? '--http-port' : '--redis-port'
 }

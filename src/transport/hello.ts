@@ -57,6 +57,7 @@ const Tag = {
   peerAddress: 14,
   sentinelAddress: 15,
   engineDraft: 16,
+  redisClusterAddress: 17,
 } as const
 /** Binaries that predate cluster versions omit the field. */
 const DEFAULT_LEVEL = 1
@@ -94,6 +95,9 @@ export function encodeHello(hello: Hello): Buffer {
     field(Tag.engineLevel, u32(hello.engineLevel)),
     ...(hello.engineDraft ? [field(Tag.engineDraft, u32(hello.engineDraft))] : []),
     ...(hello.sentinelAddress ? [field(Tag.sentinelAddress, Buffer.from(hello.sentinelAddress))] : []),
+    ...(hello.redisClusterAddress
+      ? [field(Tag.redisClusterAddress, Buffer.from(hello.redisClusterAddress))]
+      : []),
   ])
 }
 
@@ -132,6 +136,7 @@ export function decodeHello(bytes: Buffer): Hello | string {
     httpAddress: text(Tag.httpAddress),
     peerAddress: text(Tag.peerAddress),
     ...(fields.has(Tag.sentinelAddress) && { sentinelAddress: text(Tag.sentinelAddress) }),
+    ...(fields.has(Tag.redisClusterAddress) && { redisClusterAddress: text(Tag.redisClusterAddress) }),
     wallMs: wallMs?.length === 8 && readU32(wallMs, 4) < 2 ** 21 ? readU64(wallMs, 0) : 0,
     engineLevel: number(Tag.engineLevel) || DEFAULT_LEVEL,
     ...(fields.has(Tag.engineDraft) && { engineDraft: number(Tag.engineDraft) }),
@@ -165,6 +170,7 @@ function malformed(hello: Hello): string | null {
   if (!ADDRESS.test(hello.redisAddress)) return 'malformed hello: redis address'
   if (!ADDRESS.test(hello.httpAddress)) return 'malformed hello: http address'
   if (!ADDRESS.test(hello.sentinelAddress ?? '')) return 'malformed hello: sentinel address'
+  if (!ADDRESS.test(hello.redisClusterAddress ?? '')) return 'malformed hello: Redis Cluster address'
   if (!PEER_ADDRESS.test(hello.peerAddress ?? '')) return 'malformed hello: peer address'
   if (hello.nonce.length !== NONCE_SIZE) return 'malformed hello: nonce'
   return null

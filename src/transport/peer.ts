@@ -119,6 +119,7 @@ export class Peer {
       old.redisAddress !== info.redisAddress ||
       old.httpAddress !== info.httpAddress ||
       old.sentinelAddress !== info.sentinelAddress ||
+      old.redisClusterAddress !== info.redisClusterAddress ||
       old.peerAddress !== info.peerAddress
     )
   }

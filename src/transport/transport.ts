@@ -392,13 +392,14 @@ function noListener(clock: Clock): NetworkListener {
 
 function infoOf(hello: Hello): PeerInfo {
   const { name, incarnation, bootId, clusterId, engineLevel, wallMs } = hello
-  const { redisAddress, httpAddress, sentinelAddress, peerAddress = '' } = hello
+  const { redisAddress, httpAddress, sentinelAddress, redisClusterAddress, peerAddress = '' } = hello
   const identity = { peerId: peerIdOf(name, incarnation), name, incarnation, bootId, clusterId }
   return {
     ...identity,
     redisAddress,
     httpAddress,
     ...(sentinelAddress && { sentinelAddress }),
+    ...(redisClusterAddress && { redisClusterAddress }),
     peerAddress,
     engineLevel,
     wallMs,

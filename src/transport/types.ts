@@ -52,6 +52,8 @@ export interface HelloInfo {
   readonly httpAddress: string
   /** Absent if the Sentinel port is off. */
   readonly sentinelAddress?: string | undefined
+  /** That of the first shard. Absent if the Redis Cluster ports are off. */
+  readonly redisClusterAddress?: string | undefined
   /** The advertised peer address, whose host may be a wildcard; '' or absent if none is advertised. */
   readonly peerAddress?: string
   /** R7: the highest cluster version that its binary supports. */

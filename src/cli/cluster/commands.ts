@@ -4,7 +4,7 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { confirm } from '../confirm.ts'
 import { CliError, exitCodes, note, print, printResult } from '../exit.ts'
-import { noteSentinels, roleWord } from './launch.ts'
+import { noteOptionalPorts, roleWord } from './launch.ts'
 import {
   type ClusterLayout,
   dataDirectory,
@@ -52,7 +52,7 @@ export async function showStatus(folder: string, json: boolean): Promise<void> {
     for (const { node, running } of rows)
       print(statusLine(layout, node, roleWord(node, view.leader), running))
     notePostgresUrls(layout)
-    noteSentinels(layout)
+    noteOptionalPorts(layout)
   }
   if (view.leader === '')
     throw new CliError(exitCodes.noQuorum, 'The cluster has no leader', 'kvorum cluster start')

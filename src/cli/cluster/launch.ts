@@ -70,7 +70,7 @@ export async function launchCluster(
   if (!isJsonOutput()) {
     note(`Web console: ${console}`)
     notePostgresUrls(layout)
-    noteSentinels(layout)
+    noteOptionalPorts(layout)
   }
   printResult(
     { leader: elected, console, folder: layout.folder, nodes },
@@ -79,11 +79,15 @@ export async function launchCluster(
   return layout
 }
 
-export function noteSentinels({ nodes }: ClusterLayout): void {
+export function noteOptionalPorts({ nodes }: ClusterLayout): void {
   const addresses = nodes.flatMap(({ sentinelPort }) =>
     sentinelPort === undefined ? [] : `${HOST}:${sentinelPort}`,
   )
   if (addresses.length > 0) note(`Sentinels: ${addresses.join(', ')}`)
+  const ranges = nodes.flatMap(({ redisClusterPorts: ports }) =>
+    ports === undefined ? [] : `${HOST}:${[...new Set([ports[0], ports.at(-1)])].join('-')}`,
+  )
+  if (ranges.length > 0) note(`Redis Cluster (a separate keyspace): ${ranges.join(', ')}`)
 }
 
 function compatArguments({ compat }: ClusterLayout): string[] {
@@ -132,7 +136,13 @@ function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
     JSON.stringify(of(saved)) !== JSON.stringify(of(wanted))
   const changes = [
     differ(({ nodes }) =>
-      nodes.map((node) => [node.redisPort, node.httpPort, node.postgresPort, node.sentinelPort]),
+      nodes.map((node) => [
+        node.redisPort,
+        node.httpPort,
+        node.postgresPort,
+        node.sentinelPort,
+        node.redisClusterPorts,
+      ]),
     )
       ? 'ports'
       : '',
@@ -152,6 +162,7 @@ const PORT_FLAGS = [
   { flag: '--peer-port', key: 'peerPort', other: 19_091 },
   { flag: '--postgres-port', key: 'postgresPort', other: 15_432 },
   { flag: '--sentinel-port', key: 'sentinelPort', other: 27_379 },
+  { flag: '--redis-cluster-port', key: 'redisClusterPorts', other: 7_500 },
 ] as const
 
 /** Throws if a port is in use, naming the process that holds it and suggesting a fix. */
@@ -160,9 +171,9 @@ async function requireFreePorts(nodes: readonly LocalNode[]): Promise<void> {
   const remedies = new Set<string>()
   const pids = new Set<number>()
   for (const node of nodes) {
-    for (const row of PORT_FLAGS) {
-      const port = node[row.key]
-      const holder = port === undefined ? null : await portHolder(HOST, port)
+    const ports = PORT_FLAGS.flatMap((row) => [node[row.key] ?? []].flat().map((port) => ({ row, port })))
+    for (const { row, port } of ports) {
+      const holder = await portHolder(HOST, port)
       if (holder === null) continue
       const who = holder.pid === null ? 'another process' : `process ${holder.pid}: ${holder.command}`
       problems.push(`Port ${port} (${node.name}) is in use by ${who}`)

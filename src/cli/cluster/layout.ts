@@ -36,6 +36,8 @@ export interface LocalNode {
   readonly postgresPort?: number
   /** Absent if it is off. */
   readonly sentinelPort?: number
+  /** One for each shard. Absent if they are off. */
+  readonly redisClusterPorts?: readonly number[] | undefined
   /** The CA of the cluster's certificates. Absent without TLS. */
   readonly caFile?: string
 }
@@ -65,6 +67,7 @@ export interface LayoutOptions {
   readonly peerPort?: number
   readonly postgresPort?: number | 'off'
   readonly sentinelPort?: number | 'off'
+  readonly redisClusterPort?: number | 'off'
   /** Use TLS with generated certificates. */
   readonly tls?: boolean
   readonly compat?: Compat
@@ -156,6 +159,7 @@ export function newLayout(folder: string, options: LayoutOptions): ClusterLayout
     httpPort: base.http + index,
     peerPort: base.peer + index,
     ...sentinelPortOf(options.sentinelPort, index),
+    ...redisClusterPortsOf(options.redisClusterPort, options.shards, index),
     ...(options.tls === true ? { caFile: caFileOf(folder) } : {}),
   }))
   const layout = { folder: resolve(folder), nodes, compat: options.compat ?? null, shards: options.shards }
@@ -193,6 +197,7 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
     ...(options.sentinelPort === undefined
       ? sentinelPortOf(sentinelPort, 0)
       : sentinelPortOf(options.sentinelPort, index)),
+    ...redisClusterPortsOf(options.redisClusterPort, saved.shards, index),
     ...(options.tls === true ? { caFile: caFileOf(saved.folder) } : {}),
     redisPort: options.redisPort === undefined ? node.redisPort : options.redisPort + index,
     httpPort: options.httpPort === undefined ? node.httpPort : options.httpPort + index,
@@ -210,12 +215,23 @@ function sentinelPortOf(
   return typeof first === 'number' ? { sentinelPort: first + index } : {}
 }
 
+function redisClusterPortsOf(
+  first: LayoutOptions['redisClusterPort'],
+  shards: number | undefined,
+  index: number,
+): Pick<LocalNode, 'redisClusterPorts'> {
+  if (first === undefined) return {}
+  if (first === 'off') return { redisClusterPorts: undefined }
+  if (!shards) throw usageError('--redis-cluster-port requires a cluster that was created with --shards')
+  return { redisClusterPorts: Array.from({ length: shards }, (_, at) => first + index * shards + at) }
+}
+
 function caFileOf(folder: string): string {
   return join(tlsDirectory(folder), 'ca.crt')
 }
 
 export function portsOf(
-  { redisPort, httpPort, peerPort, postgresPort, sentinelPort }: LocalNode,
+  { redisPort, httpPort, peerPort, postgresPort, sentinelPort, redisClusterPorts = [] }: LocalNode,
   withPostgres = true,
 ): number[] {
   return [
@@ -224,6 +240,7 @@ export function portsOf(
     peerPort,
     ...(withPostgres && postgresPort !== undefined ? [postgresPort] : []),
     ...(sentinelPort === undefined ? [] : [sentinelPort]),
+    ...redisClusterPorts,
   ]
 }
 

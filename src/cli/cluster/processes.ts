@@ -50,6 +50,7 @@ export function startNode(layout: ClusterLayout, node: LocalNode, more: readonly
       `--peer-port=${node.peerPort}`,
       ...(node.postgresPort === undefined ? [] : [`--postgres-port=${node.postgresPort}`]),
       ...(node.sentinelPort === undefined ? [] : [`--sentinel-port=${node.sentinelPort}`]),
+      ...(node.redisClusterPorts === undefined ? [] : [`--redis-cluster-port=${node.redisClusterPorts[0]}`]),
       `--data=${dataDirectory(layout, node)}`,
       `--cluster=${members}`,
       ...certificateFlags(layout, node),

@@ -14,6 +14,7 @@ import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
 import { arrayReply, bulkReply, OK_REPLY, PONG_REPLY, textReply } from '../../protocol/reply.ts'
 import { denialText } from '../accounts/acl/denial.ts'
 import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
+import { foreignShard, notInClusterMode } from '../shards/own-rows.ts'
 import { refuseGroups } from '../values/stream/groups.ts'
 import { errorTable } from './errors.ts'
 import { valueOfReply } from './from-reply.ts'
@@ -35,6 +36,7 @@ const WRONG_COUNT = 'ERR Wrong number of args calling Redis command from script'
 const NOT_ALLOWED = 'ERR This Redis command is not allowed from script'
 const INVALID_CHECK = 'ERR Invalid command passed to redis.acl_check_cmd()'
 const WRONG_CHECK_COUNT = 'ERR Wrong number of args for redis.acl_check_cmd()'
+const NOT_LOCAL = 'ERR Script attempted to access a non local key in a cluster node'
 const READ_ONLY = 'ERR Write commands are not allowed from read-only scripts.'
 
 /** Connection and node commands, which exist but are not allowed in scripts. */
@@ -66,6 +68,7 @@ const LOCAL_COMMANDS: Readonly<
     answer: (run, args) => {
       const chosen = databaseOf(args[0] as Buffer)
       if (Buffer.isBuffer(chosen)) return chosen
+      if (chosen !== 0 && run.context.sharding.isShard) return notInClusterMode('SELECT')
       run.database = chosen
       return OK_REPLY
     },
@@ -159,6 +162,7 @@ function execute(run: ScriptRun, words: readonly ByteString[]): Buffer | string 
   if (denial !== null) return denial
   if (spec.flags.includes('noscript')) return NOT_ALLOWED
   if (spec.kind === 'write' && run.isReadOnly) return READ_ONLY
+  if (foreignShard(run.context.sharding, spec, args) !== undefined) return NOT_LOCAL
   const refusal = checkCommand({ spec, database: run.database, args })
   return refusal ?? reportCall(run, words, run.execute({ code: spec.code, database: run.database, args }))
 }

@@ -4,6 +4,7 @@ import { sectionReader } from '../../sql/write-format/commit-request.ts'
 import { readNotifications } from '../../sql/write-format/committed-notifications.ts'
 import { auditKeys, writeAuditRecord } from '../accounts/audit-log.ts'
 import type { CommandContext } from '../context.ts'
+import { receivePublished } from '../effects/publish.ts'
 import { tooNew } from '../too-new.ts'
 import { receiveMessage } from '../topics/outbox-messages.ts'
 import { type AddressedMessage, appendMessages } from '../topics/partitions.ts'
@@ -31,6 +32,9 @@ export function deliverItems(context: CommandContext, shard: number, batch: Buff
       }
       case OutboxKind.notifications:
         effects.notified(readNotifications(sectionReader(content)))
+        break
+      case OutboxKind.published:
+        receivePublished(context, content)
         break
       case OutboxKind.audit:
         writeAuditRecord(context, content, Math.min(stampMs, wallTime.toLog(wallMs)))

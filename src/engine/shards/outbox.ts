@@ -10,7 +10,7 @@ import { CommandAborted } from '../state/abort.ts'
 import { OUTBOX } from './numbered-log.ts'
 
 /** The numbers are stored. */
-export const OutboxKind = { topicMessage: 1, notifications: 2, audit: 3, task: 4 } as const
+export const OutboxKind = { topicMessage: 1, notifications: 2, audit: 3, task: 4, published: 5 } as const
 export type OutboxKind = (typeof OutboxKind)[keyof typeof OutboxKind]
 
 /** Aborts the command if the outbox was full before it. Task results are always accepted. */

@@ -1,7 +1,9 @@
 /** Group checks at apply (M2). A gateway that routes wrongly gets an error instead of rows that nobody can find. */
 
-import { errorCodeReply } from '../../protocol/reply.ts'
-import { type GroupIdentity, groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
+import { commandKeys } from '../../protocol/command-keys.ts'
+import type { CommandSpec } from '../../protocol/commands.ts'
+import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
+import { type GroupIdentity, groupOfOwner, keySlot, META_GROUP, shardOfSlot } from '../../protocol/shards.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { CommandAborted } from '../state/abort.ts'
 
@@ -9,6 +11,28 @@ import { CommandAborted } from '../state/abort.ts'
 export function checkOwnRows({ group, count }: GroupIdentity, table: TableDefinition, owner: string): void {
   const home = isOwned(table) ? groupOfOwner(owner, count) : META_GROUP
   if (home !== group) throw crossGroup(`these rows of ${table.namespace}.${table.name}`, home, group)
+}
+
+/** A shard other than this one that has a key or shard channel of the command. The meta group's keys have no slots. */
+export function foreignShard(
+  { group, count }: GroupIdentity,
+  spec: CommandSpec,
+  args: readonly Buffer[],
+): number | undefined {
+  if (group === META_GROUP) return undefined
+  return commandKeys(spec, args)
+    .map((key) => shardOfSlot(keySlot(key), count))
+    .find((shard) => shard !== group)
+}
+
+export function checkOwnKeys(identity: GroupIdentity, spec: CommandSpec, args: readonly Buffer[]): void {
+  const home = foreignShard(identity, spec, args)
+  if (home !== undefined) throw crossGroup('these keys', home, identity.group)
+}
+
+/** M17: Redis Cluster's error for what would need a database other than 0. */
+export function notInClusterMode(what: string): Buffer {
+  return errorReply(`ERR ${what} is not allowed in cluster mode`)
 }
 
 /** Aborts the command in a shard. `things` names what only the meta group has. */

@@ -144,9 +144,9 @@ function parseHello(args: readonly Buffer[]): HelloOptions | Buffer {
   return options
 }
 
-function helloReply(client: RedisClient, { executor }: FrontendContext, mode: ServerMode): Buffer {
+function helloReply(client: RedisClient, { topology }: FrontendContext, mode: ServerMode): Buffer {
   // A status is expensive, and anyone may send HELLO to the Sentinel port.
-  const role = (): string => (executor.status().role === 'leader' ? 'master' : 'replica')
+  const role = (): string => (topology.statusFor(client).role === 'leader' ? 'master' : 'replica')
   return mapReply([
     textReply('server'),
     textReply('redis'),
@@ -157,7 +157,7 @@ function helloReply(client: RedisClient, { executor }: FrontendContext, mode: Se
     textReply('id'),
     integerReply(client.id),
     textReply('mode'),
-    textReply(mode),
+    textReply(client.session.shard === undefined ? mode : 'cluster'),
     ...(mode === 'sentinel' ? [] : [textReply('role'), textReply(role())]),
     textReply('modules'),
     EMPTY_ARRAY_REPLY,

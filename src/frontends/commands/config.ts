@@ -28,7 +28,7 @@ const get = localCommand('config|get', {
   syntax: 'parameter:string...',
   since: '2.0.0',
   summary: 'Returns the configuration parameters that match the patterns.',
-  run: (_client, args, frontend) => {
+  run: (client, args, frontend) => {
     const patterns = args.map((arg) => Buffer.from(arg.toString('latin1').toLowerCase(), 'latin1'))
     const found = metered((meter) =>
       configParameters.filter(({ name }) => {
@@ -40,7 +40,7 @@ const get = localCommand('config|get', {
     return mapReply(
       found.flatMap((parameter) => [
         textReply(parameter.name),
-        textReply(current(parameter, frontend).get(frontend)),
+        textReply(current(parameter, frontend).get(frontend, client.session.shard)),
       ]),
     )
   },
@@ -64,7 +64,17 @@ const set = localCommand('config|set', {
     const command = clusterCommand(client, changes)
     if (command === null) return applyHere(changes, frontend)
     const answer = blockUntilShardsConfirm(client, frontend)
-    client.ask(command, (reply) => answer(isErrorReply(reply) ? reply : applyHere(changes, frontend)))
+    const done = (reply: Buffer): void => answer(isErrorReply(reply) ? reply : applyHere(changes, frontend))
+    if (client.session.shard === undefined) client.ask(command, done)
+    else {
+      // Settings belong to the meta group.
+      const { gate, authSession, clock } = frontend
+      gate.ask(
+        command,
+        gate.executeOptions(authSession, client.principal, clock.monotonicMs()),
+        ({ reply }) => done(reply),
+      )
+    }
     return null
   },
 })

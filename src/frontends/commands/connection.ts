@@ -1,5 +1,6 @@
 /** SELECT, QUIT and RESET: commands that change the state of the connection. */
 
+import { notInClusterMode } from '../../engine/shards/own-rows.ts'
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -15,7 +16,7 @@ export const select = localCommand('select', {
   flags: ['loading', 'stale', 'fast'],
   summary: 'Selects the logical database for this connection.',
   run: (client, args) => {
-    const database = parseDatabase(args[0] as Buffer)
+    const database = parseDatabase(client, args[0] as Buffer)
     if (Buffer.isBuffer(database)) return database
     client.database = database
     return OK_REPLY
@@ -23,9 +24,10 @@ export const select = localCommand('select', {
 })
 
 /** The number, or the error reply. */
-export function parseDatabase(text: Buffer): number | Buffer {
+export function parseDatabase({ session }: RedisClient, text: Buffer): number | Buffer {
   const database = parseInteger(text)
   if (typeof database !== 'number') return NOT_AN_INTEGER
+  if (database !== 0 && session.shard !== undefined) return notInClusterMode('SELECT')
   return database >= 0 && database < DATABASE_COUNT ? database : errorReply('ERR DB index is out of range')
 }
 

@@ -10,9 +10,10 @@ const row = { flags: ['loading', 'stale', 'fast'], group: 'cluster', since: '3.0
 export const readonly = localCommand('readonly', {
   ...row,
   summary: 'Enables stale reads, which this node serves locally, for this connection.',
-  note: 'Switches this connection to stale reads, which this node serves locally.',
+  note: 'Switches this connection to stale reads, which this node serves locally. It has no effect on the Redis Cluster ports.',
   run: (client) => {
-    client.setConsistency('stale')
+    // Cluster clients send it to every replica, whether or not the application accepts stale reads.
+    if (client.session.shard === undefined) client.setConsistency('stale')
     return OK_REPLY
   },
 })

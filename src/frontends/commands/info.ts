@@ -19,7 +19,7 @@ import { memoryParts } from './memory-parts.ts'
 const PERCENTILES = [50, 99, 99.9]
 
 export type InfoFields = readonly (readonly [name: string, value: string | number])[]
-type Section = (frontend: FrontendContext, status: NodeStatus) => InfoFields
+type Section = (frontend: FrontendContext, status: NodeStatus, shard: number | undefined) => InfoFields
 
 export const info = localCommand('info', {
   syntax: '[section:string]...',
@@ -28,10 +28,10 @@ export const info = localCommand('info', {
   categories: ['@slow', '@dangerous'],
   summary: 'Returns information and statistics about this node.',
   note: 'Omits fields that do not apply to Kvorum. Adds a `raft` section.',
-  run: (_client, args, frontend) => {
-    const status = frontend.executor.status()
+  run: (client, args, frontend) => {
+    const status = frontend.topology.statusFor(client)
     const texts = chosenSections(args, [...sections.keys()]).map((name) =>
-      sectionText(name, sections.get(name)?.(frontend, status) ?? []),
+      sectionText(name, sections.get(name)?.(frontend, status, client.session.shard) ?? []),
     )
     return verbatimReply('txt', texts.join('\r\n'))
   },
@@ -49,9 +49,9 @@ const sections: ReadonlyMap<string, Section> = new Map<string, Section>([
   ['commandstats', commandStats],
   ['errorstats', errorStats],
   ['latencystats', latencyStats],
-  ['cluster', () => [['cluster_enabled', 0]]],
+  ['cluster', (_frontend, _status, shard) => [['cluster_enabled', shard === undefined ? 0 : 1]]],
   ['keyspace', keyspace],
-  ['raft', raft],
+  ['raft', ({ executor }) => raft(executor.status())],
 ])
 
 const TITLES: Readonly<Record<string, string>> = { cpu: 'CPU' }
@@ -72,12 +72,12 @@ export function sectionText(name: string, fields: InfoFields): string {
   return `# ${title}\r\n${fields.map(([field, value]) => `${field}:${value}\r\n`).join('')}`
 }
 
-function server(frontend: FrontendContext, status: NodeStatus): InfoFields {
+function server(frontend: FrontendContext, status: NodeStatus, shard: number | undefined): InfoFields {
   const upSeconds = Math.floor((frontend.clock.monotonicMs() - frontend.startedAtMs) / 1000)
   const micros = Math.floor(frontend.clock.wallMs() * 1000)
   return [
     ['redis_version', REDIS_VERSION],
-    ['redis_mode', 'standalone'],
+    ['redis_mode', shard === undefined ? 'standalone' : 'cluster'],
     ['kvorum_version', status.version],
     ['kvorum_node', status.name],
     ['os', `${platform()} ${release()} ${process.arch}`],
@@ -85,7 +85,7 @@ function server(frontend: FrontendContext, status: NodeStatus): InfoFields {
     ['multiplexing_api', 'libuv'],
     ['process_id', process.pid],
     ['run_id', runId(status.bootId)],
-    ['tcp_port', frontend.redisPort],
+    ['tcp_port', frontend.redisClusterPorts[(shard ?? 0) - 1] ?? frontend.redisPort],
     ['http_port', frontend.httpPort],
     ['postgres_port', frontend.postgresPort ?? 0],
     ['sentinel_port', frontend.sentinelPort ?? 0],
@@ -300,7 +300,7 @@ function keyspace(_frontend: FrontendContext, status: NodeStatus): InfoFields {
     )
 }
 
-function raft(_frontend: FrontendContext, status: NodeStatus): InfoFields {
+function raft(status: NodeStatus): InfoFields {
   const { confState } = status
   return [
     ['raft_node', status.name],

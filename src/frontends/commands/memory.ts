@@ -17,9 +17,11 @@ const stats = localCommand('memory|stats', {
   ...row,
   summary: 'Returns details about the memory usage of this process.',
   note: 'Reports the memory of the Kvorum process.',
-  run: (_client, _args, frontend) => {
+  run: (client, _args, frontend) => {
     const { rss, heapTotal, heapUsed, external, arrayBuffers } = process.memoryUsage()
-    const keys = frontend.executor.status().keyspace.reduce((sum, database) => sum + database.keys, 0)
+    const keys = frontend.topology
+      .statusFor(client)
+      .keyspace.reduce((sum, database) => sum + database.keys, 0)
     const facts: readonly (readonly [string, number])[] = [
       ['peak.allocated', process.resourceUsage().maxRSS * 1024],
       ['total.allocated', heapUsed + external],

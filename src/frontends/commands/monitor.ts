@@ -12,7 +12,7 @@ export const monitor = localCommand('monitor', {
     'Streams every command that this node receives, including the calls made by its scripts. Secrets are redacted.',
   note: 'Shows only this node, in order of arrival, with command names in lowercase. Commands in a transaction appear when they are queued. Commands called by a script appear after they have run.',
   run: (client, _args, frontend) => {
-    frontend.pushes.monitors.add(client, frontend.executor)
+    frontend.pushes.monitors.add(client)
     return OK_REPLY
   },
 })

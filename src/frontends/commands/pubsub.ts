@@ -3,9 +3,10 @@ import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { globMatches } from '../../protocol/glob.ts'
+import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
-import { type LocalCommand, localCommand, type RemotePart } from '../local-command.ts'
-import type { Audiences } from '../push/pubsub/subscriptions.ts'
+import { type LocalCommand, localCommand, type RedisClient, type RemotePart } from '../local-command.ts'
+import type { Audience, Audiences } from '../push/pubsub/subscriptions.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
 import { metered } from './metered.ts'
 
@@ -30,20 +31,31 @@ const EVERYTHING = Buffer.from('*')
 /**
  * The executor's reply is the same on every node, so it is replaced by the number of local subscribers that got the
  * message. The reply directly follows the delivery (replica/applier.ts), so the count belongs to this message.
+ * A shard's PUBLISH is delivered by another log, so its reply has the current count. That many `calls` share a budget.
  */
-const finish: RemotePart['finish'] = (reply, frontend) =>
-  isErrorReply(reply) ? reply : integerReply(frontend.pushes.pubsub.takeReceivers())
+function withReceivers(calls: number): RemotePart['finish'] {
+  return (reply, { session }, { spec, args }, { pushes: { pubsub } }) => {
+    if (isErrorReply(reply)) return reply
+    const isRelayed = session.shard !== undefined && spec.name === 'publish'
+    return integerReply(
+      isRelayed ? pubsub.countReceivers(args[0] as Buffer, false, calls) : pubsub.takeReceivers(),
+    )
+  }
+}
 
 function publishing(name: 'publish' | 'spublish'): LocalCommand {
   const spec = must(commandTable.get(name), name)
+  const finish = withReceivers(1)
   return {
-    ...localCommand(name, { summary: spec.summary, remote: { spec, finish } }),
+    ...localCommand(name, {
+      summary: spec.summary,
+      remote: { spec, finish: withReceivers(limits.multiCommands) },
+    }),
     spec,
     run: (client, args, frontend) => {
       const answer = client.deferReply()
-      client.ask({ spec, database: client.database, args }, (reply) =>
-        answer.answer(finish(reply, frontend, client.database, client.principal)),
-      )
+      const command = { spec, database: client.database, args: [...args] }
+      client.ask(command, (reply) => answer.answer(finish(reply, client, command, frontend)))
       return null
     },
   }
@@ -64,9 +76,9 @@ function listing(name: string, kind: 'channel' | 'shard', since: string, summary
     syntax: '[pattern:pattern]',
     since,
     summary,
-    run: (_client, args, frontend) => {
+    run: (client, args, frontend) => {
       if (args.length > 1) return wrongSubcommand('pubsub', name)
-      return channelsLike(frontend.pushes.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
+      return channelsLike(client, kind, frontend.pushes.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
     },
   })
 }
@@ -77,9 +89,9 @@ function counting(name: string, kind: 'channel' | 'shard', since: string, summar
     syntax: `[${kind === 'shard' ? 'shardchannel' : 'channel'}:string]...`,
     since,
     summary,
-    run: (_client, args, frontend) => {
+    run: (client, args, frontend) => {
       const audiences = frontend.pushes.pubsub.subscriptions[kind]
-      const count = (channel: Buffer): number => audiences.get(toByteString(channel))?.clients.size ?? 0
+      const count = (channel: Buffer): number => countFor(client, kind, audiences.get(toByteString(channel)))
       return arrayReply(args.flatMap((channel) => [bulkReply(channel), integerReply(count(channel))]))
     },
   })
@@ -123,8 +135,25 @@ export const pubsub = localCommand('pubsub', {
   ],
 })
 
-function channelsLike(audiences: Audiences, pattern: Buffer): Buffer {
-  const names = [...audiences.values()].map(({ name }) => name)
+/** M17: a shard channel belongs to the keyspace of its subscribers. */
+function countFor(
+  { session }: RedisClient,
+  kind: 'channel' | 'shard',
+  audience: Audience | undefined,
+): number {
+  if (audience === undefined || kind === 'channel') return audience?.clients.size ?? 0
+  return [...audience.clients].filter((other) => other.session.shard === session.shard).length
+}
+
+function channelsLike(
+  client: RedisClient,
+  kind: 'channel' | 'shard',
+  audiences: Audiences,
+  pattern: Buffer,
+): Buffer {
+  const names = [...audiences.values()]
+    .filter((audience) => countFor(client, kind, audience) > 0)
+    .map(({ name }) => name)
   return metered((meter) =>
     arrayReply(names.filter((name) => globMatches(pattern, name, meter)).map(bulkReply)),
   )

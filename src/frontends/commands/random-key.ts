@@ -10,8 +10,8 @@ const spec = must(commandTable.get('randomkey'), 'RANDOMKEY')
 
 const remote: RemotePart = {
   spec,
-  prepare: (_args, database, { executor }) => {
-    const { key, rows } = executor.randomKeyRange(database, randomInt(DRAWS) / DRAWS)
+  prepare: ({ session }, _args, { executor }, database) => {
+    const { key, rows } = executor.randomKeyRange(database, randomInt(DRAWS) / DRAWS, session.shard)
     return [encodeRandomStart(key, rows, randomInt(DRAWS))]
   },
   finish: (reply) => reply,
@@ -26,7 +26,7 @@ export const randomkey = localCommand('randomkey', {
   remote,
   run: (client, args, frontend) => {
     const { database } = client
-    client.execute({ spec, database, args: remote.prepare?.(args, database, frontend) ?? args })
+    client.execute({ spec, database, args: remote.prepare?.(client, args, frontend, database) ?? args })
     return null
   },
 })

@@ -14,19 +14,20 @@ const NO_CURSOR = Buffer.from('?')
 export const scanRemote: Required<RemotePart> = {
   spec,
   /** An unknown or evicted cursor, or one of another database, is an error. The scan never restarts silently. */
-  prepare: ([text, ...options], database, { cursors }) => {
+  prepare: ({ session }, [text, ...options], { cursors }, database) => {
     const cursor = parseCursor(text as Buffer)
     if (cursor === 0) return [Buffer.from(CURSOR_END), ...options]
     const position = cursor === null ? null : cursors.find(cursor)
-    return [position?.database === database ? position.resume : NO_CURSOR, ...options]
+    const isOwn = position?.database === database && position.shard === session.shard
+    return [isOwn ? position.resume : NO_CURSOR, ...options]
   },
-  finish: (reply, { cursors }, database, principal) => {
+  finish: (reply, { session: { shard }, principal }, { database }, { cursors }) => {
     if (isErrorReply(reply)) return reply
     const [next, keys] = must(arrayElements(reply), 'page of SCAN') as [Buffer, Buffer]
     const resume = must(bulkOf(next), 'cursor of SCAN')
     const isEnd = resume.toString('latin1') === CURSOR_END
     // Copied: the view would keep the whole page in memory.
-    const cursor = isEnd ? 0 : cursors.keep({ database, resume: Buffer.from(resume) }, principal)
+    const cursor = isEnd ? 0 : cursors.keep({ database, shard, resume: Buffer.from(resume) }, principal)
     return arrayReply([textReply(String(cursor)), keys])
   },
 }
@@ -35,11 +36,10 @@ export const scan = localCommand('scan', {
   ...spec,
   remote: scanRemote,
   run: (client, args, frontend) => {
-    const { database, principal } = client
+    const { database } = client
     const answer = client.deferReply()
-    client.ask({ spec, database, args: scanRemote.prepare(args, database, frontend) }, (reply) =>
-      answer.answer(scanRemote.finish(reply, frontend, database, principal)),
-    )
+    const command = { spec, database, args: scanRemote.prepare(client, args, frontend, database) }
+    client.ask(command, (reply) => answer.answer(scanRemote.finish(reply, client, command, frontend)))
     return null
   },
 })

@@ -27,8 +27,8 @@ export const role = localCommand('role', {
   since: '2.8.12',
   flags: ['noscript', 'loading', 'stale', 'fast'],
   summary: 'Returns the replication role of this node.',
-  run: (_client, _args, frontend) => {
-    const status = frontend.executor.status()
+  run: (client, _args, frontend) => {
+    const status = frontend.topology.statusFor(client)
     return status.role === 'leader' ? leaderRole(status) : followerRole(status)
   },
 })

@@ -6,6 +6,7 @@
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
+import { commandKeys } from '../../protocol/command-keys.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
@@ -17,6 +18,7 @@ import {
   OK_REPLY,
 } from '../../protocol/reply.ts'
 import { arrayElements, integerOf } from '../../protocol/reply-elements.ts'
+import { CROSS_SLOT, commonSlot } from '../cluster/redirection.ts'
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import type { ClientTracking } from '../push/tracking/client-tracking.ts'
@@ -122,7 +124,8 @@ export const exec = localCommand('exec', {
     const watched = [...state.watched.values()]
     state.end()
     if (transaction.isBroken) return ABORTED
-    const denied = reauthorize(client, frontend, transaction.commands)
+    const denied =
+      reauthorize(client, frontend, transaction.commands) ?? refuseSlots(client, transaction.commands)
     if (denied !== null) return denied
     const queued = withLocalFunctions(transaction.commands, frontend)
     const tracking = frontend.pushes.tracking.of(client)
@@ -157,6 +160,14 @@ function reauthorize(
     return errorReply(`EXECABORT Transaction discarded because of: ${why}`)
   }
   return null
+}
+
+/** M18: each command was checked when it was queued, but all of them must have one slot. */
+function refuseSlots({ session }: RedisClient, queued: readonly QueuedCommand[]): Buffer | null {
+  if (session.shard === undefined) return null
+  return commonSlot(queued.flatMap(({ entry, args }) => commandKeys(entry.spec, args))) === null
+    ? CROSS_SLOT
+    : null
 }
 
 function chooseTracking(tracking: ClientTracking, queued: readonly QueuedCommand[]): void {
@@ -194,11 +205,11 @@ function remoteCommands(
   for (const { entry, args } of queued) {
     const spec = remoteSpec(entry)
     if (spec !== null) {
-      const given = entry.local?.remote?.prepare?.(args, database, frontend) ?? args
+      const given = entry.local?.remote?.prepare?.(client, args, frontend, database) ?? args
       commands.push({ spec, database, args: given })
       for (const arg of args) bytes += arg.length
     } else if (entry.spec.name === 'select') {
-      const chosen = parseDatabase(args[0] as Buffer)
+      const chosen = parseDatabase(client, args[0] as Buffer)
       if (!Buffer.isBuffer(chosen)) database = chosen
     }
   }
@@ -298,9 +309,8 @@ class ExecReplies {
     for (const [i, { entry }] of this.#queued.entries()) {
       if (remoteSpec(entry) === null) continue
       const reply = must(remote[index], 'reply of a queued command')
-      const { database } = must(commands[index++], 'queued command')
-      this.#replies[i] =
-        entry.local?.remote?.finish(reply, this.#frontend, database, this.#client.principal) ?? reply
+      const command = must(commands[index++], 'queued command')
+      this.#replies[i] = entry.local?.remote?.finish(reply, this.#client, command, this.#frontend) ?? reply
     }
   }
 

@@ -10,6 +10,7 @@ import type { CommandSpec } from '../../protocol/commands.ts'
 import type { RedisClient } from '../connection/client.ts'
 import { maySeeCommand } from '../gate/authorization.ts'
 import { redactCommand } from '../security/redaction.ts'
+import { KeyspaceListeners } from './keyspace-listeners.ts'
 
 const ESCAPES: Readonly<Record<number, string>> = {
   7: '\\a',
@@ -30,10 +31,18 @@ const shownSizes = Uint8Array.from({ length: 256 }, (_, byte) =>
 export class Monitors {
   readonly #clock: Clock
   readonly #clients = new Set<RedisClient>()
-  #stopListening: (() => void) | null = null
+  readonly #listeners: KeyspaceListeners
 
-  constructor(clock: Clock) {
+  constructor(executor: Executor, clock: Clock) {
     this.#clock = clock
+    this.#listeners = new KeyspaceListeners(executor, (shard) => ({
+      effects: () => {},
+      reset: () => {},
+      scriptCalled: (database, words) => {
+        const [spec, args] = calledBy(words)
+        this.#push(shard, `${database} lua`, words, spec, args)
+      },
+    }))
   }
 
   get size(): number {
@@ -44,38 +53,42 @@ export class Monitors {
     return this.#clients.has(client)
   }
 
-  add(client: RedisClient, executor: Executor): void {
+  add(client: RedisClient): void {
     this.#clients.add(client)
     client.review()
-    this.#stopListening ??= executor.listen({
-      effects: () => {},
-      reset: () => {},
-      scriptCalled: (database, words) => {
-        const [spec, args] = calledBy(words)
-        this.#push(`${database} lua`, words, spec, args)
-      },
-    })
+    this.#listeners.start()
   }
 
   delete(client: RedisClient): void {
     if (!this.#clients.delete(client)) return
     client.review()
-    if (this.#clients.size > 0) return
-    this.#stopListening?.()
-    this.#stopListening = null
+    if (this.#clients.size === 0) this.#listeners.stop()
   }
 
   /** Administrative commands are not shown, as in Redis. */
   show(client: RedisClient, spec: CommandSpec, args: readonly Buffer[]): void {
     if (spec.flags.includes('admin')) return
-    this.#push(`${client.database} ${client.peer}`, redactCommand(spec.name, args), spec, args)
+    this.#push(
+      client.session.shard,
+      `${client.database} ${client.peer}`,
+      redactCommand(spec.name, args),
+      spec,
+      args,
+    )
   }
 
-  /** A monitor sees only the commands that its own account may run. */
-  #push(origin: string, words: readonly Buffer[], spec: CommandSpec | null, args: readonly Buffer[]): void {
+  /** A monitor sees only the commands in its own keyspace that its account may run. */
+  #push(
+    shard: number | undefined,
+    origin: string,
+    words: readonly Buffer[],
+    spec: CommandSpec | null,
+    args: readonly Buffer[],
+  ): void {
     const time = (this.#clock.wallMs() / 1000).toFixed(6)
     const line = Buffer.from(`+${time} [${origin}] ${words.map(quoted).join(' ')}\r\n`, 'latin1')
     for (const monitor of this.#clients) {
+      if (monitor.session.shard !== shard) continue
       if (spec === null || maySeeCommand(monitor.principal, spec, args)) monitor.push(line)
     }
   }

@@ -30,7 +30,7 @@ export class PushServices {
   constructor({ executor, clock, config, log }: PushOptions, clients: ReadonlyMap<number, RedisClient>) {
     this.pubsub = new PubSub({ executor, log, notices: config.notifyKeyspaceEvents })
     this.tracking = new Tracking(executor, clients, this.pubsub.subscriptions)
-    this.monitors = new Monitors(clock)
+    this.monitors = new Monitors(executor, clock)
     this.sentinel = new Broker(log)
   }
 

@@ -3,6 +3,7 @@
  * and a row here. Commands on the replicated state belong in engine/commands/command-table.ts.
  */
 
+import { asking, cluster } from '../cluster/cluster-command.ts'
 import { acl } from '../commands/acl/acl.ts'
 import { auth, hello } from '../commands/authentication.ts'
 import { blockingCommands } from '../commands/blocking.ts'
@@ -36,8 +37,10 @@ import type { LocalCommand } from '../local-command.ts'
 
 export const localCommands: readonly LocalCommand[] = [
   acl,
+  asking,
   auth,
   client,
+  cluster,
   command,
   config,
   debug,

@@ -16,7 +16,9 @@ export interface RefusedCommands {
 
 const RAFT = "is not supported: Kvorum replicates with Raft; see 'kvorum node --help'"
 const DURABLE = 'is not needed: every acknowledged write is already on disk on a majority of the nodes'
-const ONE_GROUP = 'Kvorum does not shard keys, and every node accepts every command'
+const SLOT_COMMANDS =
+  'addslots addslotsrange bumpepoch count-failure-reports delslots delslotsrange failover ' +
+  'flushslots forget links meet myshardid replicate reset saveconfig set-config-epoch setslot'
 const NO_MODULES = 'is not supported: Kvorum has no modules'
 const IN_THE_LOG = 'is not needed: users are replicated and saved to disk automatically'
 
@@ -34,9 +36,14 @@ export const refusedCommands: readonly RefusedCommands[] = [
   { topic: 'Persistence', names: 'save bgsave bgrewriteaof', reason: DURABLE },
   {
     topic: 'Redis Cluster and Sentinel',
-    names: 'cluster asking',
-    reason: ONE_GROUP,
-    literal: 'ERR This instance has cluster support disabled',
+    names: SLOT_COMMANDS.replace(/\S+/g, 'cluster|$&'),
+    reason:
+      "is not supported: each shard has fixed slots, and Raft manages its replicas; see 'kvorum node --help'",
+  },
+  {
+    topic: 'Redis Cluster and Sentinel',
+    names: 'cluster|countkeysinslot cluster|getkeysinslot',
+    reason: 'is not supported: keys are not indexed by slot. Use SCAN',
   },
   {
     topic: 'Redis Cluster and Sentinel',

@@ -56,7 +56,7 @@ export class RespCalls implements SlowClient {
   }
 
   takeWorkMs(): number {
-    const ms = this.#askedMs + this.#executor.takeExecutedMs()
+    const ms = this.#askedMs + this.#executor.takeExecutedMs(this.#client.session.shard)
     this.#askedMs = 0
     return ms
   }
@@ -97,7 +97,7 @@ export class RespCalls implements SlowClient {
   /** Implements RedisClient.ask(). */
   ask(command: Command, then: (reply: Buffer) => void): void {
     const done: ExecuteDone = (result) => {
-      this.#askedMs += this.#executor.takeExecutedMs()
+      this.#askedMs += this.#executor.takeExecutedMs(this.#client.session.shard)
       then(result.reply)
     }
     this.#gate.ask(command, this.#options, this.#trackReads(command, done))

@@ -12,6 +12,7 @@ import { checkCommand } from '../../protocol/check-command.ts'
 import { type Command, nameWords } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorReply, QUEUED_REPLY } from '../../protocol/reply.ts'
+import { redirection } from '../cluster/redirection.ts'
 import { localOf, peerOf } from '../connection/addresses.ts'
 import { Backpressure } from '../connection/backpressure.ts'
 import type { DeferredReply, RedisClient, ReplyMode } from '../connection/client.ts'
@@ -38,6 +39,12 @@ import { ReplyQueue } from './reply-queue.ts'
  * is gone.
  */
 type Stage = 'open' | 'finishing' | 'closed'
+
+export interface RespService {
+  readonly commands: Commands
+  /** Only for a Redis Cluster port. */
+  readonly shard?: number
+}
 
 export class RespConnection implements RedisClient {
   readonly id: number
@@ -73,7 +80,7 @@ export class RespConnection implements RedisClient {
   readonly #calls: RespCalls
   readonly #multi = multiOf(this)
   readonly #monitors: Monitors
-  /** Commands must take the slow path: the user is not root, or MULTI, tracking, a mode or a pause is active. */
+  /** Commands must take the slow path: the user is not root, or slots, MULTI, tracking, a mode or a pause matter. */
   #isGuarded: boolean
   #stage: Stage = 'open'
   #blocks = 0
@@ -84,23 +91,29 @@ export class RespConnection implements RedisClient {
   readonly #close: LingeringClose
   readonly #output: OutputWatch
 
-  constructor(frontend: FrontendContext, commands: Commands, socket: Socket, onClosed: () => void) {
+  constructor(
+    frontend: FrontendContext,
+    { commands, shard }: RespService,
+    socket: Socket,
+    onClosed: () => void,
+  ) {
     this.#frontend = frontend
     this.servesData = commands === frontend.commands
     this.#monitors = frontend.pushes.monitors
     this.#socket = socket
     this.#onClosed = onClosed
     this.id = frontend.clients.nextId()
-    this.session = frontend.executor.openSession()
+    this.session = frontend.executor.openSession(shard)
     this.peer = peerOf(socket)
     this.local = localOf(socket)
     this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
     this.principal = frontend.defaultIdentity.principal
-    this.#isGuarded = this.principal.account !== null || frontend.gate.pause.isActive
+    this.#isGuarded = this.principal.account !== null || shard !== undefined || frontend.gate.pause.isActive
     this.#parser = new RespParser(commands.names)
     this.#parser.isTrusted = this.principal !== UNAUTHENTICATED
     this.#replies = new ReplyQueue(socket, frontend, () => this.#flushed())
+    this.#replies.isCluster = shard !== undefined
     this.#calls = new RespCalls(this, frontend, this.#replies)
     this.#backpressure = new Backpressure(socket, frontend, this.#replies, this.#replies)
     this.#output = new OutputWatch(frontend.clock)
@@ -163,7 +176,10 @@ export class RespConnection implements RedisClient {
     const { pushes, gate } = this.#frontend
     const isSubscribed = pushes.subscriptionsOf(this) !== null
     const isPlain =
-      this.principal.account === null && this.#multi.transaction === null && this.#calls.replyMode === 'on'
+      this.principal.account === null &&
+      this.session.shard === undefined &&
+      this.#multi.transaction === null &&
+      this.#calls.replyMode === 'on'
     this.isListening = isSubscribed || this.#monitors.has(this)
     this.#calls.isTracking = pushes.tracking.of(this) !== null
     this.#isGuarded = !isPlain || gate.pause.isActive || isSubscribed || this.#calls.isTracking
@@ -335,7 +351,7 @@ export class RespConnection implements RedisClient {
     const { pushes } = this.#frontend
     const prevented =
       refusalFor(this, pushes.subscriptionsOf(this) !== null, entry) ??
-      (isLengthOk ? this.#denied(entry, args) : null)
+      (isLengthOk ? (this.#denied(entry, args) ?? this.#redirection(entry, args)) : null)
     if (prevented !== null) {
       this.#refuse(prevented)
       return true
@@ -357,6 +373,10 @@ export class RespConnection implements RedisClient {
     if (local?.isOpen === true) return null
     const context = this.#multi.transaction === null ? 'toplevel' : 'multi'
     return this.#frontend.gate.authorize(this, spec, args, context)
+  }
+
+  #redirection({ spec }: CommandEntry, args: readonly Buffer[]): Buffer | null {
+    return this.session.shard === undefined ? null : redirection(this, spec, args, this.#frontend.topology)
   }
 
   /** Shows the command to monitors, unless its arity is wrong. */

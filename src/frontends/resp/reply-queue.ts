@@ -8,6 +8,7 @@ import { assert } from '../../lib/assert.ts'
 import { copyInto } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
+import { asClusterError } from '../cluster/redirection.ts'
 import type { FlushList, ReplyContext } from '../connection/flush-list.ts'
 import type { InFlight, InFlightTicket } from '../gate/in-flight.ts'
 import type { ReplyBudget, UnsentOutput } from '../gate/reply-budget.ts'
@@ -119,6 +120,8 @@ export class ReplyQueue implements UnsentOutput {
   held = 0
   /** Its connection keeps this current. */
   principal = ROOT
+  /** The connection is on a Redis Cluster port. */
+  isCluster = false
 
   /** `onFlushed` is called after each flush and when the socket drains. */
   constructor(socket: Socket, context: ReplyContext, onFlushed: () => void) {
@@ -141,13 +144,9 @@ export class ReplyQueue implements UnsentOutput {
   }
 
   /** Queues a reply in canonical form. */
-  reply(reply: Buffer, protocol: 2 | 3, isSilent: boolean): void {
-    if (this.#head !== null) {
-      const pending = this.open(protocol, isSilent)
-      pending.answer(reply)
-      return
-    }
-    if (reply[0] === MINUS) this.#stats.countError(reply)
+  reply(given: Buffer, protocol: 2 | 3, isSilent: boolean): void {
+    if (this.#head !== null) return this.open(protocol, isSilent).answer(given)
+    const reply = given[0] === MINUS ? this.#error(given) : given
     if (!isSilent || reply[0] === PUSH) this.#emit(protocol === 2 ? toResp2(reply) : toResp3(reply))
     this.#touch()
   }
@@ -183,8 +182,15 @@ export class ReplyQueue implements UnsentOutput {
     return pending
   }
 
-  resolve(pending: PendingReply, reply: Buffer): void {
-    if (reply[0] === MINUS) this.#stats.countError(reply)
+  /** Counts an error reply, and returns it as the client is to get it. */
+  #error(given: Buffer): Buffer {
+    const reply = this.isCluster ? asClusterError(given) : given
+    this.#stats.countError(reply)
+    return reply
+  }
+
+  resolve(pending: PendingReply, given: Buffer): void {
+    const reply = given[0] === MINUS ? this.#error(given) : given
     if (this.#hasOverflowed) return
     const bytes = pending.protocol === 2 ? toResp2(reply) : toResp3(reply)
     pending.reply = bytes

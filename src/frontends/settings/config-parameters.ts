@@ -121,7 +121,10 @@ const parameters: readonly ConfigParameter[] = [
       setting: (frontend) => String(frontend.tuning.output),
     },
   },
-  fixed('cluster-enabled', 'no', 'Kvorum has no hash slots, and every node accepts every command'),
+  {
+    ...fixed('cluster-enabled', 'no', 'only the ports of --redis-cluster-port have hash slots'),
+    get: (_frontend, shard) => (shard === undefined ? 'no' : 'yes'),
+  },
   fixed(
     'daemonize',
     'no',

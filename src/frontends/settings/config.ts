@@ -23,6 +23,10 @@ export interface FrontendConfig {
   readonly postgresPort: number | null
   /** Like `postgresPort`. */
   readonly sentinelPort: number | null
+  /** The port of the first shard; null = off. */
+  readonly redisClusterPort: number | null
+  /** The 'host:port' that cluster clients are told for it; '' = the host of `advertiseRedis`, or else as bound. */
+  readonly advertiseRedisCluster: string
   /** The name under which Sentinel clients ask for the master. */
   readonly sentinelMasterName: string
   /** Clients of the Sentinel port must authenticate even to find the master. */
@@ -87,6 +91,8 @@ export interface LevelSwitch {
 
 export interface FrontendOptions {
   readonly executor: Executor
+  /** Gets the error if the Redis Cluster ports cannot be opened after the others. */
+  readonly onListenFailure?: (error: Error) => void
   readonly clock: Clock
   readonly config: FrontendConfig
   readonly log: LogFunction
@@ -112,6 +118,8 @@ export const defaultFrontendConfig: FrontendConfig = {
   httpPort: 8080,
   postgresPort: null,
   sentinelPort: null,
+  redisClusterPort: null,
+  advertiseRedisCluster: '',
   sentinelMasterName: 'mymaster',
   sentinelAuth: false,
   advertiseRedis: '',

@@ -51,8 +51,8 @@ export function sessionIn(group: number, session: Session): OrderedSession {
   return ordered.inShards[group]
 }
 
-export function newSession(id: number): OrderedSession {
-  return { id, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
+export function newSession(id: number, shard?: number): OrderedSession {
+  return { id, shard, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
 }
 
 export interface PendingWrite {

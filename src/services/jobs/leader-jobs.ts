@@ -1,4 +1,4 @@
-/** The leader jobs of a group. A shard has no keys, leases, topics or SHARED rows to look after. */
+/** The leader jobs of a group. A shard has no leases, topics or SHARED rows to look after. */
 
 import type { AppliedState, LeaderJob } from '../../api/group.ts'
 import { collectionGc } from './collection-gc.ts'
@@ -7,20 +7,20 @@ import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
 import { topicRetention } from './topic-retention.ts'
-import { ownerRowExpiry, ttlExpiryJobs } from './ttl-expiry.ts'
+import { leaseExpiry, ttlExpiryJobs } from './ttl-expiry.ts'
 import { userPurge } from './user-purge.ts'
 
 export function leaderJobs(state: AppliedState): LeaderJob[] {
-  if (state.sharding.isShard)
-    return [ownerRowExpiry(state), new IndexBackfill(state), userPurge, fileGc, holderExpiry(state)]
+  const inMetaGroup = (job: LeaderJob): LeaderJob[] => (state.sharding.isShard ? [] : [job])
   return [
     ...ttlExpiryJobs(state),
+    ...inMetaGroup(leaseExpiry()),
     collectionGc,
     new IndexBackfill(state),
-    new TombstoneGc(state),
+    ...inMetaGroup(new TombstoneGc(state)),
     userPurge,
     fileGc,
-    topicRetention(state),
+    ...inMetaGroup(topicRetention(state)),
     holderExpiry(state),
   ]
 }

@@ -39,7 +39,7 @@ interface ExpiryIndex {
   hasMore?(reply: Buffer): boolean
 }
 
-export function ownerRowExpiry({ tables }: Pick<AppliedState, 'tables'>): LeaderJob {
+function ownerRowExpiry({ tables }: Pick<AppliedState, 'tables'>): LeaderJob {
   return expiryJob('owner_row_expiry', {
     range: (nowMs) => (tables.definitions.tables.some(isOwned) ? dueRange(nowMs) : null),
     command: (rows) => ({
@@ -51,7 +51,7 @@ export function ownerRowExpiry({ tables }: Pick<AppliedState, 'tables'>): Leader
 }
 
 export function ttlExpiryJobs(state: Pick<AppliedState, 'tables'>): LeaderJob[] {
-  const { expireFields, endLeases } = internalCommands
+  const { expireFields } = internalCommands
   return [
     expiryJob('key_expiry', { range: expiryRangeUntil, command: expireCommand }),
     expiryJob('field_expiry', {
@@ -59,15 +59,18 @@ export function ttlExpiryJobs(state: Pick<AppliedState, 'tables'>): LeaderJob[] 
       command: (rows) => ({ code: expireFields.code, args: encodeDueFields(rows) }),
     }),
     ownerRowExpiry(state),
-    expiryJob('lease_expiry', {
-      range: leaseEndsUntil,
-      command: (rows) => ({
-        code: endLeases.code,
-        args: rows.map(({ key }) => Buffer.from(String(leaseOfEnd(key)))),
-      }),
-      hasMore: endedFullBatch,
-    }),
   ]
+}
+
+export function leaseExpiry(): LeaderJob {
+  return expiryJob('lease_expiry', {
+    range: leaseEndsUntil,
+    command: (rows) => ({
+      code: internalCommands.endLeases.code,
+      args: rows.map(({ key }) => Buffer.from(String(leaseOfEnd(key)))),
+    }),
+    hasMore: endedFullBatch,
+  })
 }
 
 function expiryJob(name: string, index: ExpiryIndex): LeaderJob {

@@ -4,6 +4,7 @@
  */
 
 import type { BackupMetrics } from '../../api/backup-metrics.ts'
+import type { BlockingApi } from '../../api/blocking.ts'
 import type {
   AdminRequest,
   EffectsListener,
@@ -46,7 +47,6 @@ import { randomKeyPosition } from '../../replica/random-key.ts'
 import type { AccountService } from '../../services/accounts/account-service.ts'
 import type { PasswordRules } from '../../services/accounts/password-rules.ts'
 import { BackendRegistry } from '../../services/backend-registry.ts'
-import type { BlockedClients } from '../../services/blocking/blocked-clients.ts'
 import type { Listings } from '../../services/listings.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
@@ -78,7 +78,7 @@ export class FakeExecutor implements Executor {
   readonly topics: TopicApi
   readonly fileStore: FileService
   readonly accounts: AccountService
-  readonly waiting: BlockedClients
+  readonly waiting: BlockingApi
   readonly backends = new BackendRegistry({
     clock: realClock,
     random: new SeededRandom(2),
@@ -241,6 +241,16 @@ export class FakeExecutor implements Executor {
     this.engine.executeWrite({ database: 0, ...expireCommand(due) }, 1, ++this.#sequence)
   }
 
+  readonly shardCount = 0
+
+  whenStarted(listener: () => void): void {
+    listener()
+  }
+
+  setRedisClusterAddress(): void {
+    throw new Error('The fake executor has no shards')
+  }
+
   openSession(): Session {
     this.openSessions++
     return { id: ++this.#lastSession, closed: false, lastWrite: 0 }
@@ -393,6 +403,7 @@ function baseStatus(): NodeStatus {
         ...{ id: 0, role: 'leader', term: 3, leader: 'node1', voters: ['node1'], learners: [], quorum: true },
         ...{ firstIndex: 1, lastIndex: 42, commitIndex: 42, appliedIndex: 42, lagEntries: 0, lagMs: 0 },
         ...{ catalogVersion: 0, storeBytes: 0, logBytes: 0, preferredLeader: '', isCaughtUp: true },
+        ...{ keyspace: [], libraryTotals: { libraries: 0, functions: 0 } },
       },
     ],
     libraryTotals: { libraries: 0, functions: 0 },

@@ -1,8 +1,10 @@
 /** Database commands: DBSIZE, FLUSHDB, FLUSHALL and SWAPDB. Each changes state in O(1), with one revision (R11). */
+
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
+import { notInClusterMode } from '../../shards/own-rows.ts'
 
 const INVALID_FIRST = errorReply('ERR invalid first DB index')
 const INVALID_SECOND = errorReply('ERR invalid second DB index')
@@ -58,6 +60,7 @@ export const swapdb = command(953, 'swapdb', {
   note: '`EXEC` aborts if a watched key has a different revision after the swap.',
   categories: ['@keyspace', '@write', '@fast', '@dangerous'],
   execute: (context, args) => {
+    if (context.sharding.isShard) return notInClusterMode('SWAPDB')
     const [one, other] = args as [Buffer, Buffer]
     const first = databaseOf(one, INVALID_FIRST)
     if (first === INVALID_FIRST) return INVALID_FIRST

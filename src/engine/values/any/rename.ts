@@ -6,6 +6,7 @@ import type { CommandContext } from '../../context.ts'
 import { giveRowsTo } from '../../keyspace/collections/collection.ts'
 import { decodeHead, hasOrder, membersOf } from '../../keyspace/collections/head.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { notInClusterMode } from '../../shards/own-rows.ts'
 import { CommandAborted } from '../../state/abort.ts'
 import { LEGACY_ENTRY_BYTES } from '../../state/rows.ts'
 import { putCollection, readFullValue } from './full-value.ts'
@@ -54,6 +55,7 @@ export function copy(context: CommandContext, args: readonly Buffer[]): Buffer {
       return SYNTAX_ERROR
     }
   }
+  if (database !== 0 && context.sharding.isShard) return notInClusterMode('Copying to another database')
   if (database === context.database && key.equals(target)) return SAME_OBJECT
   const record = context.read(key)
   if (record === null) return integerReply(0)
@@ -64,6 +66,7 @@ export function copy(context: CommandContext, args: readonly Buffer[]): Buffer {
 
 /** MOVE key database: replies 1 if the key exists here and not in the target database. */
 export function move(context: CommandContext, args: readonly Buffer[]): Buffer {
+  if (context.sharding.isShard) return notInClusterMode('MOVE')
   const [key, index] = args as [Buffer, Buffer]
   const database = databaseOf(index)
   if (typeof database !== 'number') return database

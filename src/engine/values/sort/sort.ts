@@ -50,7 +50,7 @@ function sortRo(context: CommandContext, args: readonly Buffer[]): Buffer {
 
 function sortBy(context: CommandContext, args: readonly Buffer[], mayStore: boolean): Buffer {
   const [key, ...words] = args as [Buffer, ...Buffer[]]
-  const options = parseSortOptions(words, mayStore, () => mayReadAll(context, args))
+  const options = parseSortOptions(words, mayStore, (option) => refusePattern(context, args, option))
   if (Buffer.isBuffer(options)) return options
   const source = openSource(context, key)
   if (Buffer.isBuffer(source)) return source
@@ -62,9 +62,16 @@ function sortBy(context: CommandContext, args: readonly Buffer[], mayStore: bool
   return destination === null ? valuesReply(context, values) : store(context, destination, values)
 }
 
-/** Frontends may submit SORT as SORT_RO, so the privilege for either command suffices. */
-function mayReadAll({ rules }: CommandContext, args: readonly Buffer[]): boolean {
-  return rules === null || sortCommands.some((row) => rules.mayReadAll(row, args))
+/** The keys that a pattern reads are known only at run time, so it needs all keys, and the privilege to read them. */
+function refusePattern(
+  { rules, sharding }: CommandContext,
+  args: readonly Buffer[],
+  option: string,
+): Buffer | null {
+  if (sharding.isShard) return errorReply(`ERR ${option} option of SORT denied in Cluster mode.`)
+  // Frontends may submit SORT as SORT_RO, so the privilege for either command suffices.
+  if (rules === null || sortCommands.some((row) => rules.mayReadAll(row, args))) return null
+  return errorReply(`ERR ${option} option of SORT denied due to insufficient ACL permissions.`)
 }
 
 /** A collection that can be sorted. */
@@ -219,14 +226,11 @@ interface SortCommandOptions {
   readonly destination: Buffer | null
 }
 
-/**
- * Returns the options or an error reply. `mayStore` is false for SORT_RO. The keys that a pattern reads are known only
- * at run time, so patterns require the privilege to read every key, which `mayReadAll` checks.
- */
+/** Returns the options or an error reply. `mayStore` is false for SORT_RO. `refuse` is asked about each pattern. */
 function parseSortOptions(
   words: readonly Buffer[],
   mayStore: boolean,
-  mayReadAll: () => boolean,
+  refuse: (option: string) => Buffer | null,
 ): SortCommandOptions | Buffer {
   const options = { ...NONE, gets: [] as SortPattern[] }
   for (let i = 0; i < words.length; i++) {
@@ -248,12 +252,14 @@ function parseSortOptions(
       i++
     } else if (name === 'BY') {
       options.by = new SortPattern(first)
-      if (!options.by.isFixed && !mayReadAll()) return denied(name)
+      const refusal = options.by.isFixed ? null : refuse(name)
+      if (refusal !== null) return refusal
       // As in Redis, a later pattern does not undo it.
       if (options.by.isFixed) options.isUnsorted = true
       i++
     } else if (name === 'GET') {
-      if (!mayReadAll()) return denied(name)
+      const refusal = refuse(name)
+      if (refusal !== null) return refusal
       options.gets.push(new SortPattern(first))
       i++
     } else {
@@ -271,10 +277,6 @@ const NONE = {
   offset: 0 as Int64,
   count: -1 as Int64,
   destination: null as Buffer | null,
-}
-
-function denied(option: string): Buffer {
-  return errorReply(`ERR ${option} option of SORT denied due to insufficient ACL permissions.`)
 }
 
 /** An element and its sort key. */

@@ -22,14 +22,17 @@ const COMMAND_NAMES = {
 /** About one second, in the units of the cost meter. */
 const MATCH_BUDGET = 1_000_000_000
 
+/** Selects the subscribers that get a message. Undefined selects all. */
+export type ReceiverTest = ((client: RedisClient) => boolean) | undefined
+
 export class Broker {
   readonly subscriptions = new SubscriptionRegistry()
   readonly #log: LogFunction
   readonly #matcher = new PatternMatcher()
   /** How many more frames the current batch may send to subscribers. */
   #deliveriesLeft = 0
-  /** Selects the subscribers that get the current batch. Undefined selects all. */
-  #isReceiver: ((client: RedisClient) => boolean) | undefined
+  /** For the current batch. */
+  #isReceiver: ReceiverTest
 
   constructor(log: LogFunction) {
     this.#log = log
@@ -69,40 +72,50 @@ export class Broker {
   }
 
   /** Starts a batch of messages to this many channels. They share one budget for matching and for deliveries. */
-  begin(channels: number, isReceiver?: (client: RedisClient) => boolean): void {
+  begin(channels: number, isReceiver?: ReceiverTest): void {
     this.#isReceiver = isReceiver
     this.#deliveriesLeft = limits.commandDeliveries
     this.#matcher.begin(channels, this.subscriptions.pattern.size)
   }
 
+  /** Other channels than shard channels are common to all keyspaces (M17), so their messages reach every subscriber. */
   deliver({ channel, payload, sharded }: PubSubMessage): number {
-    if (!sharded) return this.send(channel, payload)
+    if (!sharded) return this.#send(channel, payload, undefined)
     const audience = this.subscriptions.shard.get(toByteString(channel))
-    return audience === undefined ? 0 : this.#pushAll(audience, messageFrame('smessage', channel, payload))
+    return audience === undefined
+      ? 0
+      : this.#pushAll(audience, messageFrame('smessage', channel, payload), this.#isReceiver)
   }
 
   /** Sends to the channel's subscribers, then to pattern subscribers. Returns the number of receivers. */
   send(channel: Buffer, payload: Buffer): number {
+    return this.#send(channel, payload, this.#isReceiver)
+  }
+
+  #send(channel: Buffer, payload: Buffer, isReceiver: ReceiverTest): number {
     const audience = this.subscriptions.channel.get(toByteString(channel))
     let count =
-      audience === undefined ? 0 : this.#pushAll(audience, messageFrame('message', channel, payload))
+      audience === undefined
+        ? 0
+        : this.#pushAll(audience, messageFrame('message', channel, payload), isReceiver)
     for (const followers of this.subscriptions.pattern.values()) {
       const matches = this.#matcher.matches(followers.name, channel)
       if (matches === null) this.disconnect(followers, 'their pattern took too long to match')
-      else if (matches) count += this.#pushAll(followers, patternFrame(followers.name, channel, payload))
+      else if (matches)
+        count += this.#pushAll(followers, patternFrame(followers.name, channel, payload), isReceiver)
     }
     return count
   }
 
   /** A client that exceeds its output limit is removed from the set during the loop. */
-  #pushAll(audience: Audience, frame: PushFrame): number {
+  #pushAll(audience: Audience, frame: PushFrame, isReceiver: ReceiverTest): number {
     if (audience.clients.size > this.#deliveriesLeft) {
       this.disconnect(audience, 'one command sent too many messages to too many subscribers')
       return 0
     }
     let count = 0
     for (const client of audience.clients) {
-      if (this.#isReceiver?.(client) === false) continue
+      if (isReceiver?.(client) === false) continue
       client.push(frame.in(client.protocol))
       count++
     }

@@ -3,13 +3,14 @@
  * entry is applied. All nodes share one log, so all subscribers see the same order. It listens to effects only while
  * there are subscribers. Installing a snapshot skips messages, so subscribers are disconnected to let them know.
  */
-import type { EffectsListener, Executor, Session } from '../../../api/execute.ts'
+import type { Executor, Session } from '../../../api/execute.ts'
 import type { Effects, KeyspaceNotification } from '../../../engine/effects/effects.ts'
 import { notificationClasses, parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { channelKey } from '../../../protocol/receivers.ts'
 import type { RedisClient } from '../../connection/client.ts'
 import type { LogFunction } from '../../settings/config.ts'
-import { Broker } from './broker.ts'
+import { KeyspaceListeners } from '../keyspace-listeners.ts'
+import { Broker, type ReceiverTest } from './broker.ts'
 import type { SubscriptionKind, SubscriptionRegistry } from './subscriptions.ts'
 
 /** The most bytes of channel names that are logged with each publishing script. */
@@ -24,11 +25,11 @@ export interface PubSubOptions {
   readonly notices: string
 }
 
-export class PubSub implements EffectsListener {
+export class PubSub {
   readonly #options: PubSubOptions
   readonly #broker: Broker
   readonly subscriptions: SubscriptionRegistry
-  #stopListening: (() => void) | null = null
+  readonly #listeners: KeyspaceListeners
   #classes = 0
   /** Local receiver counts for the messages of the last applied command. Unread counts are discarded. */
   #receivers: number[] = []
@@ -39,6 +40,14 @@ export class PubSub implements EffectsListener {
     this.#options = options
     this.#broker = new Broker(options.log)
     this.subscriptions = this.#broker.subscriptions
+    this.#listeners = new KeyspaceListeners(options.executor, (shard) => {
+      const isInKeyspace = ({ session }: RedisClient): boolean => session.shard === shard
+      return {
+        effects: (effects, author) => this.#applied(effects, author, isInKeyspace),
+        // The meta group also has the messages of the shards' clients.
+        reset: () => this.#reset(shard === undefined ? () => true : isInKeyspace),
+      }
+    })
   }
 
   /** The effective notify-keyspace-events on this node. */
@@ -105,15 +114,16 @@ export class PubSub implements EffectsListener {
     if (this.#interleavings.delete(session)) this.#listen()
   }
 
-  effects(
+  #applied(
     { notifications, hasLostNotifications, messages, settingsChanged }: Effects,
     author: Session | null,
+    isInKeyspace: ReceiverTest,
   ): void {
     this.#receivers.length = 0
     if (settingsChanged) this.#selectNotifications()
     const runBefore = author === null ? undefined : this.#interleavings.get(author)
     // A keyspace notification has two channels.
-    this.#broker.begin(messages.length + 2 * notifications.length)
+    this.#broker.begin(messages.length + 2 * notifications.length, isInKeyspace)
     let next = 0
     const notifyUntil = (order: number): void => {
       for (
@@ -136,10 +146,10 @@ export class PubSub implements EffectsListener {
     if (hasLostNotifications) this.#disconnectFromNotifications()
   }
 
-  reset(): void {
+  #reset(isAffected: (client: RedisClient) => boolean): void {
     this.#receivers.length = 0
     this.#selectNotifications()
-    const clients = this.subscriptions.clients()
+    const clients = this.subscriptions.clients().filter(isAffected)
     if (clients.length === 0) return
     this.#options.log(
       'warn',
@@ -151,13 +161,11 @@ export class PubSub implements EffectsListener {
 
   /** Call this whenever subscriptions change, so that notifications without receivers are not built. */
   #listen(): void {
-    const { executor } = this.#options
     if (this.subscriptions.isEmpty && this.#interleavings.size === 0) {
-      this.#stopListening?.()
-      this.#stopListening = null
+      this.#listeners.stop()
       this.#receivers.length = 0
     } else {
-      this.#stopListening ??= executor.listen(this)
+      this.#listeners.start()
     }
     this.#selectNotifications()
   }

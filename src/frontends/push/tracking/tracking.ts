@@ -3,7 +3,7 @@
  * read is recorded as it executes, before anything else can be applied, so no change is missed in between. An
  * invalidation is sent after the replies that precede it (resp/reply-queue.ts).
  */
-import type { EffectsListener, ExecuteDone, Executor, Session } from '../../../api/execute.ts'
+import type { ExecuteDone, Executor, Session } from '../../../api/execute.ts'
 import { commandRow, internalCommands } from '../../../engine/commands/command-table.ts'
 import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
@@ -15,6 +15,7 @@ import { arrayReply, bulkReply, integerReply } from '../../../protocol/reply.ts'
 import { decodeInner } from '../../../protocol/transaction.ts'
 import type { RedisClient } from '../../connection/client.ts'
 import { mayBeNotifiedOf } from '../../gate/authorization.ts'
+import { KeyspaceListeners } from '../keyspace-listeners.ts'
 import { PushFrame } from '../pubsub/frames.ts'
 import type { SubscriptionRegistry } from '../pubsub/subscriptions.ts'
 import { ClientTracking, type TrackingOptions } from './client-tracking.ts'
@@ -39,8 +40,8 @@ const RESP2_NULL = Buffer.from('$-1\r\n')
 /** Each client gets its own copy of a key, so this many bytes count as one more delivery. */
 const DELIVERY_BYTES = 8
 
-export class Tracking implements EffectsListener {
-  readonly #executor: Executor
+export class Tracking {
+  readonly #listeners: KeyspaceListeners
   readonly #clients: ReadonlyMap<number, RedisClient>
   readonly #subscriptions: SubscriptionRegistry
   readonly #table = new TrackingTable()
@@ -50,7 +51,6 @@ export class Tracking implements EffectsListener {
   readonly #prefixes = new Map<ByteString, Set<RedisClient>>()
   /** The clients that redirect, by the id of their target. */
   readonly #redirected = new Map<number, Set<RedisClient>>()
-  #stopListening: (() => void) | null = null
 
   /** `clients` holds all clients of the node by id. */
   constructor(
@@ -58,7 +58,10 @@ export class Tracking implements EffectsListener {
     clients: ReadonlyMap<number, RedisClient>,
     subscriptions: SubscriptionRegistry,
   ) {
-    this.#executor = executor
+    this.#listeners = new KeyspaceListeners(executor, (shard) => ({
+      effects: (effects, author) => this.#applied(effects, author, shard),
+      reset: () => this.#everythingChanged(),
+    }))
     this.#clients = clients
     this.#subscriptions = subscriptions
   }
@@ -96,7 +99,7 @@ export class Tracking implements EffectsListener {
     client.review()
     for (const prefix of options.prefixes) add(this.#prefixes, toByteString(prefix), client)
     if (options.redirect !== 0) add(this.#redirected, options.redirect, client)
-    this.#stopListening ??= this.#executor.listen(this)
+    this.#listeners.start()
   }
 
   /** Also called on disconnect and RESET. The client's table entries are removed as their keys change. */
@@ -107,8 +110,7 @@ export class Tracking implements EffectsListener {
     this.#tracking.delete(client)
     client.review()
     if (this.#tracking.size > 0) return
-    this.#stopListening?.()
-    this.#stopListening = null
+    this.#listeners.stop()
     this.#table.clear()
   }
 
@@ -139,16 +141,13 @@ export class Tracking implements EffectsListener {
     }
   }
 
-  effects({ changes }: Effects, author: Session | null): void {
+  /** As in Redis, a read key is known only by name, so its namesake in any database or shard invalidates it too. */
+  #applied({ changes }: Effects, author: Session | null, shard: number | undefined): void {
     if (changes.length === 0) return
     if (changes.some((change) => 'other' in change)) return this.#everythingChanged()
     const records = changes as readonly RecordChange[]
     for (const { key } of records) this.#changed(toByteString(key), author)
-    if (this.#prefixes.size > 0) this.#broadcast(records, author)
-  }
-
-  reset(): void {
-    this.#everythingChanged()
+    if (this.#prefixes.size > 0) this.#broadcast(records, author, shard)
   }
 
   #remember(client: RedisClient, keys: readonly Buffer[]): void {
@@ -175,7 +174,7 @@ export class Tracking implements EffectsListener {
     }
   }
 
-  #broadcast(changes: readonly RecordChange[], author: Session | null): void {
+  #broadcast(changes: readonly RecordChange[], author: Session | null, shard: number | undefined): void {
     // Sorted, so that the work is not the product of prefixes and keys.
     const changed = changes.map(({ key }) => toByteString(key)).sort()
     let deliveriesLeft: number = limits.commandDeliveries
@@ -190,6 +189,7 @@ export class Tracking implements EffectsListener {
       }
       if (keys.length === 0) continue
       for (const client of clients) {
+        if (client.session.shard !== shard) continue
         if (client.session === author && this.of(client)?.options.noLoop === true) continue
         // These keys were never authorized for this client, and may belong to other users.
         const readable = keys.filter((key) => mayBeNotifiedOf(client, key))
