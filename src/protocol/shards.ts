@@ -1,4 +1,4 @@
-/** Distribution (M2): the numbers of Raft groups, and the slots that assign owners and keys to shards. It must never change. */
+/** Distribution (M2): the numbers of Raft groups, and the slots of owners and keys. It must never change. */
 
 /** The group that every cluster has. Shards are the groups from 1 on. */
 export const META_GROUP = 0

@@ -36,6 +36,8 @@ export class ClusterTopology {
   readonly #executor: Executor
   readonly #clock: Clock
   #shards: readonly ClusterShard[] = []
+  /** The last known address of each member's first port, by peer id. The status has none after a disconnect. */
+  #addresses: ReadonlyMap<number, string> = new Map()
   #readAtMs = Number.NEGATIVE_INFINITY
 
   constructor(executor: Executor, clock: Clock) {
@@ -47,7 +49,7 @@ export class ClusterTopology {
   get shards(): readonly ClusterShard[] {
     const nowMs = this.#clock.monotonicMs()
     if (nowMs - this.#readAtMs >= FRESH_MS) {
-      this.#shards = shardsOf(this.#executor.status())
+      this.#shards = this.#shardsOf(this.#executor.status())
       this.#readAtMs = nowMs
     }
     return this.#shards
@@ -66,12 +68,12 @@ export class ClusterTopology {
     return must(this.shards[id - 1], 'shard')
   }
 
-  /** The node's status as INFO, ROLE and HELLO report it. On a shard's port, the shard's master counts as the leader. */
+  /** The node's status as INFO, ROLE and HELLO report it. On a shard's port, its master counts as the leader. */
   statusFor(client: RedisClient): NodeStatus {
     const status = this.#executor.status()
     const { shard } = client.session
     if (shard === undefined) return status
-    const { group, master, replicas } = must(shardsOf(status)[shard - 1], 'shard')
+    const { group, master, replicas } = must(this.#shardsOf(status)[shard - 1], 'shard')
     const { firstIndex, lastIndex, commitIndex, appliedIndex, keyspace, libraryTotals } = group
     return {
       ...status,
@@ -86,6 +88,17 @@ export class ClusterTopology {
         matchIndex: 0,
       })),
     }
+  }
+
+  #shardsOf(status: NodeStatus): ClusterShard[] {
+    const known = this.#addresses
+    this.#addresses = new Map(
+      status.peers.map(({ member: { peerId }, reachable, redisClusterAddress = '' }) => [
+        peerId,
+        reachable ? redisClusterAddress : (known.get(peerId) ?? redisClusterAddress),
+      ]),
+    )
+    return shardsOf(status, this.#addresses)
   }
 }
 
@@ -103,12 +116,12 @@ function nodeId(clusterId: string, peerId: number, shard: number): string {
   return runId(`${clusterId} ${peerId} ${shard}`)
 }
 
-function shardsOf(status: NodeStatus): ClusterShard[] {
+function shardsOf(status: NodeStatus, addresses: ReadonlyMap<number, string>): ClusterShard[] {
   const groups = status.groups.slice(1)
   // The order of the members must be the same on every node.
   const served = status.peers
     .flatMap((peer) => {
-      const first = parseHostPort(peer.redisClusterAddress ?? '')
+      const first = parseHostPort(addresses.get(peer.member.peerId) ?? '')
       return first === null ? [] : { peer, ...first, isSelf: peer.member.peerId === status.peerId }
     })
     .sort((a, b) => a.peer.member.peerId - b.peer.member.peerId)

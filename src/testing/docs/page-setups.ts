@@ -33,6 +33,7 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
   },
   'docs/operations/shards.md': {},
   'docs/guides/embedded.md': {},
+  'docs/guides/redis-cluster.md': {},
   'docs/guides/sentinel.md': {},
   'docs/operations/deployment.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },
   'docs/operations/docker.md': { before: `${LOCAL_CLUSTER} --compat s2; cd deploy/docker` },

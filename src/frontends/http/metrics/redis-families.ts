@@ -147,8 +147,8 @@ const replication: readonly MetricFamily[] = [
   gauge('redis_cluster_state', '1 if this node knows the leader and can reach a quorum.', ({ status }) =>
     flag(status.quorum && status.leader !== ''),
   ),
-  gauge('redis_cluster_slots_fail', 'Always 0. Kvorum has no hash slots.', () => 0),
-  gauge('redis_cluster_slots_pfail', 'Always 0. Kvorum has no hash slots.', () => 0),
+  gauge('redis_cluster_slots_fail', 'Always 0. Use the metrics of the Raft groups.', () => 0),
+  gauge('redis_cluster_slots_pfail', 'Always 0. Use the metrics of the Raft groups.', () => 0),
 ]
 
 export const redisFamilies: readonly MetricFamily[] = [
