@@ -13,7 +13,7 @@ export function checkOwnRows({ group, count }: GroupIdentity, table: TableDefini
   if (home !== group) throw crossGroup(`these rows of ${table.namespace}.${table.name}`, home, group)
 }
 
-/** A shard other than this one that has a key or shard channel of the command. The meta group's keys have no slots. */
+/** M18: another shard that has a key or shard channel of the command. The keys of the meta group have no slots. */
 export function foreignShard(
   { group, count }: GroupIdentity,
   spec: CommandSpec,

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { after, before, type TestContext, test } from 'node:test'
 import { type EmbeddedServer, open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
-import { RespTestClient } from '../../testing/clients/resp-client.ts'
-import { until } from '../../testing/processes/wait.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
+import { until } from '../processes/wait.ts'
 
 const SHARDS = 3
 /** Their slots are 3300, 3168, 7365 and 15495, so they belong to the shards 1, 1, 2 and 3. */
