@@ -3,6 +3,7 @@
 import { AssertionError } from '../lib/assert.ts'
 import { wrongArity } from '../protocol/arguments.ts'
 import { hasArity } from '../protocol/check-command.ts'
+import { commandKeys } from '../protocol/command-keys.ts'
 import type { DecodedCommand } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
 import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
@@ -52,7 +53,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
 
 export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
   if (!hasArity(row, args.length)) return wrongArity(row)
-  checkOwnKeys(context.sharding, row, args)
+  if (context.sharding.isShard) checkOwnKeys(context.sharding, commandKeys(row, args))
   if (context.growthRefused && grows(row, args)) return DISK_FULL
   if (context.isMetered) context.mayGrow ||= addsData(row)
   else if (context.rows.legacyEntryIsFull && writesRecords(row)) return ENTRY_FULL

@@ -71,7 +71,7 @@ export class NodeServices {
     const { clock, blockingClock = clock, scheduler, random, backends, status, files, onBug } = options
     const history = new WatchHistory(options.watchHistoryBytes)
     this.watches = new WatchHub({ scheduler, history, engine: meta.state })
-    this.listings = new Listings(meta, scheduler)
+    this.listings = new Listings(() => this.hosts.all.map(({ group }) => group), scheduler)
     const { passwordWork: work, passwordRules, backupRoot = () => null } = options
     this.accounts = new AccountService({ group: meta, clock, scheduler, random, work, passwordRules })
     this.#files = files

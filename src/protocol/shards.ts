@@ -59,3 +59,13 @@ export function firstOwnNumber(from: number, { group, count }: GroupIdentity): n
   const step = count + 1
   return from + ((group + step - (from % step)) % step)
 }
+
+/** M17: makes a URL of the HTTP API for database 0 address a shard's keys instead. */
+export function urlInShard(url: string, shard: number): string {
+  return url.replace(/([?&]db=)0(?=&|$)/, `$1shard${shard}`)
+}
+
+/** The shard that the parameter `db` names, if any. */
+export function shardNamed(db: string): number | undefined {
+  return /^shard[1-9]\d?$/.test(db) ? Number(db.slice('shard'.length)) : undefined
+}

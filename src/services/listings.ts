@@ -17,19 +17,22 @@ import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import { KeyRecord } from '../engine/keyspace/records.ts'
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
 import { itemOf } from '../engine/kv/kv-item.ts'
+import { must } from '../lib/assert.ts'
 import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { limits } from '../protocol/limits.ts'
+import { META_GROUP } from '../protocol/shards.ts'
 import type { PinnedState, Row, ScanRange } from '../storage/lsm/types.ts'
 
 export class Listings {
-  readonly #group: Group
+  readonly #groups: () => readonly Group[]
   readonly #scheduler: Scheduler
   readonly #open = new AccountPool({ node: limits.openSnapshots })
 
-  constructor(group: Group, scheduler: Scheduler) {
-    this.#group = group
+  /** `groups` returns the node's groups, indexed by their ids. */
+  constructor(groups: () => readonly Group[], scheduler: Scheduler) {
+    this.#groups = groups
     this.#scheduler = scheduler
   }
 
@@ -41,19 +44,25 @@ export class Listings {
   open(options: ListingOptions, done: ListingDone): void {
     const claim = this.#open.claim(options.principal, 1)
     if (claim === null) return done(null, 'OVERLOADED')
-    this.#group.snapshot(options, (pinned) => {
-      if (typeof pinned !== 'string') return done(this.#listing(pinned, options, claim), null)
+    const group = must(this.#groups()[options.session.shard ?? META_GROUP], 'group')
+    group.snapshot(options, (pinned) => {
+      if (typeof pinned !== 'string') return done(this.#listing(group, pinned, options, claim), null)
       claim.release()
       done(null, pinned)
     })
   }
 
-  #listing(pinned: PinnedState, { database, consistency }: ListingOptions, claim: PoolClaim): Listing {
-    const { state } = this.#group
+  #listing(
+    group: Group,
+    pinned: PinnedState,
+    { database, consistency }: ListingOptions,
+    claim: PoolClaim,
+  ): Listing {
+    const { state } = group
     const { stampMs } = state
     // All pages convert times with the same offset, even if the wall clock is changed meanwhile.
     const wallTime = state.wallTime.copy()
-    const nowMs = Math.max(this.#group.logTimeMs(), stampMs)
+    const nowMs = Math.max(group.logTimeMs(), stampMs)
     // R12: keys that have expired by the applied log time stay hidden under any later leader.
     const hiddenMs = consistency === 'stale' ? nowMs : stampMs
     const physicalDatabase = state.physicalDatabase(database)

@@ -2,6 +2,7 @@
  * The KV command (protocol/kv.ts): a list of comparisons, then one of two lists of operations. Comparisons are
  * evaluated at apply time, so when many writers race on one condition, exactly one finds it true.
  */
+
 import { assert } from '../../lib/assert.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import {
@@ -21,6 +22,7 @@ import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
 import { attachKeys } from '../leases/leased-keys.ts'
 import { LEASES_LEVEL, SLOTS_LEVEL } from '../level.ts'
+import { checkOwnKeys } from '../shards/own-rows.ts'
 import { itemOf } from './kv-item.ts'
 
 const TOO_LARGE = errorCodeReply(
@@ -35,6 +37,11 @@ const DISK_FULL = errorCodeReply('DISK_FULL')
 /** The arguments are those of encodeKv(). */
 function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   const { compares, then, otherwise, idempotency } = decodeKv(args)
+  if (context.sharding.isShard)
+    checkOwnKeys(
+      context.sharding,
+      [...compares, ...then, ...otherwise].map(({ key }) => key),
+    )
   const isRead = context.spec.kind === 'read'
   if (idempotency !== null && !isRead) {
     const repeated = replyToRepeat(context, idempotency)

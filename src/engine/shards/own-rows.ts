@@ -15,18 +15,20 @@ export function checkOwnRows({ group, count }: GroupIdentity, table: TableDefini
 
 /** M18: another shard that has a key or shard channel of the command. The keys of the meta group have no slots. */
 export function foreignShard(
-  { group, count }: GroupIdentity,
+  identity: GroupIdentity,
   spec: CommandSpec,
   args: readonly Buffer[],
 ): number | undefined {
-  if (group === META_GROUP) return undefined
-  return commandKeys(spec, args)
-    .map((key) => shardOfSlot(keySlot(key), count))
-    .find((shard) => shard !== group)
+  return identity.group === META_GROUP ? undefined : foreignShardOf(identity, commandKeys(spec, args))
 }
 
-export function checkOwnKeys(identity: GroupIdentity, spec: CommandSpec, args: readonly Buffer[]): void {
-  const home = foreignShard(identity, spec, args)
+function foreignShardOf({ group, count }: GroupIdentity, keys: readonly Buffer[]): number | undefined {
+  return keys.map((key) => shardOfSlot(keySlot(key), count)).find((shard) => shard !== group)
+}
+
+/** Aborts a shard's command unless the shard has all of these keys. */
+export function checkOwnKeys(identity: GroupIdentity, keys: readonly Buffer[]): void {
+  const home = foreignShardOf(identity, keys)
   if (home !== undefined) throw crossGroup('these keys', home, identity.group)
 }
 

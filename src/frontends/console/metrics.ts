@@ -21,6 +21,7 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
     uptimeMs: frontend.clock.monotonicMs() - frontend.startedAtMs,
     peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
     groups: groupsOf(status),
+    shardKeys: frontend.redisClusterPorts.map((_port, at) => status.groups[at + 1]?.keyspace[0]?.keys ?? 0),
     freeBytes: free === Number.MAX_SAFE_INTEGER ? null : free,
     tableBytes: counters.table_bytes ?? 0,
     logBytes: counters.log_bytes ?? 0,

@@ -82,6 +82,8 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
   readonly reply: Reply
   /** The parsed query string of the native API. Other APIs parse their own. */
   query = EMPTY_QUERY
+  /** M17: the shard whose keys the request uses, if it names one. */
+  shard: number | undefined
   readonly #calls: HttpCalls
   readonly #session: Session | undefined
 
@@ -126,7 +128,8 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
   /** Builds the options for a command submitted now. */
   options({ consistency, minRevision = 0 }: ReadConsistency): ExecuteOptions {
     const { frontend, sessions } = this.#calls
-    const session = this.#session ?? sessions.of(this.request.raw.socket)
+    const own = this.shard === undefined ? this.#session : undefined
+    const session = own ?? sessions.of(this.request.raw.socket, this.shard)
     const options = frontend.gate.executeOptions(
       session,
       this.principal,

@@ -4,22 +4,31 @@
  */
 import type { Socket } from 'node:net'
 import type { Executor, Session } from '../../api/execute.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 
 export class ConnectionSessions {
   readonly #executor: Executor
-  readonly #sessions = new WeakMap<Socket, Session>()
+  /** Indexed by group. */
+  readonly #sessions = new WeakMap<Socket, Session[]>()
 
   constructor(executor: Executor) {
     this.#executor = executor
   }
 
   /** Opened at the connection's first request, closed with the connection. */
-  of(socket: Socket): Session {
-    const known = this.#sessions.get(socket)
-    if (known !== undefined) return known
-    const session = this.#executor.openSession()
-    this.#sessions.set(socket, session)
-    socket.once('close', () => this.#executor.closeSession(session))
-    return session
+  of(socket: Socket, shard?: number): Session {
+    const sessions = this.#sessions.get(socket) ?? this.#watch(socket)
+    const group = shard ?? META_GROUP
+    sessions[group] ??= this.#executor.openSession(shard)
+    return sessions[group]
+  }
+
+  #watch(socket: Socket): Session[] {
+    const sessions: Session[] = []
+    this.#sessions.set(socket, sessions)
+    socket.once('close', () => {
+      for (const session of Object.values(sessions)) this.#executor.closeSession(session)
+    })
+    return sessions
   }
 }

@@ -26,6 +26,7 @@ const CONNECTIONLESS: ReadonlySet<string> = new Set([
   'acl',
   'client|kill',
   'client|list',
+  'cluster',
   'command',
   'config',
   'echo',
@@ -153,7 +154,7 @@ async function runHere(
         peer,
         name: '',
         user: principal.name,
-        takeWorkMs: () => frontend.executor.takeExecutedMs(),
+        takeWorkMs: () => frontend.executor.takeExecutedMs(call.shard),
       }
       stats.answered(answer, sinceMs, author, args)
       resolve(answer)

@@ -1,4 +1,5 @@
 /** Registers the native API: every row of its route table, /openapi.json and /docs. */
+
 import type { FastifyInstance } from 'fastify'
 import type { FrontendContext } from '../../context.ts'
 import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
@@ -8,8 +9,9 @@ import { type ApiRoute, queryNames, type RouteHandler } from './api.ts'
 import { DOCS_POLICY, docsPage } from './docs-page.ts'
 import { NativeApiState } from './native.ts'
 import { openApiOf } from './openapi.ts'
-import { idempotencyKey } from './parameters.ts'
+import { dbOrShard, idempotencyKey } from './parameters.ts'
 import { parseQuery } from './query.ts'
+import { shardOf } from './request.ts'
 import { fail } from './response.ts'
 import { routes } from './routes.ts'
 
@@ -38,10 +40,12 @@ function register(
   route: ApiRoute,
 ): void {
   const known = queryNames(route)
+  const hasShards = route.parameters.includes(dbOrShard)
   const checked =
     <Call extends ApiCall>(handle: RouteHandler<Call>) =>
     async (call: Call): Promise<void> => {
       call.query = parseQuery(call.request.originalUrl, known)
+      if (hasShards) call.shard = shardOf(call)
       if (!isTaken(call, route))
         throw new ProblemError('BAD_REQUEST', 'this route does not support Idempotency-Key')
       await handle(call, native)

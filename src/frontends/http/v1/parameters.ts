@@ -30,6 +30,11 @@ export const db = query('db', 'The logical database number, as in the Redis comm
   maximum: 15,
   default: 0,
 })
+export const dbOrShard = query(
+  'db',
+  'The logical database number, as in the Redis command SELECT. A name such as `shard1` selects the Redis Cluster keys of that shard.',
+  { anyOf: [db.schema, { type: 'string', pattern: '^shard[1-9][0-9]?$' }], default: 0 },
+)
 export const consistency = query(
   'consistency',
   "Read consistency. linearizable sees every acknowledged write. leader reads the leader's state without confirming leadership. stale reads this node's local state.",

@@ -1,4 +1,5 @@
 /** Request options of the native API, parsed from the query and headers, and execution of the KV command. */
+
 import { createHash } from 'node:crypto'
 import type { Consistency, Principal } from '../../../api/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
@@ -18,6 +19,7 @@ import { decodeKvReply, isKvFailure, type KvReply } from '../../../protocol/kv-r
 import { limits } from '../../../protocol/limits.ts'
 import { decodeOnceReply } from '../../../protocol/once.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
+import { shardNamed } from '../../../protocol/shards.ts'
 import type { ApiCall, ReadConsistency } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { parseInteger } from './query.ts'
@@ -29,8 +31,23 @@ export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
 const SLOT = /^kvorum-slot:([0-9a-fA-F]{1,64}):(\d{1,16})$/
 
 /** Parses ?db. */
-export function databaseOf({ query }: Pick<ApiCall, 'query'>): number {
-  return query.integer('db', 0, DATABASE_COUNT - 1, 0)
+export function databaseOf({
+  query,
+  shard,
+}: Pick<ApiCall, 'query'> & Partial<Pick<ApiCall, 'shard'>>): number {
+  return shard === undefined ? query.integer('db', 0, DATABASE_COUNT - 1, 0) : 0
+}
+
+/** Parses ?db=shardK. */
+export function shardOf({ query, frontend }: ApiCall): number | undefined {
+  const shard = shardNamed(query.text('db') ?? '')
+  const count = frontend.redisClusterPorts.length
+  if (shard === undefined || shard <= count) return shard
+  const reason =
+    count === 0
+      ? 'this node does not serve Redis Cluster; it needs --shards and --redis-cluster-port'
+      : `the cluster has only ${count} shards`
+  throw new ProblemError('BAD_REQUEST', reason)
 }
 
 /** Parses ?consistency and X-Kvorum-Min-Revision. */

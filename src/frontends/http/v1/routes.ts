@@ -21,9 +21,9 @@ function empty(description: string): ApiContent {
   return { description, media: {} }
 }
 
-const { condition, consistency, db, idempotencyKey, key, minRevision, range, since } = parameters
-const reading: readonly ApiParameter[] = [db, consistency, minRevision]
-const writing: readonly ApiParameter[] = [db, idempotencyKey]
+const { condition, consistency, db, dbOrShard, idempotencyKey, key, minRevision, range, since } = parameters
+const reading: readonly ApiParameter[] = [dbOrShard, consistency, minRevision]
+const writing: readonly ApiParameter[] = [dbOrShard, idempotencyKey]
 /** The errors of an atomic list of operations. */
 const atomicProblems: ApiRoute['problems'] = [
   'TOO_LARGE',
