@@ -2,11 +2,18 @@
 import { buffer } from 'node:stream/consumers'
 import { type Command, Option } from 'commander'
 import type { Argument } from '../client/connection.ts'
-import { type Reply, replyText } from '../client/reply.ts'
+import { type Reply, ReplyError, replyText } from '../client/reply.ts'
+import { formatHostPort } from '../lib/host-port.ts'
 import { CliError, exitCodes, printBytes, printResult } from './exit.ts'
 import { bytesJson, isJsonOutput } from './output/json.ts'
 import { targetOf, wholeNumber, withExamples, withJson } from './subcommand.ts'
-import { type TargetOptions, withConnection } from './target.ts'
+import {
+  candidateOf,
+  connectCandidate,
+  resolveAdvertised,
+  type TargetOptions,
+  withConnection,
+} from './target.ts'
 
 export function addDataCommands(program: Command): void {
   addGet(program)
@@ -84,7 +91,17 @@ function addDelete(program: Command): void {
   ])
 }
 
-/** Runs one command on a new connection. */
+/** Runs one command on a new connection. On a Redis Cluster port, it follows a redirection to the key's shard. */
 export async function sendCommand(target: TargetOptions, name: string, ...args: Argument[]): Promise<Reply> {
-  return withConnection(target, (connection) => connection.command(name, ...args))
+  return withConnection(target, (connection) =>
+    connection.command(name, ...args).catch(async (error: Error) => {
+      const [, host, port] =
+        (error instanceof ReplyError && /^MOVED \d+ (.*):(\d+)$/.exec(error.message)) || []
+      const address = host && resolveAdvertised(formatHostPort(host, port ?? ''), connection.url)
+      if (!address) throw error
+      const { server, caFile } = candidateOf(connection, target)
+      const other = await connectCandidate({ server: { ...server, ...address }, caFile }, target)
+      return other.command(name, ...args).finally(() => other.close())
+    }),
+  )
 }

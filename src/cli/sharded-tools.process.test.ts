@@ -27,8 +27,11 @@ describe('a node with two shards', () => {
   let postgresPort: number
 
   before(async () => {
-    postgresPort = await freePorts(1)
-    cluster = await openCluster({ size: 1, flags: { shards: 2, 'postgres-port': postgresPort } })
+    postgresPort = await freePorts(3)
+    cluster = await openCluster({
+      size: 1,
+      flags: { shards: 2, 'postgres-port': postgresPort, 'redis-cluster-port': postgresPort + 1 },
+    })
     bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
   })
   after(() => cluster.close())
@@ -100,7 +103,7 @@ describe('a node with two shards', () => {
     )
   })
 
-  test('M6: the console lists the groups, and shows the rows of a sharded table', {
+  test('M6: the console lists the groups, and shows the rows and keys of shards', {
     skip: skipWithoutBrowser,
   }, async (t) => {
     const browser = await openBrowser()
@@ -110,6 +113,12 @@ describe('a node with two shards', () => {
     await visit.page.getByRole('row', { name: /^shard2 n1 / }).waitFor()
     await visit.go('tables?schema=public&table=notes')
     await visit.page.getByText('8', { exact: true }).waitFor()
+    await bench.import(bench.write('keys.csv', 'key,value\nanswer,forty-two\n'), { redisCluster: true })
+    await visit.go('keys')
+    const option = visit.page.getByRole('option', { name: /^Shard \d · 1 key$/ })
+    await visit.page.getByLabel('Database').selectOption(await option.getAttribute('value'))
+    await visit.page.getByText('answer', { exact: true }).click()
+    await visit.page.getByText('forty-two').waitFor({ state: 'attached' })
     await visit.end()
   })
 })

@@ -86,6 +86,8 @@ export interface ConsoleMetrics {
   /** Why the node is not ready, and its warnings. */
   readonly reasons: readonly string[]
   readonly keyspace: readonly { readonly database: number; readonly keys: number }[]
+  /** The number of keys in each shard that the node serves as Redis Cluster. Older versions omit it. */
+  readonly shardKeys?: readonly number[]
   readonly peers: readonly ConsolePeerMetrics[]
   /** The meta group and then the shards. Absent from binaries that do not support shards. */
   readonly groups?: readonly ConsoleGroupMetrics[]

@@ -1,5 +1,6 @@
 /** Definitions of `kvorum scan`, `watch` and `txn`. The implementations use HTTP and are loaded lazily. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { SHARDS_MAX } from '../../protocol/shards.ts'
 import { targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import type { ScanOptions } from './scan.ts'
 import type { WatchFlags } from './watch.ts'
@@ -19,6 +20,7 @@ function addScan(program: Command): void {
     .option('--pattern <GLOB>', 'List only keys that match this Redis glob pattern (*, ?, [a-z]).')
     .addOption(new Option('--type <type>', 'List only keys of this type.').choices(TYPES))
     .option('--limit <COUNT>', 'Maximum number of keys to list.', wholeNumber(1))
+    .option('--shard <NUMBER>', 'List the Redis Cluster keys of this shard.', wholeNumber(1, SHARDS_MAX))
     .option('--values', 'Print the value after each key, separated by a tab.')
     .addOption(new Option('--keys-only', 'Print keys without values (the default).').conflicts('values'))
     .option('-r, --raw', 'Print the exact bytes, without quoting binary data.')

@@ -5,6 +5,7 @@
 import { Link } from '../../client/link/link.ts'
 import { describeSocketError } from '../../client/socket.ts'
 import { type HostPort, isLoopbackHost, parseHostPort } from '../../lib/host-port.ts'
+import { urlInShard } from '../../protocol/shards.ts'
 import type { StatusReport } from '../cluster/probe.ts'
 import { CliError, exitCodes, usageError } from '../exit.ts'
 import { fetchOver } from '../http-exchange.ts'
@@ -15,8 +16,13 @@ import { candidates, type TargetOptions, tlsOptions } from '../target.ts'
 const NO_LIMIT_MS = 2 ** 31 - 1
 const HTTP_PORT_HINT = 'kvorum -u http://host:port, with an HTTP port that is reachable from this machine'
 
-export async function openLink(target: TargetOptions, onRetry?: (error: Error) => void): Promise<Link> {
-  const database = candidates(target)[0]?.server.database
+/** With `shard`, the link addresses that shard's Redis Cluster keys. */
+export async function openLink(
+  target: TargetOptions,
+  onRetry?: (error: Error) => void,
+  shard?: number,
+): Promise<Link> {
+  const database = shard === undefined ? candidates(target)[0]?.server.database : 0
   const servers = await serversOf(target)
   const timeoutMs = target.timeout === 0 ? NO_LIMIT_MS : (target.timeout ?? 10_000)
   await requireReachable(servers, timeoutMs)
@@ -30,7 +36,7 @@ export async function openLink(target: TargetOptions, onRetry?: (error: Error) =
       if (server === undefined)
         throw usageError(`Cannot send a request to ${url}: it is not one of the configured servers`)
       const { tls, authorization } = server
-      return fetchOver(tls, url, {
+      return fetchOver(tls, shard === undefined ? url : urlInShard(url, shard), {
         ...init,
         headers: { ...init.headers, ...(authorization && { authorization }) },
       })

@@ -17,6 +17,7 @@ export interface ScanOptions {
   readonly pattern?: string
   readonly type?: string
   readonly limit?: number
+  readonly shard?: number
   readonly values?: boolean
   readonly raw?: boolean
 }
@@ -37,7 +38,7 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
   const count = { seen: 0, shown: 0 }
   let revision: number | undefined
   try {
-    for await (const page of pagesOf(await openLink(target), listing)) {
+    for await (const page of pagesOf(await openLink(target, undefined, options.shard), listing)) {
       const items = page.items.filter(isMatch).slice(0, limit - count.shown)
       const isLater = revision !== undefined && page.revision !== revision
       if (isLater || (items.length > 0 && process.stdout.isTTY)) bar.clear()

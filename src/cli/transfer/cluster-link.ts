@@ -7,6 +7,7 @@ import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
 import { describeSocketError } from '../../client/socket.ts'
 import { limits } from '../../protocol/limits.ts'
+import { type GroupIdentity, urlInShard } from '../../protocol/shards.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { ExchangeOptions, TextResponse } from '../http-exchange.ts'
 import { RETRYABLE_STATUSES, retryableFailure, ServerPool } from '../server-pool.ts'
@@ -43,6 +44,12 @@ const TOO_LARGE: TransferResponse = {
   isLost: false,
 }
 
+/** What reading and writing keys needs. */
+export interface KeyspaceLink extends Pick<ClusterLink, 'get' | 'post'> {
+  /** Present if the link addresses a shard's keys instead of database 0. */
+  readonly shard?: GroupIdentity
+}
+
 export class ClusterLink {
   readonly #pool: ServerPool
   readonly #context: TransferContext
@@ -69,6 +76,22 @@ export class ClusterLink {
     // A node would close the connection, which would leave the outcome unknown.
     if (body.length > limits.jsonBodyBytes) return TOO_LARGE
     return this.#send(path, body, retryMode)
+  }
+
+  /** One link for each shard of Redis Cluster. Throws CliError if it is not served. */
+  async shards(): Promise<KeyspaceLink[]> {
+    let count = 0
+    for (;;) {
+      const { status, text } = await this.post(urlInShard('/v1/command?db=0', count + 1), ['TIME'], 'read')
+      if (status === 200) count++
+      else if (count > 0 && /has only \d+ shards/.test(text)) break
+      else throw new CliError(exitCodes.failed, `Cannot use --redis-cluster: ${refusalIn(text).reason}`)
+    }
+    return Array.from({ length: count }, (_, at) => ({
+      shard: { group: at + 1, count },
+      get: (path) => this.get(urlInShard(path, at + 1)),
+      post: (path, json, retryMode) => this.post(urlInShard(path, at + 1), json, retryMode),
+    }))
   }
 
   close(): void {

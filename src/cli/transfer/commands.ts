@@ -165,6 +165,10 @@ function withSharedOptions(command: Command, table: string): Command {
       'Include only keys of this database. Imported keys that specify no database go into it.',
       wholeNumber(0, DATABASE_COUNT - 1),
     )
+    .option(
+      '--redis-cluster',
+      'Use the keys of the Redis Cluster ports. An import from a Redis Cluster reads all its masters.',
+    )
     .option('--delimiter <character>', "CSV: the cell delimiter, such as ';' or tab.", delimiter)
     .option('--json', 'Print the summary as JSON.')
 }

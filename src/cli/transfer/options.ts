@@ -16,6 +16,8 @@ interface SharedOptions {
   readonly table?: string
   readonly match?: string
   readonly database?: number
+  /** The keys are those of the Redis Cluster ports. */
+  readonly redisCluster?: boolean
   readonly delimiter?: string
   readonly dryRun?: boolean
   readonly json?: boolean
@@ -107,7 +109,7 @@ type Flag = keyof ImportOptions | keyof ExportOptions
 
 /** Flags that only apply to some transfers. One without effect is rejected, since the user relies on it. */
 const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
-  [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
+  [['match', 'database', 'type', 'keyPrefix', 'redisCluster'], /keys/, 'keys'],
   [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON Lines'],
   [
     ['create', 'primaryKey', 'columnType', 'columns', 'decimal', 'dateOrder', 'firstYear'],
@@ -130,6 +132,12 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
 export function checkFlags(work: TransferKind, options: ImportOptions & ExportOptions): void {
   if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header applies only to CSV')
   if (options.quotes === false && !work.startsWith('csv')) throw usageError('--no-quotes applies only to CSV')
+  if (options.redisCluster && options.database) throw usageError('Redis Cluster has only database 0')
+  if (options.redisCluster && options.follow)
+    throw usageError(
+      '--follow cannot be combined with --redis-cluster',
+      'stop all writes to the source and import without --follow',
+    )
   for (const [flags, pattern, what] of FLAG_SCOPES) {
     const given = flags.find((flag) => options[flag] !== undefined)
     if (given !== undefined && !pattern.test(work))

@@ -1,7 +1,7 @@
 /** The shared state of one import or export: the cluster link, reporter, counters and Ctrl-C signals. */
 import { CliError, exitCodes } from '../exit.ts'
 import type { BadInput } from './bad-input.ts'
-import type { ClusterLink } from './cluster-link.ts'
+import type { ClusterLink, KeyspaceLink } from './cluster-link.ts'
 
 /** The maximum number of distinct warnings kept. A source may produce a new one for every key. */
 const WARNINGS_MAX = 100
@@ -30,6 +30,19 @@ export interface TransferTask extends TransferContext {
   readonly link: ClusterLink
   readonly tally: TransferStats
   readonly isDryRun: boolean
+}
+
+/** A task that reads or writes the keys of the 16 databases, or those of one shard. */
+export interface KeyspaceTask extends Omit<TransferTask, 'link'> {
+  readonly link: KeyspaceLink
+}
+
+/** With --redis-cluster, a task for each shard. */
+export async function keyspaceTasksOf(
+  task: TransferTask,
+  { redisCluster }: { readonly redisCluster?: boolean },
+): Promise<KeyspaceTask[]> {
+  return redisCluster === true ? (await task.link.shards()).map((link) => ({ ...task, link })) : [task]
 }
 
 export class TransferStats {

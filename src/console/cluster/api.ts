@@ -10,22 +10,30 @@ import { settingsOf } from '../../client/link/settings.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
 import { parseRows } from '../../client/sql/cells.ts'
 import { type SqlClient, sqlClient } from '../../client/sql/sql-client.ts'
+import { shardNamed, urlInShard } from '../../protocol/shards.ts'
 import { consoleFetch, renewSession } from './session.ts'
 
 /** How long after a change with an unknown outcome a failover still warns about it. */
 const UNKNOWN_OUTCOME_WARNING_MS = 60_000
 
-const links = new Map<number, Link>()
+/** A database number, or a name such as `shard1` for the Redis Cluster keys of a shard. */
+export type KeyDatabase = number | string
+
+const links = new Map<KeyDatabase, Link>()
 let changesInFlight = 0
 let unknownOutcomeAtMs = 0
 
-export function linkTo(database = 0): Link {
-  const link = links.get(database) ?? new Link(settingsOf(location.origin, { database, fetch: send }))
+export function linkTo(database: KeyDatabase = 0): Link {
+  const shard = shardNamed(`${database}`)
+  const fetch: typeof send = (url, init) => send(shard === undefined ? url : urlInShard(url, shard), init)
+  const link =
+    links.get(database) ??
+    new Link(settingsOf(location.origin, { database: shard === undefined ? Number(database) : 0, fetch }))
   links.set(database, link)
   return link
 }
 
-export function clientOf(database = 0): KeyClient & SqlClient {
+export function clientOf(database: KeyDatabase = 0): KeyClient & SqlClient {
   const link = linkTo(database)
   const subscriptions = new Subscriptions(link)
   return { ...keyClient(link, subscriptions), ...sqlClient(link, subscriptions) }

@@ -1,6 +1,8 @@
 /** The key import pipeline for all sources: filters keys, adds the prefix and checks limits. */
+
+import { must } from '../../../lib/assert.ts'
 import { globMatches } from '../../../protocol/glob.ts'
-import { mapRecords, type RecordBatches } from '../bad-input.ts'
+import { BadInput, mapRecords, quoteValue, type RecordBatches } from '../bad-input.ts'
 import { openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
@@ -8,13 +10,14 @@ import { textOf } from '../files/text.ts'
 import type { Loader } from '../loader.ts'
 import type { ImportOptions, TransferKind } from '../options.ts'
 import { keysInRdbFile } from '../rdb/rdb-file.ts'
-import { type TransferTask, unlessStopped } from '../task.ts'
+import { keyspaceTasksOf, type TransferTask, unlessStopped } from '../task.ts'
 import { keysInCsv, POSITIONAL_NAMES } from './csv-keys.ts'
 import { keysInJson } from './json-keys.ts'
 import { KeyCommands } from './key-commands.ts'
 import { bytesOf, checkLimits, isLast, type TransferKey } from './key-record.ts'
 import { KeySink } from './key-sink.ts'
 import { LibrarySink } from './library-sink.ts'
+import { ShardSink } from './shard-sink.ts'
 
 export async function importKeyFile(
   task: TransferTask,
@@ -54,8 +57,9 @@ export async function loadKeys(
   task: TransferTask,
   loader: Loader,
   records: RecordBatches<TransferKey>,
-  { match, database, keyPrefix, onConflict = 'replace', resumeAt = 0, nowMs }: KeyImportOptions,
+  options: KeyImportOptions,
 ): Promise<void> {
+  const { match, database, redisCluster, keyPrefix, onConflict = 'replace', resumeAt = 0, nowMs } = options
   const { tally } = task
   const pattern = match === undefined ? null : Buffer.from(match)
   const selected = mapRecords(records, (record) => {
@@ -74,10 +78,16 @@ export async function loadKeys(
     }
     const named =
       keyPrefix === undefined ? record : { ...record, key: Buffer.concat([keyPrefix, key].map(bytesOf)) }
+    if (redisCluster && record.database !== 0)
+      throw new BadInput(
+        `key ${quoteValue(key)} is in database ${record.database}, which Redis Cluster lacks`,
+        'use --database 0 to skip such keys',
+      )
     checkLimits(named)
     return named
   })
-  const sink = new KeySink(task, onConflict)
+  const sinks = (await keyspaceTasksOf(task, options)).map((each) => new KeySink(each, onConflict))
+  const sink = redisCluster ? new ShardSink(sinks) : must(sinks[0], 'sink')
   try {
     await loader.load(selected, sink, task.stop)
   } finally {

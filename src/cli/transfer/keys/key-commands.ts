@@ -5,7 +5,7 @@ import type { Reply } from '../../../client/reply.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { statesNoEffect } from '../../sql/response.ts'
-import { type ClusterLink, refusalIn, type TransferResponse, UnknownOutcome } from '../cluster-link.ts'
+import { type KeyspaceLink, refusalIn, type TransferResponse, UnknownOutcome } from '../cluster-link.ts'
 import type { SendResult } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
 import type { TextOrBytes } from './key-record.ts'
@@ -60,10 +60,10 @@ export function jsonMember(name: string, word: TextOrBytes): Record<string, stri
 }
 
 export class KeyCommands {
-  readonly #link: ClusterLink
+  readonly #link: KeyspaceLink
   #hasGroups: boolean | null = null
 
-  constructor(link: ClusterLink) {
+  constructor(link: KeyspaceLink) {
     this.#link = link
   }
 
@@ -90,7 +90,9 @@ export class KeyCommands {
   /** The key count of each non-empty database. INFO would report one node's view, which may be stale. */
   async sizes(only?: number): Promise<ReadonlyMap<number, number>> {
     const sizes = new Map<number, number>()
-    for (const database of only === undefined ? Array(DATABASE_COUNT).keys() : [only]) {
+    for (const database of only === undefined
+      ? Array(this.#link.shard ? 1 : DATABASE_COUNT).keys()
+      : [only]) {
       const size = await this.read<number>(database, ['DBSIZE'])
       if (size > 0) sizes.set(database, size)
     }

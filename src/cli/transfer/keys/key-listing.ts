@@ -4,7 +4,7 @@ import { decodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import type { ExportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
-import type { TransferTask } from '../task.ts'
+import { type KeyspaceTask, keyspaceTasksOf, type TransferTask } from '../task.ts'
 import { pagedCollection } from './collection-pages.ts'
 import { entriesOf, streamMetadataOf, typeOf } from './dump-values.ts'
 import { type CommandArgs, isError, type JsonWord, KeyCommands } from './key-commands.ts'
@@ -38,6 +38,13 @@ export async function* listedKeys(
   task: TransferTask,
   options: ExportOptions,
 ): AsyncGenerator<readonly TransferKey[]> {
+  for (const each of await keyspaceTasksOf(task, options)) yield* keysOfTask(each, options)
+}
+
+async function* keysOfTask(
+  task: KeyspaceTask,
+  options: ExportOptions,
+): AsyncGenerator<readonly TransferKey[]> {
   const { link, tally, listener } = task
   const commands = new KeyCommands(link)
   const { match = '*', type } = options
@@ -57,13 +64,18 @@ export async function* listedKeys(
         yield records
       }
       seen += items.length
-      listener.progress('Exporting', seen, total, (count) => amount(count, 'key'))
+      listener.progress(
+        link.shard ? `Exporting shard ${link.shard.group}` : 'Exporting',
+        seen,
+        total,
+        (count) => amount(count, 'key'),
+      )
     }
   }
 }
 
 async function* recordsOf(
-  task: TransferTask,
+  task: KeyspaceTask,
   commands: KeyCommands,
   database: number,
   items: readonly ListedKeyJson[],

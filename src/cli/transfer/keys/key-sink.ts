@@ -3,11 +3,12 @@
 import { randomBytes } from 'node:crypto'
 import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { type GroupIdentity, keySlot, shardOfSlot } from '../../../protocol/shards.ts'
 import { quoteValue } from '../bad-input.ts'
 import { UnknownOutcome } from '../cluster-link.ts'
 import type { ImportSink, SendResult } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
-import type { TransferTask } from '../task.ts'
+import type { KeyspaceTask } from '../task.ts'
 import { WITHOUT_GROUPS } from './collection-pages.ts'
 import { dumpCollectionOf, dumpOfGroups } from './dump-values.ts'
 import {
@@ -42,12 +43,12 @@ export type KeySendResult = SendResult & { readonly taken: number }
 
 export class KeySink implements ImportSink<TransferKey> {
   readonly recordsMax = REQUEST_KEYS
-  readonly #task: TransferTask
+  readonly #task: KeyspaceTask
   readonly #commands: KeyCommands
   readonly #rule: ConflictRule
   #staged: StagedCollection | null = null
 
-  constructor(task: TransferTask, rule: ConflictRule) {
+  constructor(task: KeyspaceTask, rule: ConflictRule) {
     this.#task = task
     this.#commands = new KeyCommands(task.link)
     this.#rule = rule
@@ -145,7 +146,7 @@ export class KeySink implements ImportSink<TransferKey> {
   }
 
   async #writePart(record: PartRecord): Promise<KeySendResult> {
-    this.#staged ??= new StagedCollection(this.#commands, record)
+    this.#staged ??= new StagedCollection(this.#commands, record, this.#task.link.shard)
     const staged = this.#staged
     const sent = await staged.add(record, this.#rule)
     if (sent.refusal !== null || sent.taken > 0) await staged.discard()
@@ -239,13 +240,16 @@ class StagedCollection {
   /** 0 once it has been discarded. */
   #nextPart = 1
 
-  constructor(commands: KeyCommands, { position, database, key }: PartRecord) {
+  constructor(
+    commands: KeyCommands,
+    { position, database, key }: PartRecord,
+    shard: GroupIdentity | undefined,
+  ) {
     this.position = position
     this.#commands = commands
     this.#database = database
     this.#key = bytesOf(key)
-    const mark = Buffer.from(`:kvorum-unfinished:${randomBytes(8).toString('hex')}`)
-    this.#name = Buffer.concat([this.#key.subarray(0, KEY_BYTES_KEPT), mark])
+    this.#name = temporaryName(this.#key, shard)
   }
 
   expects({ part, database, key }: PartRecord): boolean {
@@ -284,6 +288,15 @@ class StagedCollection {
   async discard(): Promise<void> {
     this.#nextPart = 0
     await this.#commands.write(this.#database, ['UNLINK', this.#name], 0).catch(() => {})
+  }
+}
+
+/** The name belongs to the same shard as the key. If it has a hash tag, that is the key's. */
+function temporaryName(key: Buffer, shard: GroupIdentity | undefined): Buffer {
+  for (;;) {
+    const mark = Buffer.from(`:kvorum-unfinished:${randomBytes(8).toString('hex')}`)
+    const name = Buffer.concat([key.subarray(0, KEY_BYTES_KEPT), mark])
+    if (shard === undefined || shardOfSlot(keySlot(name), shard.count) === shard.group) return name
   }
 }
 

@@ -5,7 +5,7 @@
 import { CliError, exitCodes } from '../../exit.ts'
 import { quoteValue } from '../bad-input.ts'
 import type { ImportOptions } from '../options.ts'
-import type { TransferTask } from '../task.ts'
+import { keyspaceTasksOf, type TransferTask } from '../task.ts'
 import { type CommandArgs, isError, KeyCommands } from './key-commands.ts'
 
 /** A library's name is in its first line. */
@@ -17,12 +17,11 @@ const NOT_FOUND = 'ERR Library not found'
 
 export class LibrarySink {
   readonly #task: TransferTask
-  readonly #commands: KeyCommands
   readonly #options: ImportOptions
+  readonly #loaded: Buffer[] = []
 
   constructor(task: TransferTask, options: ImportOptions) {
     this.#task = task
-    this.#commands = new KeyCommands(task.link)
     this.#options = options
   }
 
@@ -33,6 +32,9 @@ export class LibrarySink {
     if (match !== undefined || database !== undefined || keyPrefix !== undefined) {
       return this.#task.tally.warn('Functions are not imported if keys are selected or renamed', library)
     }
+    // Every master of a Redis Cluster has the same libraries.
+    if (this.#options.redisCluster && this.#loaded.some((known) => known.equals(code))) return
+    if (this.#options.redisCluster) this.#loaded.push(code)
     await this.#send(['FUNCTION', 'LOAD', ...(onConflict === 'replace' ? ['REPLACE'] : []), code], library)
   }
 
@@ -45,18 +47,20 @@ export class LibrarySink {
 
   async #send(words: CommandArgs, example: string): Promise<void> {
     if (this.#task.isDryRun) return
-    const reason = await this.#refusalOf(words).catch((error: Error) => {
-      if (error instanceof CliError && error.exitCode === exitCodes.forbidden) return error.message
-      throw error
-    })
-    if (reason !== null) this.#task.tally.warn(`Functions were not imported (${reason})`, example)
+    for (const { link } of await keyspaceTasksOf(this.#task, this.#options)) {
+      const reason = await this.#refusalOf(new KeyCommands(link), words).catch((error: Error) => {
+        if (error instanceof CliError && error.exitCode === exitCodes.forbidden) return error.message
+        throw error
+      })
+      if (reason !== null) return this.#task.tally.warn(`Functions were not imported (${reason})`, example)
+    }
   }
 
-  async #refusalOf(words: CommandArgs): Promise<string | null> {
-    if (!(await this.#commands.hasGroupsAndFunctions())) return 'not every node of the cluster is upgraded'
+  async #refusalOf(commands: KeyCommands, words: CommandArgs): Promise<string | null> {
+    if (!(await commands.hasGroupsAndFunctions())) return 'not every node of the cluster is upgraded'
     if (!REMOVALS.has(subcommandOf(words)))
-      return (await this.#commands.write(0, words, 1)).refusal?.message ?? null
-    const result = await this.#commands.tryRead(0, words)
+      return (await commands.write(0, words, 1)).refusal?.message ?? null
+    const result = await commands.tryRead(0, words)
     return isError(result) && result.error !== NOT_FOUND ? result.error : null
   }
 }

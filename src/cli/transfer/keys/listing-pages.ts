@@ -1,6 +1,6 @@
 /** A paged listing of one database. The pages come from one snapshot, for as long as the node keeps it. */
 import { CliError, exitCodes } from '../../exit.ts'
-import { type ClusterLink, refusalIn } from '../cluster-link.ts'
+import { type KeyspaceLink, refusalIn } from '../cluster-link.ts'
 import { bytesOf, type TextOrBytes } from './key-record.ts'
 
 const PAGE_KEYS = 5_000
@@ -30,7 +30,7 @@ export interface KeyListingOptions {
 }
 
 export async function* listingPages(
-  link: ClusterLink,
+  link: KeyspaceLink,
   options: KeyListingOptions,
 ): AsyncGenerator<ListedKeyJson[]> {
   const { database, isKeysOnly, onBreak } = options

@@ -16,6 +16,7 @@ import { ChangeTranslator } from './change-translator.ts'
 import { RedisReplica, replicationOffset } from './redis-replica.ts'
 import { RedisSource, sourceUrl } from './redis-source.ts'
 import { databasesOf, scannedKeys } from './scanned-keys.ts'
+import { mastersOf } from './source-masters.ts'
 import { SuspendedTtls } from './suspended-ttls.ts'
 
 /** The replication stream covers all keys, under their original names. */
@@ -48,6 +49,17 @@ export async function importRedis(
   const keyOptions = { ...options, ...only, nowMs: await commands.clock() }
   if (options.follow === true) await checkFollowing(keyOptions, commands)
   const migration = { task, loader, url, keyOptions, libraries: new LibrarySink(task, keyOptions) }
+  if (!options.redisCluster) return copyServer(migration)
+  const mastersAt = (at: ServerUrl) =>
+    withSource({ ...migration, url: at }, false, (source) => mastersOf(source, at))
+  const masters = await mastersAt(url)
+  // Only a master itself knows that its slots are being migrated.
+  for (const master of masters) await mastersAt(master)
+  for (const master of masters) await copyServer({ ...migration, url: master })
+}
+
+async function copyServer(migration: Migration): Promise<void> {
+  const { task, keyOptions: options } = migration
   if (options.scan !== true) {
     const refusal = await withSource(migration, true, (source) => replicate(migration, source))
     if (refusal === null) return
@@ -96,14 +108,24 @@ async function withSource<T>(
 
 /** Fetches the source's keyspace statistics. */
 async function survey(
-  { task }: Migration,
+  { task, keyOptions }: Migration,
   source: RedisSource,
 ): Promise<{ keyspace: string; total: number }> {
-  if (/^cluster_enabled:1/m.test(await unlessStopped(source.info('cluster'), task.stop))) {
-    task.tally.warn('The source is one shard of a Redis Cluster: import each of its masters')
+  if (
+    !keyOptions.redisCluster &&
+    /^cluster_enabled:1/m.test(await unlessStopped(source.info('cluster'), task.stop))
+  ) {
+    task.tally.warn(
+      'The source is one shard of a Redis Cluster: import each of its masters, or use --redis-cluster',
+    )
   }
   const keyspace = await unlessStopped(source.info('keyspace'), task.stop)
-  const total = Array.from(keyspace.matchAll(/:keys=(\d+)/g)).reduce((sum, [, keys]) => sum + Number(keys), 0)
+  // Progress counts the keys of earlier masters too.
+  const before = task.tally.written + task.tally.skipped
+  const total = Array.from(keyspace.matchAll(/:keys=(\d+)/g)).reduce(
+    (sum, [, keys]) => sum + Number(keys),
+    before,
+  )
   return { keyspace, total }
 }
 

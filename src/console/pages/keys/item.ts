@@ -1,8 +1,10 @@
 /** Byte-exact reads and writes of one key. Names and values use the text encoding of text/bytes.ts. */
+
 import type { ItemJson } from '../../../client/keys/entry.ts'
 import { keyJson } from '../../../client/keys/key.ts'
 import { wholeMs } from '../../../client/keys/operations.ts'
 import { fromBase64, toBase64, utf8 } from '../../../client/link/bytes.ts'
+import type { KeyDatabase } from '../../cluster/api.ts'
 import { linkTo } from '../../cluster/api.ts'
 import { bytesOf } from '../../text/bytes.ts'
 
@@ -10,7 +12,7 @@ import { bytesOf } from '../../text/bytes.ts'
 export const EDITED_BYTES = 256 * 1024
 
 export interface KeyRef {
-  readonly database: number
+  readonly database: KeyDatabase
   readonly name: string
 }
 

@@ -1,5 +1,7 @@
 /** The result of a key search: sorted, loaded in steps on demand, and kept current by a watch. */
+
 import type { Entry } from '../../../client/web.ts'
+import type { KeyDatabase } from '../../cluster/api.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, editableText } from '../../text/bytes.ts'
 import { Observable } from '../../ui/store.ts'
@@ -11,7 +13,7 @@ const STEP_KEYS = 50_000
 export const ROWS_MAX = 2_000
 
 export interface KeySearch {
-  readonly database: number
+  readonly database: KeyDatabase
   /** A name prefix; `*` is a wildcard. */
   readonly text: string
   /** '' matches all types. */

@@ -1,4 +1,6 @@
 /** The Keys page: the search and its results on one side, the selected key and the watch on the other. */
+import type { KeyDatabase } from '../../cluster/api.ts'
+import { shardNamed } from '../../../protocol/shards.ts'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
 import { view } from '../../cluster/monitor.ts'
@@ -23,9 +25,12 @@ const DATABASES = Array.from({ length: 16 }, (_, database) => database)
 const TYPING_MS = 250
 
 export function Keys() {
-  const { db, q: text = '', type = '', key, watch, view: layout } = useObservable(route).params
+  const { db, q: text = '', type = '', key, watch: watched, view: layout } = useObservable(route).params
   const name = key && editableText(bytesOf(key))
-  const database = DATABASES.find((one) => String(one) === db) ?? 0
+  const isShard = db !== undefined && shardNamed(db) !== undefined
+  const database = isShard ? db : (DATABASES.find((one) => String(one) === db) ?? 0)
+  // Only the 16 databases can be watched.
+  const watch = isShard ? undefined : watched
   const search: KeySearch = { database, text, type }
   const [round, setRound] = useState(0)
   const [changes, setChanges] = useState(0)
@@ -48,6 +53,7 @@ export function Keys() {
       <PageHead title="Keys">
         <Button onClick={refresh}>Refresh</Button>
         <Button
+          isOff={isShard}
           isPressed={watch !== undefined}
           onClick={() => setParams({ watch: watch === undefined ? '1' : undefined })}
         >
@@ -119,12 +125,30 @@ function Unchosen() {
   )
 }
 
+function DatabaseChoice({ chosen }: { chosen: KeyDatabase }) {
+  const { keyspace = [], shardKeys = [] } = bestMetrics(useObservable(view)) ?? {}
+  const option = (value: KeyDatabase, title: string, keys = 0) => (
+    <option key={value} value={value}>
+      {`${title}${keys ? ` · ${compact(keys)} ${keys === 1 ? 'key' : 'keys'}` : ''}`}
+    </option>
+  )
+  return (
+    <select
+      aria-label="Database"
+      value={chosen}
+      onInput={(event) => setParams({ db: event.currentTarget.value, key: undefined })}
+    >
+      {DATABASES.map((at) => option(at, `Database ${at}`, keyspace.find(({ database }) => database === at)?.keys))}
+      {shardKeys.length > 0 && (
+        <optgroup label="Redis Cluster (a separate keyspace)">
+          {shardKeys.map((keys, at) => option(`shard${at + 1}`, `Shard ${at + 1}`, keys))}
+        </optgroup>
+      )}
+    </select>
+  )
+}
+
 function SearchBar({ search, isTree, canFold }: { search: KeySearch; isTree: boolean; canFold: boolean }) {
-  const keyspace = bestMetrics(useObservable(view))?.keyspace ?? []
-  const titleOf = (database: number): string => {
-    const keys = keyspace.find((one) => one.database === database)?.keys
-    return `Database ${database}${keys ? ` · ${compact(keys)} ${keys === 1 ? 'key' : 'keys'}` : ''}`
-  }
   return (
     <search>
       <input
@@ -143,17 +167,7 @@ function SearchBar({ search, isTree, canFold }: { search: KeySearch; isTree: boo
       >
         Tree
       </Button>
-      <select
-        aria-label="Database"
-        value={search.database}
-        onInput={(event) => setParams({ db: event.currentTarget.value, key: undefined })}
-      >
-        {DATABASES.map((database) => (
-          <option key={database} value={database}>
-            {titleOf(database)}
-          </option>
-        ))}
-      </select>
+      <DatabaseChoice chosen={search.database} />
       <select
         aria-label="Type"
         value={search.type}

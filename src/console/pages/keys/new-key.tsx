@@ -1,4 +1,5 @@
 /** The dialog that creates a key of any type with its first value or element. It never overwrites. */
+import type { KeyDatabase } from '../../cluster/api.ts'
 import { wholeMs } from '../../../client/keys/operations.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, editableText } from '../../text/bytes.ts'
@@ -27,7 +28,7 @@ export interface KeyDraft extends Element {
 export const BLANK_KEY: KeyDraft = { key: '', type: 'string', name: '', value: '', lifetime: '' }
 
 interface NewKeyProps {
-  readonly database: number
+  readonly database: KeyDatabase
   readonly draft: KeyDraft
   readonly onDraft: (draft: KeyDraft | null) => void
   readonly onMade: (name: string) => void
@@ -60,7 +61,7 @@ export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
   )
 }
 
-async function make(database: number, draft: KeyDraft): Promise<void> {
+async function make(database: KeyDatabase, draft: KeyDraft): Promise<void> {
   const keyRef = { database, name: draft.key }
   const ttlMs = parseTtl(draft.lifetime)
   const collection = COLLECTIONS[draft.type]
