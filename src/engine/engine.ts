@@ -45,6 +45,7 @@ import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions }
 import { SpilledReplies } from './sessions/spilled-replies.ts'
 import { recordCatalogChanges } from './shards/catalog-log.ts'
 import type { ShardingView } from './shards/sharding.ts'
+import { distributeState, type NewGroup } from './shards/state-distribution.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import { workOf } from './state/legacy-limits.ts'
@@ -213,6 +214,17 @@ export class KvEngine implements Engine {
     this.#context.growthRefused = false
     this.#context.sharding.beginAfterRestore()
     this.#context.tables.beginAfterRestore(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
+  }
+
+  /** M22: turns a copy of an old group's state into that of a new group. */
+  becomeGroup(group: NewGroup): void {
+    distributeState(this.#context, group)
+  }
+
+  /** Runs an internal command of a restore as an entry of its own, without a session. It may miss (R2). */
+  executeOffline(command: DecodedCommand): Buffer {
+    this.beginEntry(this.#stampMs)
+    return this.#run(commandRow(command.code), command, this.#stampMs, true, false)
   }
 
   /** How long the last command took in milliseconds, if it was timed. Further calls return 0 until the next one. */

@@ -21,9 +21,14 @@ const NO_STORE: EngineStore = { get: () => null, range: () => [], put: () => {},
 
 /** `state` comes from Engine.save(). Throws tooNew() if this binary does not know its cluster version. */
 export function summarizeState(state: Buffer): StateSummary {
+  return summarize(withoutStore(state))
+}
+
+/** An engine that has only the saved state. It throws like summarizeState(). */
+export function withoutStore(state: Buffer): KvEngine {
   const engine = new KvEngine(NO_STORE)
   engine.load(state)
-  return summarize(engine)
+  return engine
 }
 
 export function summarize(
@@ -41,7 +46,8 @@ export function summarize(
   }
 }
 
-/** The summary of the meta group, which comes first, with the rows of all groups. */
+/** The summary of the meta group, which comes first, with the keys and rows of all groups. */
 export function summarizeGroups(groups: readonly StateSummary[]): StateSummary {
-  return { ...must(groups[0], 'meta group'), rows: groups.reduce((sum, { rows }) => sum + rows, 0) }
+  const total = (name: 'keys' | 'rows'): number => groups.reduce((sum, group) => sum + group[name], 0)
+  return { ...must(groups[0], 'meta group'), keys: total('keys'), rows: total('rows') }
 }

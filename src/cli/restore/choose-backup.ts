@@ -59,6 +59,8 @@ export interface RestoreRequest {
   readonly untilMs: number | null
   /** Commands of the archived log to leave out. */
   readonly skips?: readonly LogPosition[]
+  /** The number of shards of the new cluster. Default: that of the backup. */
+  readonly shards?: number | undefined
   /** If the destination has backups of this cluster, those of other clusters are ignored. */
   readonly clusterId?: string
 }

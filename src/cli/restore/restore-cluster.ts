@@ -59,6 +59,9 @@ async function restoreNodes(request: RestoreRequest, folder: string, options: La
   try {
     // This rejects directories that contain anything but an unfinished restore.
     const restored = await restoreDirectories(request, folder, initialMembers)
+    // Without --shards, only the backup knows the number. Ports that were saved for another one no longer fit.
+    const shards = restored.shards || undefined
+    if (shards !== layout.shards) saveLayout(adaptLayout({ ...layout, shards }, { redisClusterPort: 'off' }))
     printRestored(restored, folder, `${initialMembers.length} nodes`)
   } catch (error) {
     if (saved === null) rmSync(layoutFile(layout), { force: true })

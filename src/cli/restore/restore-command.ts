@@ -1,7 +1,8 @@
 /** Definition of `kvorum restore`, which restores a backup into new data directories or into a running cluster. */
 
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
+import { SHARDS_MAX } from '../../protocol/shards.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
 import { NODES_MAX } from '../cluster/layout.ts'
@@ -42,7 +43,11 @@ export function addRestoreCommand(program: Command): void {
       `Restore to a point in time, using the archived log. Takes ${TIMESTAMP_FORMATS}.`,
     )
     .addOption(skipOption())
-    .addOption(new Option('--shards <COUNT>').argParser(Number).hideHelp())
+    .option(
+      '--shards <COUNT>',
+      "Number of shards of the new cluster (default: the backup's). If the backup has shards, a multiple of their number.",
+      wholeNumber(1, SHARDS_MAX),
+    )
     .option(
       '--cluster',
       'Restore into a local cluster, which you start with kvorum cluster start --data DIR.',
@@ -58,6 +63,7 @@ export function addRestoreCommand(program: Command): void {
   withExamples(withJson(restore, 'Print a summary of the restore as JSON.'), [
     'kvorum restore /backups/orders --data /var/lib/kvorum/data',
     "kvorum restore /backups/orders --data /var/lib/kvorum/data --until '2026-12-24 14:03'",
+    'kvorum restore /backups/orders --data ./sharded --cluster --shards 4',
     'kvorum restore /backups/orders --missing      restore deleted data, for example after an accidental FLUSHALL',
     'kvorum restore /backups/orders/20261224T011100Z-71-3fa9c2d1-9e2f41c7.backup --data ./look --cluster',
   ])
@@ -65,11 +71,6 @@ export function addRestoreCommand(program: Command): void {
 
 async function restoreBackup(backup: string, options: Options, command: Command): Promise<void> {
   const { data = '', nodeId = '', keyFile = null, until, cluster = false, nodes, peerPort } = options
-  if (options.shards !== undefined)
-    throw usageError(
-      'restore --shards is not supported: a restored cluster has as many shards as the one that was backed up',
-      'restore without --shards',
-    )
   const missing = missingFilterOf(options)
   if (data === '' && missing === null)
     throw usageError(
@@ -88,7 +89,7 @@ async function restoreBackup(backup: string, options: Options, command: Command)
   const untilMs = until === undefined ? null : parseTimestampFlag(until, Date.now())
   if (Number.isNaN(untilMs))
     throw usageError(`Cannot use '${until}' for --until: expected ${TIMESTAMP_FORMATS}`)
-  const request = { backup, keyFile, untilMs, skips: options.skip ?? [] }
+  const request = { backup, keyFile, untilMs, skips: options.skip ?? [], shards: options.shards }
   // Imported lazily, so that other subcommands do not load the server code.
   if (missing !== null) {
     const { restoreMissing } = await import('../restore-missing/restore-missing.ts')
@@ -103,7 +104,7 @@ async function restoreBackup(backup: string, options: Options, command: Command)
 }
 
 /** The options that only apply when restoring into a new data directory. */
-const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort'] as const
+const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort', 'shards'] as const
 const MISSING_OPTIONS = ['dryRun', 'match', 'database', 'table'] as const
 
 interface MissingOptions extends Omit<MissingFilter, 'isDryRun'> {
@@ -136,7 +137,7 @@ function missingFilterOf(options: MissingOptions): MissingFilter | null {
   if (foreign.some(isGiven)) {
     const what =
       missing === true
-        ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --cluster, --nodes or --peer-port'
+        ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --cluster, --nodes, --peer-port or --shards'
         : ''
     throw usageError(what || '--dry-run, --match, --database and --table require --missing')
   }

@@ -6,7 +6,6 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { TooLateError } from '../../node/restore/point-in-time-recovery.ts'
 import { type RestoredNode, type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import { RESTORED_PARTS } from '../../node/restore/target-directory.ts'
-import type { LogPosition } from '../../replica/apply-trace.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
 import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
@@ -21,7 +20,12 @@ import { requireOwner } from './directory-owner.ts'
 import { withOfflineSeams } from './offline-seams.ts'
 import { noteSkipped, skipError, skippedJson, warnOfFailure } from './skip-report.ts'
 
-const LABELS = { tables: 'Copying', log: 'Replaying the log', copies: 'Copying to the other nodes' } as const
+const LABELS = {
+  tables: 'Copying',
+  log: 'Replaying the log',
+  shards: 'Filling the shards',
+  copies: 'Copying to the other nodes',
+} as const
 const REFUSALS = new Set(['LOCKED', 'NOT_EMPTY'])
 const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 'ENOENT'])
 
@@ -44,14 +48,14 @@ export async function restoreDirectories(
   nodes: readonly RestoredNode[],
 ): Promise<RestoreResult> {
   for (const { folder } of nodes) requireOwner(folder, 'restore')
-  return withBackup(request, (chosen) => restoreChosen(chosen, data, nodes, request.skips ?? []))
+  return withBackup(request, (chosen) => restoreChosen(chosen, data, nodes, request))
 }
 
 async function restoreChosen(
   chosen: ChosenBackup,
   data: string,
   nodes: readonly RestoredNode[],
-  skips: readonly LogPosition[],
+  { skips = [], shards }: RestoreRequest,
 ): Promise<RestoreResult> {
   const { path, source, entries, untilMs, logEnd } = chosen
   const missing = nodes.filter(({ folder }) => !existsSync(folder))
@@ -82,6 +86,11 @@ async function restoreChosen(
           nodes,
           seams,
           skips,
+          shards,
+          onWarning(text) {
+            clear()
+            note(`warning: ${visibleText(text)}`)
+          },
           onEarlierFailure: warnOfFailure,
           onProgress({ what, done: bytes, total }) {
             const bar = bars.get(what) ?? barOf(what)
@@ -112,12 +121,23 @@ async function restoreChosen(
 }
 
 export function printRestored(restored: RestoreResult, folder: string, forWhom: string): void {
-  const { names, clusterId, keys, rows, index, revision, timeMs } = restored
+  const { names, clusterId, keys, rows, index, revision, timeMs, shards } = restored
   const time = Number.isNaN(timeMs) ? null : new Date(timeMs).toISOString()
   const skipped = skippedJson(restored.skipped)
   printResult(
-    { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time, skipped },
-    summary(restored, `${visibleText(folder)} for ${forWhom}`),
+    {
+      folder,
+      nodes: names,
+      cluster_id: clusterId,
+      shards,
+      keys,
+      rows,
+      entry: index,
+      revision,
+      time,
+      skipped,
+    },
+    summary(restored, `${visibleText(folder)} for ${forWhom}${shards === 0 ? '' : ` with ${shards} shards`}`),
   )
 }
 
@@ -139,6 +159,8 @@ function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, tim
 
 function barOf(what: keyof typeof LABELS): ProgressBar {
   const label = LABELS[what]
+  if (what === 'shards')
+    return new ProgressBar(label, process.stderr, (count) => `${Math.round(count)} records`)
   return what === 'log' ? new ProgressBar(label, process.stderr, entriesText) : new ProgressBar(label)
 }
 
@@ -169,6 +191,7 @@ function toCliError(error: Error, data: string, backup: string): Error {
   const path = (error as NodeJS.ErrnoException).path ?? ''
   if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
     return usageError(directoryFailure(shown, code, text))
+  if (code === 'SHARD_COUNT') return usageError(text)
   if (code === 'NOT_EMPTY') return usageError(text, 'use a directory that is empty or does not exist yet')
   if (error instanceof CorruptError && isLogSegment(error.file)) return damagedLog(error, backup)
   if (code === 'OTHER_LOG')

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { withCluster } from '../../testing/processes/cluster.ts'
 import { runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
+import { loadLayout } from '../cluster/layout.ts'
 
 async function output(...words: string[]): Promise<string> {
   const { status, stdout, stderr } = await runKvorum(words)
@@ -30,8 +31,6 @@ test('M21: a cluster with shards is backed up, restored and inspected, and the r
     const restore = ['restore', backups, '--data', data, '--node-id', 'new']
     for (const [flag, words] of [
       ['--until', [...restore, '--until', '2020-01-01 00:00']],
-      ['--shards', [...restore, '--shards', '4']],
-      ['--missing', ['-u', urlOf(old), 'restore', backups, '--missing']],
       ['--backup-log', ['start', '--data', data, '--shards', '2', '--backup-to', backups, '--backup-log']],
     ] as const) {
       const { status, stderr } = await runKvorum(words)
@@ -39,6 +38,21 @@ test('M21: a cluster with shards is backed up, restored and inspected, and the r
       assert.deepEqual([status, existsSync(data)], [2, false])
     }
     await old.kill()
+    const uneven = await runKvorum([...restore, '--shards', '3'])
+    assert.match(uneven.stderr, /Cannot restore to 3 shards: the backup has 2/)
+    assert.deepEqual([uneven.status, existsSync(data)], [2, false])
+    for (const [shards, flags] of [
+      [2, []],
+      [4, ['--shards', '4']],
+    ] as const) {
+      const local = join(cluster.folder, `local${shards}`)
+      await output('restore', backups, '--data', local, '--cluster', '--nodes', '2', ...flags)
+      assert.equal(loadLayout(local)?.shards, shards)
+      assert.match(
+        await output('inspect', join(local, 'node2')),
+        new RegExp(`shard ${shards} .*\\n.*No problems found`),
+      )
+    }
     assert.match(await output(...restore), /Restored 0 keys and 1 rows/)
     const report = await output('inspect', data)
     assert.match(report, /rows +1 in default\.t\n/)

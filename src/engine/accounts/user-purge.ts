@@ -76,6 +76,10 @@ export function removePurgedAccount(context: CommandContext, name: string, revis
   context.rows.put(accountKey(name), null)
 }
 
+export function ownerOfPurge(entry: ByteString): string {
+  return fromByteString(entry.slice(OWNER_AT)).toString()
+}
+
 function timeIn(entry: ByteString): number {
   return readBigEndian64(entry, TIME_AT)
 }
@@ -91,7 +95,7 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const progress = rows.get(entry)
   // Another leader may have finished the purge, or its clock may lag that of the proposer.
   if (progress === null || timeIn(entry) > stampMs) return integerReply(0)
-  const owner = fromByteString(entry.slice(OWNER_AT)).toString()
+  const owner = ownerOfPurge(entry)
   const { name } = accountOf(owner)
   const row = rows.get(accountKey(name))
   const account = row === null ? null : decodeAccount(name, row)

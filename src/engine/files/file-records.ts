@@ -15,7 +15,7 @@ import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { type StorageKeyRange, type TableKeyspace, tableRange } from '../../sql/rows/storage-keys.ts'
+import { ownerAt, type StorageKeyRange, type TableKeyspace, tableRange } from '../../sql/rows/storage-keys.ts'
 import { FILE_ID_DIGITS } from '../../sql/types/file-ref.ts'
 import type { Rows } from '../state/rows.ts'
 
@@ -55,6 +55,10 @@ export function chunkKey(id: string, chunk: number): ByteString {
   return CHUNK + id + bigEndian32(chunk)
 }
 
+export function fileOfChunk(key: ByteString): string {
+  return key.slice(CHUNK.length, CHUNK.length + FILE_ID_DIGITS)
+}
+
 export function chunksOfFile(id: string): StorageKeyRange {
   return { from: chunkKey(id, 0), to: chunkKey(id, 0xffff_ffff) }
 }
@@ -70,6 +74,10 @@ export function linkKey({ prefix }: TableKeyspace, id: string, column: number): 
 export function parseLinkKey(key: ByteString): { readonly id: string; readonly column: number } {
   const columnAt = key.length - COLUMN_SIZE
   return { id: key.slice(columnAt - FILE_ID_DIGITS, columnAt), column: readBigEndian32(key, columnAt) }
+}
+
+export function ownerOfLink(key: ByteString): string {
+  return ownerAt(key.slice(LINK.length))
 }
 
 export function linksOfFile(keyspace: TableKeyspace, id: string): StorageKeyRange {

@@ -139,7 +139,7 @@ const accounts: CatalogPart = {
 }
 
 /** Records outlive a purged account, so they also leave out its personal data. */
-function withoutSecrets(row: Buffer): Buffer {
+export function withoutSecrets(row: Buffer): Buffer {
   return encodeAccount({ ...decodeAccount('', row), verifiers: [], email: '', lastLoginMs: 0 })
 }
 

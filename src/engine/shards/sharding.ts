@@ -175,6 +175,15 @@ export class Sharding implements GroupIdentity {
     this.commit()
   }
 
+  /** M22: starts over as a group of a new cluster, in which every group has the catalog up to `head`. */
+  beginAt(identity: GroupIdentity, head: CatalogHead): void {
+    const position = { version: head.version, bytes: head.bytes }
+    this.#values = { ...INITIAL, head, deleted: identity.group === META_GROUP ? position : START }
+    this.assign(identity)
+    this.update({ reports: this.reports.map((report) => ({ ...report, ...position })) })
+    this.commit()
+  }
+
   /** A restored cluster has other members and other logs, so its shards report their status again. */
   beginAfterRestore(): void {
     this.tasks.forgetExports()

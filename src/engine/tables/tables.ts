@@ -151,6 +151,15 @@ export class Tables {
     return this.#lastSeq
   }
 
+  get lastId(): number {
+    return this.#lastId
+  }
+
+  /** M22: ids continue above those of every old group. */
+  continueIdsAfter(lastId: number): void {
+    this.#lastId = Math.max(this.#lastId, lastId)
+  }
+
   rowsOf(id: number): number {
     return this.#counters.get(id)?.rows ?? 0
   }

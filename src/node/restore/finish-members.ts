@@ -64,6 +64,7 @@ export interface InitialState {
   readonly keys: number
   readonly rows: number
   readonly names: readonly string[]
+  readonly shards: number
 }
 
 export function readInitialState(disk: Disk, folder: string, done: Callback<InitialState>): void {
@@ -84,6 +85,7 @@ export function readInitialState(disk: Disk, folder: string, done: Callback<Init
       keys,
       rows,
       names,
+      shards: manifests.length - 1,
     })
   })
 }

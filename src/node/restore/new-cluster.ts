@@ -27,7 +27,6 @@ import type { OfflineState } from './offline-state.ts'
 
 /** How far the old cluster may have been ahead of this machine's clock. */
 const AHEAD_MS = 3_600_000
-const POLL_MS = 10
 /** The number of rows read at once. */
 const BATCH_ROWS = 10_000
 
@@ -47,11 +46,7 @@ export interface NewClusterOptions {
 export function startNewCluster(options: NewClusterOptions, done: Callback): void {
   const { state, initialMembers, index, term, clock, attempt } = options
   const until = (condition: () => boolean): CallbackStep => {
-    const look = (next: Callback): void => {
-      if (condition()) next(null)
-      else if (!attempt.isOver) clock.setTimer(POLL_MS, () => look(next))
-    }
-    return look
+    return (next) => attempt.until(clock, condition, () => next(null))
   }
   const { store, engine, configuration } = state
   const written = [...engine.tables.parquet.directories].map(({ tableId }) =>

@@ -1,11 +1,12 @@
 /**
  * Restore: builds data directories from a backup, for a new cluster of one node or of all initial members at once. Each
  * directory is marked as unfinished until the last step, so no node starts from an interrupted restore. With shards,
- * every group is replayed to the same restore point (M21).
+ * every group is replayed to the same restore point (M21). For another number of shards, the old groups are restored
+ * into a temporary subdirectory, from which the new ones are filled (M22).
  */
 
-import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { summarize, summarizeGroups, summarizeState } from '../../engine/state-summary.ts'
+import { ENGINE_LEVEL, SHARDS_LEVEL } from '../../engine/level.ts'
+import { summarize, summarizeGroups, withoutStore } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { type Member, NODE_NAME } from '../../protocol/members.ts'
@@ -13,6 +14,7 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import { tryLoadAppliedState } from '../../replica/applied-state.ts'
 import { ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
 import {
   type ShardedManifest,
@@ -32,13 +34,15 @@ import type { Callback, DirectoryLock } from '../../storage/disk.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { decodeManifest, manifestSSTables, totalSize } from '../../storage/lsm/manifest.ts'
 import { StoreResources } from '../../storage/lsm/store-resources.ts'
+import type { StoreSizes } from '../../storage/lsm/types.ts'
+import { removeTree } from '../../storage/remove-tree.ts'
 import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 import type { Log } from '../../storage/wal/types.ts'
 import { openLog } from '../../storage/wal/write-ahead-log.ts'
 import { isConnectable } from '../../transport/address.ts'
 import { clusterIdOf } from '../bootstrap/bootstrap-record.ts'
 import { selfMember } from '../node-storage.ts'
-import { AbortableSteps } from './abortable-steps.ts'
+import { AbortableSteps, attempted } from './abortable-steps.ts'
 import { copyState, type StateSource } from './copy-state.ts'
 import { finishInitialMembers, readInitialState } from './finish-members.ts'
 import { LogTailReader } from './log-tail-reader.ts'
@@ -52,10 +56,13 @@ import {
 } from './offline-state.ts'
 import { PointInTimeRecovery } from './point-in-time-recovery.ts'
 import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
+import { reshard } from './reshard.ts'
+import { reshardRefusal, shardWarnings } from './reshard-checks.ts'
 import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
 import {
   clearDirectory,
   discardRestore,
+  OLD_GROUPS,
   requireEmpty,
   requireSpace,
   traceRemoved,
@@ -63,6 +70,9 @@ import {
 
 /** The space that a directory needs besides its SSTables, for log segments and replayed entries. */
 const EXTRA_BYTES = 64 * 1024 * 1024
+/** The old groups, the new ones, and room for their compactions. The old ones go before other nodes are filled. */
+const RESHARD_COPIES = 3
+const SALT_SIZE = 8
 
 export interface RestoredNode {
   /** '' uses the name of the node that the backup was taken from. */
@@ -73,8 +83,8 @@ export interface RestoredNode {
 }
 
 export interface RestoreProgress {
-  readonly what: 'tables' | 'log' | 'copies'
-  /** In bytes, or in entries for the log. `total` is 0 if unknown. */
+  readonly what: 'tables' | 'log' | 'shards' | 'copies'
+  /** In bytes, or in entries for the log, or in stored rows for shards. `total` is 0 if unknown. */
   readonly done: number
   readonly total: number
 }
@@ -87,7 +97,13 @@ export interface RestoreOptions extends CollectionShapeOptions, SkipOptions {
   readonly untilMs: number
   /** The initial members of the new cluster. Each directory must be empty or absent. */
   readonly nodes: readonly RestoredNode[]
+  /** The number of shards of the new cluster. Default: that of the backup. */
+  readonly shards?: number | undefined
+  /** Is told, as early as possible, what may stop working with these shards. */
+  readonly onWarning?: (text: string) => void
   readonly seams: RestoreSeams
+  /** Tests use smaller ones. */
+  readonly storeSizes?: StoreSizes
   readonly onProgress?: (progress: RestoreProgress) => void
 }
 
@@ -102,13 +118,14 @@ export interface RestoreResult {
   readonly rows: number
   /** The names of the nodes, in order. */
   readonly names: readonly string[]
+  readonly shards: number
   readonly skipped: readonly SkippedCommand[]
 }
 
 /**
  * Errors: NOT_EMPTY, LOCKED, UNSUPPORTED, ENOSPC; GAP, OTHER_LOG, FOREIGN (archive-reader.ts), TOO_LATE
- * (point-in-time-recovery.ts); CORRUPT with the file in the backup; NO_COMMAND (a skip names none); ReplayCrash; system
- * errors.
+ * (point-in-time-recovery.ts); CORRUPT with the file in the backup; NO_COMMAND (a skip names none); SHARD_COUNT
+ * (reshard-checks.ts); ReplayCrash; system errors.
  */
 export function restoreInto(options: RestoreOptions, done: Callback<RestoreResult>): void {
   const { clock } = options.seams
@@ -138,12 +155,11 @@ export function unsupportedWithShards(flag: string): string {
 
 /** R7: the error for a backup of another draft, before anything is copied. */
 function unreadableState(manifests: readonly Buffer[]): Error | null {
-  try {
-    for (const manifest of manifests) summarizeState(decodeMeta(decodeManifest(manifest).meta).engine)
-    return null
-  } catch (error) {
-    return error as Error
-  }
+  return attempted(() => manifests.forEach(schemaIn))
+}
+
+function schemaIn(manifest: Buffer): Definitions {
+  return withoutStore(decodeMeta(decodeManifest(manifest).meta).engine).tables.definitions
 }
 
 /** A data directory that is being built. */
@@ -168,6 +184,11 @@ class Restore {
   /** Indexed by group. */
   readonly #manifests: readonly Buffer[]
   readonly #bytes: number
+  readonly #shards: number
+  /** M22: the groups of the backup, indexed by group, while they are open. */
+  readonly #oldGroups: OfflineState[] = []
+  readonly #warnings = new Set<string>()
+  readonly #resources: StoreResources
   #replay: EntryReplay | null = null
   /** The time and the index of the meta group's last restored entry. */
   #timeMs: number
@@ -181,6 +202,8 @@ class Restore {
     this.#index = head.index
     this.#sharded = shardedManifestOf(backup)
     this.#manifests = storeManifests(backup)
+    this.#shards = options.shards ?? this.#manifests.length - 1
+    this.#resources = new StoreResources(seams.clock, options.storeSizes ?? {})
     const stored = this.#manifests.map((manifest) => decodeManifest(manifest, 'manifest of the backup'))
     this.#bytes = totalSize(stored.flatMap(manifestSSTables))
     const { members } = decodeMeta(must(stored[META_GROUP], 'manifest').meta)
@@ -189,7 +212,7 @@ class Restore {
       const plain = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
         command: 'restore',
       })
-      const identity = this.#sharded === null ? plain : sharded(plain)
+      const identity = this.#shards === 0 ? plain : sharded(plain)
       const known = peerAddress || (members.find((one) => one.name === identity.node)?.peerAddress ?? '')
       const self = selfMember({ identity }, isConnectable(known) ? known : ADDRESS_UNKNOWN)
       return { folder, identity, self, lock: null, isOwn: false, states: [], log: null, trace: null }
@@ -212,7 +235,7 @@ class Restore {
         // Only after all are cleared: they may share a disk that was full of an earlier attempt's files.
         ...each((target, next) => this.#markUnfinished(target, next)),
         ...each((target, next) => this.#open(target, next)),
-        (next) => this.#fill(filled, next),
+        (next) => (this.#isResharding ? this.#reshard(filled, next) : this.#fill(filled, next)),
         ...each((target, next) => this.#copy(filled, target, next), others),
         ...each((target, next) => this.#initializeMember(target, next)),
         ...each((target, next) => this.#finish(target, next)),
@@ -220,7 +243,8 @@ class Restore {
       (error) => {
         this.#replay?.stop()
         const files = this.#targets.map((target) => ({ ...target, lock: null }))
-        closeAll(files, () => this.#release(error !== null, () => done(error)))
+        const old = { states: this.#oldGroups, log: null, lock: null }
+        closeAll([old, ...files], () => this.#release(error !== null, () => done(error)))
       },
     )
   }
@@ -236,6 +260,7 @@ class Restore {
       keys,
       rows,
       names: this.#targets.map(({ self }) => self.name),
+      shards: this.#shards,
       skipped: this.#replay?.skipped ?? [],
     }
   }
@@ -244,15 +269,33 @@ class Restore {
     return this.#targets.map(({ self }) => self)
   }
 
+  get #isResharding(): boolean {
+    return this.#shards !== this.#manifests.length - 1
+  }
+
   #refusal(): Error | null {
     const { backup, entries, skips = [] } = this.#options
     if (this.#sharded !== null && (entries !== null || skips.length > 0))
       return codedError('UNSUPPORTED', unsupportedWithShards(entries === null ? '--skip' : '--until'))
     const { engineLevel, version } = backup.head
-    if (engineLevel <= ENGINE_LEVEL) return unreadableState(this.#manifests)
+    if (engineLevel <= ENGINE_LEVEL) {
+      const unreadable = unreadableState(this.#manifests)
+      if (unreadable !== null || !this.#isResharding) return unreadable
+      return this.#checkSchema(schemaIn(must(this.#manifests[META_GROUP], 'manifest')))
+    }
     const what = `the backup was taken by Kvorum ${version} at cluster version ${engineLevel}`
     const known = `this binary supports cluster versions up to ${ENGINE_LEVEL}`
     return codedError('UNSUPPORTED', `${what}, but ${known}. Restore it with the Kvorum version that took it`)
+  }
+
+  /** M22: runs before anything is copied, and again for the schema that the log has left. */
+  #checkSchema(definitions: Definitions): Error | null {
+    const refusal = reshardRefusal(definitions, this.#shards)
+    for (const text of refusal === null ? shardWarnings(definitions) : []) {
+      if (!this.#warnings.has(text)) this.#options.onWarning?.(text)
+      this.#warnings.add(text)
+    }
+    return refusal
   }
 
   /** Locks the directory and removes what an earlier attempt has left there. */
@@ -282,7 +325,8 @@ class Restore {
   #markUnfinished({ folder, identity }: TargetDirectory, done: Callback): void {
     const { seams } = this.#options
     // There is no way to tell whether they share a disk.
-    const wanted = this.#targets.length * (this.#bytes + EXTRA_BYTES)
+    const copies = Math.max(this.#targets.length, this.#isResharding ? RESHARD_COPIES : 1)
+    const wanted = copies * (this.#bytes + EXTRA_BYTES)
     requireSpace(seams, folder, wanted, (error) => {
       if (error === null) writeIdentity(seams.disk, folder, identity, done)
       else done(error)
@@ -290,38 +334,14 @@ class Restore {
   }
 
   #open(target: TargetDirectory, done: Callback): void {
-    const { seams } = this.#options
-    const { folder, identity } = target
-    const { fail } = this.#attempt
-    const state = {
-      ...this.#options,
-      folder,
-      identity,
-      initialMembers: [target.self],
-      pendingInstall: null,
-      resources: new StoreResources(seams.clock, {}),
-      fail,
-    }
     const logOptions = {
-      ...seams,
-      folder: `${folder}/log`,
-      onFatal: fail,
+      ...this.#options.seams,
+      folder: `${target.folder}/log`,
+      onFatal: this.#attempt.fail,
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
     }
-    const openGroup = (group: number, next: Callback): void =>
-      steps(
-        [
-          (then) => (group === META_GROUP ? then(null) : makeShardFolder(seams.disk, folder, group, then)),
-          (then) =>
-            openOfflineState({ ...state, group }, (error, opened) => {
-              if (error === null) target.states.push(opened)
-              then(error)
-            }),
-        ],
-        next,
-      )
-    this.#eachGroup(openGroup, (error) => {
+    this.#openGroups(target, this.#shards, (error) => {
       if (error !== null) return done(error)
       openLog(logOptions, (failure, log) => {
         if (failure === null) target.log = log
@@ -330,9 +350,35 @@ class Restore {
     })
   }
 
-  #eachGroup(work: (group: number, next: Callback) => void, done: Callback): void {
+  #openGroups({ folder, identity, self, states }: TargetDirectory, shards: number, done: Callback): void {
+    const { disk } = this.#options.seams
+    const state = {
+      ...this.#options,
+      folder,
+      identity,
+      initialMembers: [self],
+      pendingInstall: null,
+      resources: this.#resources,
+      fail: this.#attempt.fail,
+    }
+    const openGroup = (group: number, next: Callback): void =>
+      steps(
+        [
+          (then) => (group === META_GROUP ? then(null) : makeShardFolder(disk, folder, group, then)),
+          (then) =>
+            openOfflineState({ ...state, group }, (error, opened) => {
+              if (error === null) states.push(opened)
+              then(error)
+            }),
+        ],
+        next,
+      )
+    this.#eachGroup(shards, openGroup, done)
+  }
+
+  #eachGroup(shards: number, work: (group: number, next: Callback) => void, done: Callback): void {
     eachInSeries(
-      [...this.#manifests.keys()],
+      Array.from({ length: shards + 1 }, (_, group) => group),
       (group, next) => {
         if (!this.#attempt.isOver) work(group, next)
       },
@@ -340,13 +386,39 @@ class Restore {
     )
   }
 
+  /** M22: fills the first directory from a temporary restore of the backup's own groups. */
+  #reshard(target: TargetDirectory, done: Callback): void {
+    const { disk, clock } = this.#options.seams
+    const from = this.#oldGroups
+    const folder = `${target.folder}/${OLD_GROUPS}`
+    const old = { ...target, folder, states: from }
+    const distribute = (next: Callback): void => {
+      // This includes overwritten and deleted rows, so the end may come early.
+      const rows = from.reduce((sum, { store }) => sum + store.status().tableEntries, 0)
+      const onRows = this.#counter('shards', rows)
+      reshard({ from, to: target.states, clock, attempt: this.#attempt, onRows }, next)
+    }
+    steps(
+      [
+        (next) => disk.makeFolder(`${folder}/store`, next),
+        (next) => this.#openGroups(old, this.#manifests.length - 1, next),
+        (next) => this.#fill(target, next, from),
+        (next) => next(this.#checkSchema(must(from[META_GROUP], 'state').engine.tables.definitions)),
+        distribute,
+        (next) => closeAll([{ states: from.splice(0), log: null, lock: null }], () => next(null)),
+        (next) => removeTree(disk, folder, next),
+      ],
+      done,
+    )
+  }
+
   /** Fills the first directory, one group at a time: the backup, then its log, then the switch to a new cluster. */
-  #fill(target: TargetDirectory, done: Callback): void {
+  #fill(target: TargetDirectory, done: Callback, states = target.states): void {
     const { backup, seams, skips = [] } = this.#options
-    const { clock } = seams
+    const { clock, random } = seams
     const onBytes = this.#counter('tables', this.#bytes)
     const fillGroup = (group: number, filled: Callback): void => {
-      const state = must(target.states[group], 'state')
+      const state = must(states[group], 'state')
       const { store, engine } = state
       const manifest = must(this.#manifests[group], 'manifest')
       const from = { ...backup, manifest, read: backup.read.bind(backup) }
@@ -357,12 +429,13 @@ class Restore {
           (next) => copyState({ from, to: store, onBytes }, next),
           (next) => next(tryLoadAppliedState(state)),
           (next) => this.#openTrace(target, next),
-          (next) => this.#replayEntries(target, group, last, next),
+          (next) => this.#replayEntries({ ...target, states }, group, last, next),
           (next) =>
-            next(unmatchedError(skips, this.#replay?.skipped ?? []) ?? this.#catalogMismatch(target, group)),
+            next(unmatchedError(skips, this.#replay?.skipped ?? []) ?? this.#catalogMismatch(states, group)),
           (next) => {
             // Keys that have expired since, by this machine's clock, stay expired (docs/guides/ttl.md).
             engine.beginEntry(engine.wallTime.toLog(clock.wallMs()))
+            if (this.#isResharding) engine.raiseLevel(SHARDS_LEVEL, random.bytes(SALT_SIZE))
             startNewCluster(
               { ...last, state, initialMembers: this.#initialMembers, clock, attempt: this.#attempt },
               next,
@@ -372,7 +445,7 @@ class Restore {
         filled,
       )
     }
-    this.#eachGroup(fillGroup, done)
+    this.#eachGroup(states.length - 1, fillGroup, done)
   }
 
   /** An attempt that was killed has left its trace in the directory. It serves --skip, which shards do not have. */
@@ -430,7 +503,7 @@ class Restore {
   }
 
   /** M20: every group must have reached the same catalog record. */
-  #catalogMismatch({ states }: TargetDirectory, group: number): Error | null {
+  #catalogMismatch(states: readonly OfflineState[], group: number): Error | null {
     const { sharding } = must(states[group], 'state').engine
     const { digest } = must(states[META_GROUP], 'state').engine.sharding.head
     const point = this.#sharded?.restorePoint ?? 0
@@ -451,7 +524,7 @@ class Restore {
       }
       copyState({ from: source, to: must(to.states[group], 'state').store, onBytes }, next)
     }
-    this.#eachGroup(copyGroup, (error) => {
+    this.#eachGroup(this.#shards, copyGroup, (error) => {
       for (const snapshot of snapshots) snapshot.release()
       done(error)
     })

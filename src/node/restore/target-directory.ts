@@ -16,6 +16,9 @@ const IGNORED_NAMES = /^(lock-.*|LOCK-.*|IDENTITY\.tmp|lost\+found)$/
 /** The subdirectories that a restore creates. */
 export const RESTORED_PARTS: readonly string[] = ['store', 'log']
 
+/** The subdirectory that holds the old groups while a restore changes the number of shards (M22). */
+export const OLD_GROUPS = 'old-groups'
+
 const SPACE_WAIT_MS = 10_000
 const SPACE_POLL_MS = 500
 
@@ -80,10 +83,10 @@ export function requireSpace(
 /** Removes what an unfinished restore has written, but keeps the unfinished mark. */
 export function clearDirectory(disk: Disk, folder: string, done: Callback): void {
   const parts = RESTORED_PARTS.map((part) => clearPart(disk, `${folder}/${part}`))
-  steps(
-    [...parts, (next) => removeTree(disk, `${folder}/shards`, next), removed(disk, `${folder}/formation`)],
-    done,
-  )
+  const trees = ['shards', OLD_GROUPS].map((name): CallbackStep => {
+    return (next) => removeTree(disk, `${folder}/${name}`, next)
+  })
+  steps([...parts, ...trees, removed(disk, `${folder}/formation`)], done)
 }
 
 /** Like clearDirectory(), but removes the mark as well. */

@@ -40,6 +40,11 @@ export function collectionPrefix(physicalDatabase: number, id: number): ByteStri
   return bigEndian32(physicalDatabase) + COLLECTION_KIND + bigEndian64(id).slice(1)
 }
 
+/** The id of the collection that a row belongs to. */
+export function collectionAt(key: ByteString): number {
+  return readId(key, COLLECTION_SIZE - 7)
+}
+
 /** `prefix` is that of collectionPrefix(). */
 export function rowKey(prefix: ByteString, kind: number, number: number): ByteString {
   const high = Math.floor(number / 2 ** 32)

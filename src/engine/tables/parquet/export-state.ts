@@ -322,6 +322,13 @@ export class ExportState {
     this.commit()
   }
 
+  /** M22: job numbers continue above those of every old group, and only the meta group has schema jobs. */
+  beginGroup(lastJob: number, keepsSchemaJobs: boolean): void {
+    this.#lastJob = lastJob
+    if (!keepsSchemaJobs) for (const map of [this.#jobs, this.#schemaJobs]) map.clear()
+    this.forgetFiles()
+  }
+
   commit(): void {
     if (this.#committedEpoch === this.#epoch) return
     this.#committedEpoch = this.#epoch
