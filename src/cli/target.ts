@@ -68,9 +68,13 @@ export function candidates(options: TargetOptions): ServerCandidate[] {
 }
 
 /** Connects to the first candidate that accepts; throws the first failure when none does. */
-export async function connectTarget(options: TargetOptions, more: ConnectOptions = {}): Promise<Connection> {
+export async function connectTarget(
+  options: TargetOptions,
+  more: ConnectOptions = {},
+  among: readonly ServerCandidate[] = candidates(options),
+): Promise<Connection> {
   let failure: unknown = null
-  for (const candidate of candidates(options)) {
+  for (const candidate of among) {
     try {
       return await connectCandidate(candidate, options, more)
     } catch (error) {

@@ -11,6 +11,7 @@ import { bulkBytes, itemsOf } from './collection-copiers.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { RestoreCounts } from './counts.ts'
 import { HttpLink } from './http-link.ts'
+import { copyMissingClusterKeys } from './missing-cluster-keys.ts'
 import { MissingKeys } from './missing-keys.ts'
 import { copyMissingLibraries } from './missing-libraries.ts'
 import { MissingTables } from './missing-tables.ts'
@@ -23,7 +24,7 @@ import { SqlLink } from './sql-link.ts'
 export interface MissingFilter {
   /** Only keys that match this glob pattern, as in KEYS. */
   readonly match?: string
-  /** Keys of this database. */
+  /** Only keys of this database, and so none of Redis Cluster. */
   readonly database?: number
   /** Only rows of this table: `namespace.table`, or a bare name in the namespace `default`. */
   readonly table?: string
@@ -56,13 +57,18 @@ export async function copyMissing(
   const rows = new RestoreCounts()
   const made: string[] = []
   const notes: string[] = []
-  const total = sumOf(databases, (one) => one.keys) + sumOf(tables, (one) => node.rowsOf(one))
+  const wantsShards = wantsKeys && database === undefined && node.shards > 0
+  const wantsLibraries = wantsTables && table === undefined
+  const total =
+    (wantsShards ? node.clusterKeys : 0) +
+    sumOf(databases, (one) => one.keys) +
+    sumOf(tables, (one) => node.rowsOf(one))
   const reportProgress = (): void => onProgress(keys.total + rows.total, total)
   const redis = new RedisLink(target)
   const redisForLarge = new RedisLink(target)
   const http = new HttpLink(target)
   try {
-    if (databases.length > 0) {
+    if (databases.length > 0 || wantsShards) {
       const task = {
         node,
         redis,
@@ -76,9 +82,9 @@ export async function copyMissing(
         onProgress: reportProgress,
       }
       for (const one of databases) await new MissingKeys(task, one.database).run()
+      if (wantsShards) await copyMissingClusterKeys({ ...task, target, wantsLibraries, made, notes })
     }
-    if (wantsTables && table === undefined)
-      await copyMissingLibraries({ node, redis, made, counts: keys, isDryRun })
+    if (wantsLibraries) await copyMissingLibraries({ node, redis, made, counts: keys, isDryRun })
     if (wantsTables) {
       const common = { node, sql: new SqlLink(http), counts: rows, made, notes, isDryRun }
       const users = new MissingUsers({ ...common, redis })

@@ -7,6 +7,7 @@ import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
 import type { FullGroup } from '../../engine/values/stream/full-group.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
+import { keySlot } from '../../protocol/shards.ts'
 import { dumpOfGroups } from '../transfer/keys/dump-values.ts'
 import { pagedGroups } from '../transfer/keys/group-pages.ts'
 import type { RunCommand } from '../transfer/keys/key-commands.ts'
@@ -53,7 +54,8 @@ export class LargeCollections {
     const type = collection?.type ?? ''
     const form = copiers[type]
     if (form === undefined) return { reason: `keys of type ${type} cannot be restored` }
-    const name = Buffer.from(`kvorum:unfinished:${randomBytes(NAME_BYTES).toString('hex')}`)
+    const tag = this.#task.isInShard === undefined ? '' : hashTagOf(keySlot(key))
+    const name = Buffer.from(`kvorum:unfinished:${randomBytes(NAME_BYTES).toString('hex')}${tag}`)
     let written = 0
     for (let position: CollectionCursor | null = BEGINNING; position !== null; ) {
       const page = await this.#read(form, key, position)
@@ -163,6 +165,13 @@ const LEASE_EXPIRED = {
   reason: 'the temporary key expired while it was being written; run the command again',
 } as const
 const NO_SUCH_KEY = 'ERR no such key'
+
+/** M18: a key can only be renamed within its slot. Every slot has a number below 110,000. */
+function hashTagOf(slot: number): string {
+  let number = 0
+  while (keySlot(Buffer.from(`${number}`)) !== slot) number++
+  return `{${number}}`
+}
 
 /** Splits the entries, in order, into parts small enough for one command. */
 function* parts(entries: readonly CollectionEntry[]): Generator<readonly CollectionEntry[]> {

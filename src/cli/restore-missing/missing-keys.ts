@@ -10,7 +10,7 @@ import type { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import type { RestoreCounts } from './counts.ts'
 import type { HttpLink } from './http-link.ts'
 import { LargeCollections } from './large-collections.ts'
-import type { OfflineNode } from './offline-node.ts'
+import type { OfflineKeys } from './offline-node.ts'
 import type { RedisLink } from './redis-link.ts'
 import type { Answered } from './retry-policy.ts'
 
@@ -23,7 +23,9 @@ const DUMP_MEMBERS = 10_000
 
 /** The source, the destination and the progress reporting of a key restore. */
 export interface KeyTask {
-  readonly node: OfflineNode
+  readonly node: OfflineKeys
+  /** Present if the connections are to a Redis Cluster port. It selects the keys of that shard. */
+  readonly isInShard?: (key: Buffer) => boolean
   readonly redis: RedisLink
   /** A connection reserved for large collections. */
   readonly redisForLarge: RedisLink
@@ -72,12 +74,16 @@ export class MissingKeys {
   }
 
   async #page({ entries }: ListingPage): Promise<void> {
-    const { pattern, pace, counts, isDryRun } = this.#task
-    const matching = entries.filter(({ key }) => pattern === null || globMatches(pattern, key))
+    const { pattern, isInShard, pace, counts, isDryRun } = this.#task
+    const matching = entries.filter(
+      ({ key }) => (isInShard?.(key) ?? true) && (pattern === null || globMatches(pattern, key)),
+    )
     const unexpired = matching.filter(({ item }) => !this.#isExpired(item))
     counts.expired += matching.length - unexpired.length
     const groups: (readonly FoundKey[])[] = []
-    for (let at = 0; at < unexpired.length; at += GROUP) groups.push(unexpired.slice(at, at + GROUP))
+    // M18: a command cannot name keys of different slots.
+    const size = isInShard === undefined ? GROUP : 1
+    for (let at = 0; at < unexpired.length; at += size) groups.push(unexpired.slice(at, at + size))
     const absent: FoundKey[] = []
     await pace.each(groups, async (group) => {
       const found = await this.#absentOf(group)

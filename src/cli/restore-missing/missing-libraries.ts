@@ -12,6 +12,8 @@ interface LibrariesTask {
   readonly made: string[]
   readonly counts: RestoreCounts
   readonly isDryRun: boolean
+  /** Follows a library's name in the report. */
+  readonly where?: string
 }
 
 export async function copyMissingLibraries({
@@ -20,6 +22,7 @@ export async function copyMissingLibraries({
   made,
   counts,
   isDryRun,
+  where = '',
 }: LibrariesTask): Promise<void> {
   const stored = itemsOf(await node.command(0, 'function|list', 'WITHCODE'))
   if (stored.length === 0) return
@@ -29,7 +32,7 @@ export async function copyMissingLibraries({
   for (const library of stored) {
     const name = nameOf(library)
     if (present.has(name)) continue
-    const what = `function library ${name}`
+    const what = `function library ${name}${where}`
     const reply = isDryRun
       ? null
       : (await redis.ask('FUNCTION', 'LOAD', fieldOf(library, 'library_code'))).value

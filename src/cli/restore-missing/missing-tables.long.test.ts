@@ -76,7 +76,10 @@ afterEach(async () => {
 /** Presents the backup as if it were read from a data directory. */
 function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
-  const node: Omit<OfflineNode, 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
+  const node: Omit<
+    OfflineNode,
+    'shards' | 'shard' | 'clusterKeys' | 'lost' | 'keyspace' | 'command' | 'keys' | 'close'
+  > = {
     definitions: tables.definitions,
     storages: tables.parquet.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),

@@ -3,7 +3,7 @@
  * clock is set to the time of the data, so TTLs expire as they would have then.
  */
 
-import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
+import { type ExecuteOptions, ROOT, type Session } from '../../api/execute.ts'
 import type { Listing } from '../../api/listing.ts'
 import { type Reply, ReplyParser } from '../../client/reply.ts'
 import type { Account } from '../../engine/accounts/account.ts'
@@ -19,6 +19,7 @@ import type { Node } from '../../node/node.ts'
 import { openNode } from '../../node/open-node.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
+import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import { DEFAULT_TIMING } from '../../replica/timing.ts'
 import { jobCatalogModule } from '../../server/job-catalog.ts'
 import { packageVersion } from '../../server/package-file.ts'
@@ -26,15 +27,16 @@ import { realPasswordWork } from '../../server/seams/password-work.ts'
 import { RealDisk } from '../../server/seams/real-disk.ts'
 import { RealJobs } from '../../server/seams/real-jobs.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
+import { Listings } from '../../services/listings.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { FileRef } from '../../sql/types/file-ref.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Jobs } from '../../storage/jobs.ts'
-import type { PinnedState } from '../../storage/lsm/types.ts'
+import type { PinnedState, VisitRow } from '../../storage/lsm/types.ts'
 import type { Network } from '../../transport/network.ts'
 import { withoutCompaction } from './without-compaction.ts'
 
@@ -68,12 +70,19 @@ export interface RowPage {
   readonly next: ByteString | null
 }
 
-export class OfflineNode {
+/** The keys of one group. */
+export interface OfflineKeys {
+  command(database: number, name: string, ...args: readonly (string | Buffer)[]): Promise<Reply>
+  keys(database: number): Promise<Listing>
+}
+
+export class OfflineNode implements OfflineKeys {
   readonly #node: Node
   readonly #jobs: readonly RealJobs[]
   readonly #options: ExecuteOptions
   readonly #clock: Clock
-  #pin: PinnedState | null = null
+  /** By group. */
+  readonly #pins = new Map<number, PinnedState>()
   /** Rejects when the data can no longer be read. */
   readonly lost: Promise<never>
 
@@ -128,6 +137,7 @@ export class OfflineNode {
       const offline = new OfflineNode(await opening, clock, jobs, lost)
       // The first reply arrives once the log has been replayed.
       await offline.command(0, 'DBSIZE')
+      for (let shard = 1; shard <= offline.shards; shard++) await offline.shard(shard).command(0, 'DBSIZE')
       return offline
     } catch (error) {
       for (const one of jobs) one.close()
@@ -144,7 +154,26 @@ export class OfflineNode {
   }
 
   rowsOf(table: TableDefinition): number {
-    return this.#node.engine.tables.rowsOf(table.id)
+    return this.#node.engines.reduce((sum, { tables }) => sum + tables.rowsOf(table.id), 0)
+  }
+
+  get shards(): number {
+    return this.#node.shardCount
+  }
+
+  /** The number of Redis Cluster keys. */
+  get clusterKeys(): number {
+    const databases = this.#node.engines.slice(1).flatMap((engine) => engine.keyspace())
+    return databases.reduce((sum, { keys }) => sum + keys, 0)
+  }
+
+  /** The Redis Cluster keys of a shard, which are in its database 0. */
+  shard(shard: number): OfflineKeys {
+    const session = this.#node.openSession(shard)
+    return {
+      command: (database, name, ...args) => this.#command(session, database, name, args),
+      keys: (database) => this.#keys(session, database),
+    }
   }
 
   counterOf(sequence: SequenceDefinition): SequenceCounter {
@@ -163,10 +192,19 @@ export class OfflineNode {
   }
 
   command(database: number, name: string, ...args: readonly (string | Buffer)[]): Promise<Reply> {
+    return this.#command(this.#options.session, database, name, args)
+  }
+
+  #command(
+    session: Session,
+    database: number,
+    name: string,
+    args: readonly (string | Buffer)[],
+  ): Promise<Reply> {
     const spec = must(this.#node.commands.get(name.toLowerCase()), name)
     const command = { spec, database, args: args.map((arg) => Buffer.from(arg)) }
     return this.#request((resolve, reject) =>
-      this.#node.execute(command, this.#optionsWithDeadline(), ({ reply, error }) => {
+      this.#node.execute(command, { ...this.#optionsWithDeadline(), session }, ({ reply, error }) => {
         if (error !== null) return reject(codedError(error, errorMeaning(error)))
         new ReplyParser().push(reply, resolve)
       }),
@@ -174,8 +212,16 @@ export class OfflineNode {
   }
 
   keys(database: number): Promise<Listing> {
+    return this.#keys(this.#options.session, database)
+  }
+
+  #keys(session: Session, database: number): Promise<Listing> {
+    const listings = new Listings(
+      must(this.#node.groups.all[session.shard ?? META_GROUP], 'group'),
+      this.#node.scheduler,
+    )
     return this.#request((resolve, reject) =>
-      this.#node.openListing({ ...this.#optionsWithDeadline(), database }, (snapshot, error) => {
+      listings.open({ ...this.#optionsWithDeadline(), session, database }, (snapshot, error) => {
         if (snapshot !== null) resolve(snapshot)
         else reject(codedError(error ?? 'INTERNAL', 'the keys cannot be read'))
       }),
@@ -183,20 +229,16 @@ export class OfflineNode {
   }
 
   /** The owners of rows in a user table, with their row counts. */
-  owners(table: TableDefinition): Promise<readonly RowOwner[]> {
-    const range = new OwnerRecords(table.id).range('counts')
+  async owners(table: TableDefinition): Promise<readonly RowOwner[]> {
     const owners: RowOwner[] = []
-    return this.#request((resolve, reject) =>
-      this.#pinned.scan(
-        { ...range, reverse: false },
-        ({ key, value }) => {
-          const { rows } = readCounts(value)
-          if (rows > 0) owners.push({ owner: ownerOfRecord(key), rows })
-          return true
-        },
-        (error) => (error === null ? resolve(owners) : reject(error)),
-      ),
-    )
+    for (const group of this.#node.engines.keys()) {
+      await this.#scan(group, new OwnerRecords(table.id).range('counts'), ({ key, value }) => {
+        const { rows } = readCounts(value)
+        if (rows > 0) owners.push({ owner: ownerOfRecord(key), rows })
+        return true
+      })
+    }
+    return owners
   }
 
   /** Calls `visit` sequentially for every user that is not dropped. */
@@ -222,7 +264,7 @@ export class OfflineNode {
   }
 
   /** Reads rows in key order: at least one, then as many as fit in `bytes`. `owner` is '' for a shared table. */
-  rows(
+  async rows(
     table: TableDefinition,
     owner: string,
     from: ByteString,
@@ -234,40 +276,35 @@ export class OfflineNode {
     const stored = new StoredRow()
     let size = 0
     let next: ByteString | null = null
-    return this.#request((resolve, reject) =>
-      this.#pinned.scan(
-        { from: from === '' ? all.from : from, to: all.to, reverse: false },
-        ({ key, value }) => {
-          rows.push(read(stored.set(table, key, value)))
-          size += value.length
-          if (rows.length < count && size < bytes) return true
-          next = `${key}\0`
-          return false
-        },
-        (error) => (error === null ? resolve({ rows, next }) : reject(error)),
-      ),
-    )
+    const group = owner === '' ? META_GROUP : groupOfOwner(owner, this.shards)
+    await this.#scan(group, { from: from === '' ? all.from : from, to: all.to }, ({ key, value }) => {
+      rows.push(read(stored.set(table, key, value)))
+      size += value.length
+      if (rows.length < count && size < bytes) return true
+      next = `${key}\0`
+      return false
+    })
+    return { rows, next }
   }
 
-  /** The contents of a file in a FILE column, chunk by chunk. */
-  chunks({ id }: FileRef): Promise<readonly Buffer[]> {
+  /** The contents of a file in a FILE column, chunk by chunk. Only one group has them. */
+  async chunks({ id }: FileRef): Promise<readonly Buffer[]> {
     const chunks: Buffer[] = []
-    return this.#request((resolve, reject) =>
-      this.#pinned.scan(
-        { ...chunksOfFile(id), reverse: false },
-        ({ value }) => chunks.push(Buffer.from(value)) > 0,
-        (error) => (error === null ? resolve(chunks) : reject(error)),
-      ),
-    )
+    for (let group = META_GROUP; group <= this.shards && chunks.length === 0; group++)
+      await this.#scan(group, chunksOfFile(id), ({ value }) => chunks.push(Buffer.from(value)) > 0)
+    return chunks
   }
 
-  get #pinned(): PinnedState {
-    this.#pin ??= this.#node.storage.store.pin()
-    return this.#pin
+  #scan(group: number, range: StorageKeyRange, visit: VisitRow): Promise<void> {
+    const pin = this.#pins.get(group) ?? must(this.#node.stores[group], 'store').pin()
+    this.#pins.set(group, pin)
+    return this.#request((resolve, reject) =>
+      pin.scan({ ...range, reverse: false }, visit, (error) => (error === null ? resolve() : reject(error))),
+    )
   }
 
   async close(): Promise<void> {
-    this.#pin?.release()
+    for (const pin of this.#pins.values()) pin.release()
     await new Promise<void>((resolve) => this.#node.close(resolve))
     for (const one of this.#jobs) one.close()
   }

@@ -2,7 +2,7 @@
 import { type Argument, type Connection, ConnectionError } from '../../client/connection.ts'
 import { type Reply, ReplyError } from '../../client/reply.ts'
 import { errors } from '../../protocol/errors.ts'
-import { connectTarget, type TargetOptions } from '../target.ts'
+import { connectTarget, type ServerCandidate, type TargetOptions } from '../target.ts'
 import { type Answered, RestoreRetryPolicy, RetryableError } from './retry-policy.ts'
 
 /** After this time, a stalled node is abandoned for another one. */
@@ -10,11 +10,14 @@ const COMMAND_TIMEOUT_MS = 20_000
 
 export class RedisLink {
   readonly #target: TargetOptions
+  readonly #servers: readonly ServerCandidate[] | undefined
   readonly #retryPolicy = new RestoreRetryPolicy()
   #connection: Promise<Connection> | null = null
   #database = 0
 
-  constructor(target: TargetOptions) {
+  /** `servers` replace those that `target` names. */
+  constructor(target: TargetOptions, servers?: readonly ServerCandidate[]) {
+    this.#servers = servers
     this.#target = target
   }
 
@@ -60,7 +63,11 @@ export class RedisLink {
   }
 
   async #connect(): Promise<Connection> {
-    const connection = await connectTarget(this.#target, { commandTimeoutMs: COMMAND_TIMEOUT_MS })
+    const connection = await connectTarget(
+      this.#target,
+      { commandTimeoutMs: COMMAND_TIMEOUT_MS },
+      this.#servers,
+    )
     // Select database 0 too, because the URL may name another one.
     await connection.command('SELECT', this.#database)
     return connection
@@ -77,6 +84,8 @@ function rethrowRetryable(error: unknown): never {
 /** Returns the reply, or throws if it is a retryable error. */
 function checked(reply: Reply): Reply {
   if (reply.kind !== 'error') return reply
+  // M18: it never reports an unknown outcome.
+  if (reply.text.startsWith('CLUSTERDOWN')) throw new RetryableError(reply.text, false)
   const row = Object.values(errors).find(({ resp }) => reply.text.startsWith(resp))
   if (row?.retryable === true || row?.effect === 'unknown')
     throw new RetryableError(reply.text, row.effect !== 'none')

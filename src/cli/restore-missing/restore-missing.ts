@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import { type RestoreResult, restoreInto, unsupportedWithShards } from '../../node/restore/restore.ts'
+import { type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { parseBackupName } from '../../server/backup-destination.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
@@ -34,11 +34,6 @@ export async function restoreMissing(
   const folder = join(temporary.path, 'data')
   try {
     const { path, clock, timeMs } = await withBackup({ ...selection, clusterId }, async (chosen) => {
-      if (chosen.source.head.shards !== undefined)
-        throw usageError(
-          unsupportedWithShards('--missing'),
-          'restore it into a new directory with --data DIR, and copy the data from there',
-        )
       requireSameCluster(chosen, clusterId)
       // The log after the backup may contain the accidental deletion itself, so it is replayed only with --until.
       const isPointInTime = selection.untilMs !== null
