@@ -6,13 +6,13 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { TooLateError } from '../../node/restore/point-in-time-recovery.ts'
 import { type RestoredNode, type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import { RESTORED_PARTS } from '../../node/restore/target-directory.ts'
-import type { LogPosition } from '../../replica/apply-trace.ts'
+import { collectWithin } from '../../server/gc-tuning.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
 import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { exitInterrupted } from '../interrupted.ts'
-import { entriesText, ProgressBar } from '../progress.ts'
+import { counted, entriesText, ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { exactTime } from '../timestamp.ts'
@@ -21,7 +21,15 @@ import { requireOwner } from './directory-owner.ts'
 import { withOfflineSeams } from './offline-seams.ts'
 import { noteSkipped, skipError, skippedJson, warnOfFailure } from './skip-report.ts'
 
-const LABELS = { tables: 'Copying', log: 'Replaying the log', copies: 'Copying to the other nodes' } as const
+const LABELS = {
+  tables: 'Copying',
+  log: 'Replaying the log',
+  shards: 'Filling the shards',
+  copies: 'Copying to the other nodes',
+} as const
+/** Resharding passes all data through buffers, which V8 would collect late. It reads each block once. */
+const RESHARD_MEMORY_BYTES = 384 * 1024 * 1024
+const RESHARD_SIZES = { memtableBytes: 32 * 1024 * 1024, blockCacheBytes: 32 * 1024 * 1024 }
 const REFUSALS = new Set(['LOCKED', 'NOT_EMPTY'])
 const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 'ENOENT'])
 
@@ -44,14 +52,14 @@ export async function restoreDirectories(
   nodes: readonly RestoredNode[],
 ): Promise<RestoreResult> {
   for (const { folder } of nodes) requireOwner(folder, 'restore')
-  return withBackup(request, (chosen) => restoreChosen(chosen, data, nodes, request.skips ?? []))
+  return withBackup(request, (chosen) => restoreChosen(chosen, data, nodes, request))
 }
 
 async function restoreChosen(
   chosen: ChosenBackup,
   data: string,
   nodes: readonly RestoredNode[],
-  skips: readonly LogPosition[],
+  { skips = [], shards }: RestoreRequest,
 ): Promise<RestoreResult> {
   const { path, source, entries, untilMs, logEnd } = chosen
   const missing = nodes.filter(({ folder }) => !existsSync(folder))
@@ -67,6 +75,7 @@ async function restoreChosen(
       )
     })
   process.once('SIGINT', stop)
+  if (shards !== undefined) collectWithin(RESHARD_MEMORY_BYTES)
   note(`Restoring ${path}`)
   if (entries === null && logEnd !== null)
     note(
@@ -82,6 +91,12 @@ async function restoreChosen(
           nodes,
           seams,
           skips,
+          shards,
+          storeSizes: shards === undefined ? {} : RESHARD_SIZES,
+          onWarning(text) {
+            clear()
+            note(`warning: ${visibleText(text)}`)
+          },
           onEarlierFailure: warnOfFailure,
           onProgress({ what, done: bytes, total }) {
             const bar = bars.get(what) ?? barOf(what)
@@ -112,12 +127,26 @@ async function restoreChosen(
 }
 
 export function printRestored(restored: RestoreResult, folder: string, forWhom: string): void {
-  const { names, clusterId, keys, rows, index, revision, timeMs } = restored
+  const { names, clusterId, keys, rows, index, revision, timeMs, shards } = restored
   const time = Number.isNaN(timeMs) ? null : new Date(timeMs).toISOString()
   const skipped = skippedJson(restored.skipped)
   printResult(
-    { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time, skipped },
-    summary(restored, `${visibleText(folder)} for ${forWhom}`),
+    {
+      folder,
+      nodes: names,
+      cluster_id: clusterId,
+      shards,
+      keys,
+      rows,
+      entry: index,
+      revision,
+      time,
+      skipped,
+    },
+    summary(
+      restored,
+      `${visibleText(folder)} for ${forWhom}${shards === 0 ? '' : ` with ${counted(shards, 'shard')}`}`,
+    ),
   )
 }
 
@@ -139,6 +168,8 @@ function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, tim
 
 function barOf(what: keyof typeof LABELS): ProgressBar {
   const label = LABELS[what]
+  if (what === 'shards')
+    return new ProgressBar(label, process.stderr, (count) => `${Math.round(count)} records`)
   return what === 'log' ? new ProgressBar(label, process.stderr, entriesText) : new ProgressBar(label)
 }
 
@@ -169,6 +200,7 @@ function toCliError(error: Error, data: string, backup: string): Error {
   const path = (error as NodeJS.ErrnoException).path ?? ''
   if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
     return usageError(directoryFailure(shown, code, text))
+  if (code === 'SHARD_COUNT') return usageError(text)
   if (code === 'NOT_EMPTY') return usageError(text, 'use a directory that is empty or does not exist yet')
   if (error instanceof CorruptError && isLogSegment(error.file)) return damagedLog(error, backup)
   if (code === 'OTHER_LOG')
