@@ -30,8 +30,9 @@ export async function copyMissingClusterKeys(task: ClusterKeysTask): Promise<voi
   const shards = await shardPortsOf(target)
   if (shards.length === 0 && node.clusterKeys > 0)
     notes.push(
-      `Left out the backup's ${node.clusterKeys} Redis Cluster keys and the function libraries of its shards, because ` +
-        'the cluster has no Redis Cluster ports. To restore them, start it with --redis-cluster-port, which requires shards',
+      `Left out the backup's ${node.clusterKeys} Redis Cluster keys and the function libraries of its shards, ` +
+        'because the cluster has no Redis Cluster ports. To restore them, start a cluster that has shards with ' +
+        '--redis-cluster-port',
     )
   for (const [at, ports] of shards.entries()) {
     const [redis, redisForLarge] = [new RedisLink(target, ports), new RedisLink(target, ports)]

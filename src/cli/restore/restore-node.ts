@@ -6,12 +6,13 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { TooLateError } from '../../node/restore/point-in-time-recovery.ts'
 import { type RestoredNode, type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import { RESTORED_PARTS } from '../../node/restore/target-directory.ts'
+import { collectWithin } from '../../server/gc-tuning.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
 import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { exitInterrupted } from '../interrupted.ts'
-import { entriesText, ProgressBar } from '../progress.ts'
+import { counted, entriesText, ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { exactTime } from '../timestamp.ts'
@@ -26,6 +27,9 @@ const LABELS = {
   shards: 'Filling the shards',
   copies: 'Copying to the other nodes',
 } as const
+/** Resharding passes all data through buffers, which V8 would collect late. It reads each block once. */
+const RESHARD_MEMORY_BYTES = 384 * 1024 * 1024
+const RESHARD_SIZES = { memtableBytes: 32 * 1024 * 1024, blockCacheBytes: 32 * 1024 * 1024 }
 const REFUSALS = new Set(['LOCKED', 'NOT_EMPTY'])
 const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 'ENOENT'])
 
@@ -71,6 +75,7 @@ async function restoreChosen(
       )
     })
   process.once('SIGINT', stop)
+  if (shards !== undefined) collectWithin(RESHARD_MEMORY_BYTES)
   note(`Restoring ${path}`)
   if (entries === null && logEnd !== null)
     note(
@@ -87,6 +92,7 @@ async function restoreChosen(
           seams,
           skips,
           shards,
+          storeSizes: shards === undefined ? {} : RESHARD_SIZES,
           onWarning(text) {
             clear()
             note(`warning: ${visibleText(text)}`)
@@ -137,7 +143,10 @@ export function printRestored(restored: RestoreResult, folder: string, forWhom: 
       time,
       skipped,
     },
-    summary(restored, `${visibleText(folder)} for ${forWhom}${shards === 0 ? '' : ` with ${shards} shards`}`),
+    summary(
+      restored,
+      `${visibleText(folder)} for ${forWhom}${shards === 0 ? '' : ` with ${counted(shards, 'shard')}`}`,
+    ),
   )
 }
 

@@ -102,7 +102,6 @@ export interface RestoreOptions extends CollectionShapeOptions, SkipOptions {
   /** Is told, as early as possible, what may stop working with these shards. */
   readonly onWarning?: (text: string) => void
   readonly seams: RestoreSeams
-  /** Tests use smaller ones. */
   readonly storeSizes?: StoreSizes
   readonly onProgress?: (progress: RestoreProgress) => void
 }
