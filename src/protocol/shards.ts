@@ -1,4 +1,4 @@
-/** Distribution (M2): the numbers of Raft groups, and the slots that assign owners and keys to shards. It must never change. */
+/** Distribution (M2): the numbers of Raft groups, and the slots of owners and keys. It must never change. */
 
 /** The group that every cluster has. Shards are the groups from 1 on. */
 export const META_GROUP = 0
@@ -58,4 +58,14 @@ export const UNSHARDED: GroupIdentity = { group: META_GROUP, count: 0 }
 export function firstOwnNumber(from: number, { group, count }: GroupIdentity): number {
   const step = count + 1
   return from + ((group + step - (from % step)) % step)
+}
+
+/** M17: makes a URL of the HTTP API for database 0 address a shard's keys instead. */
+export function urlInShard(url: string, shard: number): string {
+  return url.replace(/([?&]db=)0(?=&|$)/, `$1shard${shard}`)
+}
+
+/** The shard that the parameter `db` names, if any. */
+export function shardNamed(db: string): number | undefined {
+  return /^shard[1-9]\d?$/.test(db) ? Number(db.slice('shard'.length)) : undefined
 }
