@@ -20,7 +20,7 @@ import {
   SMALL_COLLECTIONS,
 } from '../testing/node-sim/machine.ts'
 import { openRemotely } from '../testing/node-sim/remote-backup.ts'
-import { type ProcessInterruption, recoverOn, runOn } from '../testing/node-sim/restore-helpers.ts'
+import { type ProcessInterruption, runOn } from '../testing/node-sim/restore-helpers.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { askSql, runSql } from '../testing/node-sim/sql-client.ts'
 
@@ -220,12 +220,11 @@ describe('M21: backups of a quiet cluster with shards', () => {
     }
   })
 
-  test('cannot be restored with --skip, and their nodes cannot be recovered', () => {
+  test('cannot be restored with --skip', () => {
     assert.throws(
       () => it.restore(it.newMachine(), id, null, { skips: [{ index: 1, command: 0 }] }),
       /--skip is not supported/,
     )
-    assert.throws(() => recoverOn(source), /shards, which 'kvorum recover' does not support/)
   })
 
   test('are restored again after a power loss at any stage', () => {

@@ -5,7 +5,8 @@
 import type { DataDirectoryPart, InspectionFinding } from '../node/inspect/findings.ts'
 import type { InspectedShard, NodeReport } from '../node/inspect/node-inspection.ts'
 import type { Member } from '../protocol/members.ts'
-import { type LogPosition, positionText } from '../replica/apply-trace.ts'
+import { META_GROUP } from '../protocol/shards.ts'
+import { inShard, isCrashLoop, positionText } from '../replica/apply-trace.ts'
 import { bytesText } from './progress.ts'
 import { shellQuote } from './shell-quote.ts'
 import { visibleText } from './sql/text-width.ts'
@@ -88,11 +89,12 @@ function rowCounts({ store, shards }: NodeReport): ReadonlyMap<string, number> {
 }
 
 function shardText({ log, store }: InspectedShard): string {
-  const { firstIndex, lastIndex, hardState, install } = log
+  const { firstIndex, lastIndex, lastTerm, hardState, install } = log
   const entries = lastIndex < firstIndex ? 'no log entries' : `log entries ${firstIndex} to ${lastIndex}`
   const parts = [
     `${entries}, term ${hardState.term}, committed at least up to entry ${hardState.commitIndex}`,
   ]
+  parts.push(`last entry of term ${lastTerm}`)
   if (store === null) parts.push('no manifest')
   else {
     const rows = store.tables.reduce((sum, table) => sum + table.rows, 0)
@@ -173,24 +175,13 @@ const MORE_MEMORY: Advice = {
   command: '',
 }
 
-/** The advice in place of `kvorum recover`, which does not support shards. */
-function restoring(condition: string): Advice {
-  return {
-    text: `${condition}, restore the cluster from a backup:`,
-    command: 'kvorum restore BACKUP --data NEW-DIR',
-  }
-}
-
 /** What to do about all findings together. */
 function adviceFor(facts: NodeReport): readonly Advice[] {
   const { findings } = facts
   const kinds = new Set(findings.list.map(({ kind }) => kind))
   if (findings.count === 0) return [{ text: 'No problems found.', command: '' }]
   const isIntact = !kinds.has('damaged') && !kinds.has('missing')
-  if (isIntact && kinds.has('crashing') && facts.shards.length > 0)
-    return [MORE_MEMORY, restoring('If no node can apply it')]
-  if (isIntact && kinds.has('crashing') && facts.applyFailure !== null)
-    return skipping(facts, facts.applyFailure)
+  if (isIntact && kinds.has('crashing')) return skipping(facts)
   if (kinds.has('unfinished')) return [{ text: 'Run the interrupted command again.', command: '' }]
   if (isIntact) {
     const text = kinds.has('newer') ? 'Use the version of Kvorum that wrote it, or a newer one.' : ''
@@ -205,18 +196,23 @@ function adviceFor(facts: NodeReport): readonly Advice[] {
   return [...advice, ...replacement(facts)]
 }
 
-function skipping({ folder: directory, identity }: NodeReport, position: LogPosition): readonly Advice[] {
-  const flag = `--skip ${positionText(position)}`
+function skipping({ folder: directory, identity, applyFailure, shards }: NodeReport): readonly Advice[] {
+  const flags = [{ group: META_GROUP, applyFailure }, ...shards].flatMap(
+    ({ group, applyFailure: failure }) =>
+      failure !== null && isCrashLoop(failure) ? `--skip ${positionText(inShard(failure, group))}` : [],
+  )
   if (identity !== null && identity.unfinished !== null)
-    return [{ text: `Run the interrupted command again with ${flag} added.`, command: '' }]
+    return [{ text: `Run the interrupted command again with ${flags.join(' or ')} added.`, command: '' }]
+  const first =
+    'If no node can apply it, stop all nodes and create a new cluster without it (see docs/runbooks/crash-loop.md):'
+  // A failure in one group ends the process, and so interrupts the others.
+  const further = 'Or, if this group is the one at fault (the log event apply_failed names it):'
   return [
     MORE_MEMORY,
-    {
-      text:
-        'If no node can apply it, stop all nodes and create a new cluster without it ' +
-        '(see docs/runbooks/crash-loop.md):',
+    ...flags.map((flag, at) => ({
+      text: at === 0 ? first : further,
       command: `kvorum recover --data ${shellQuote(directory)} ${flag}`,
-    },
+    })),
   ]
 }
 
@@ -237,14 +233,12 @@ function replacement(facts: NodeReport): readonly Advice[] {
         'run this against another member:',
       command: `kvorum node replace ${name} ${name} ${shellQuote(self?.peerAddress ?? 'HOST:PORT')}`,
     },
-    facts.shards.length > 0
-      ? restoring('If a majority of the members is lost')
-      : {
-          text:
-            'If a majority of the members is lost, recover from the most up-to-date data directory. That is the one ' +
-            'whose last entry has the highest term or, if the terms are equal, the highest number:',
-          command: 'kvorum recover --data DIR',
-        },
+    {
+      text:
+        'If a majority of the members is lost, recover from the most up-to-date data directory. That is the one ' +
+        'whose last entry has the highest term or, if the terms are equal, the highest number:',
+      command: 'kvorum recover --data DIR',
+    },
     ...(others.length === 0
       ? [{ ...backup, text: 'If there are no other members, restore from a backup:' }]
       : []),

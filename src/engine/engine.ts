@@ -44,7 +44,7 @@ import type { ScriptCallListener } from './scripts/script-work.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
 import { SpilledReplies } from './sessions/spilled-replies.ts'
 import { recordCatalogChanges } from './shards/catalog-log.ts'
-import type { ShardingView } from './shards/sharding.ts'
+import type { Sharding, ShardingView } from './shards/sharding.ts'
 import { distributeState, type NewGroup } from './shards/state-distribution.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
@@ -214,6 +214,11 @@ export class KvEngine implements Engine {
     this.#context.growthRefused = false
     this.#context.sharding.beginAfterRestore()
     this.#context.tables.beginAfterRestore(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
+  }
+
+  /** M23: an unsafe recovery makes the groups agree by changing this state without commands. */
+  get offlineSharding(): Sharding {
+    return this.#context.sharding
   }
 
   /** M22: turns a copy of an old group's state into that of a new group. */

@@ -11,6 +11,7 @@
 import { readU32, readU64, writeU32, writeU64 } from '../lib/bytes.ts'
 import type { Clock } from '../lib/clock.ts'
 import { crc32 } from '../lib/crc32.ts'
+import { META_GROUP } from '../protocol/shards.ts'
 import type { Disk, DiskFile } from '../storage/disk.ts'
 
 export const TRACE_FILE = 'applying'
@@ -22,6 +23,8 @@ const FILE_BYTES = CHECKSUM_AT + 4
 const HANG_MS = 30_000
 
 export interface LogPosition {
+  /** Absent in the meta group, and where the group is implied. */
+  readonly shard?: number
   readonly index: number
   /** The command's position in the entry, counted from 1; 0 stands for the whole entry. */
   readonly command: number
@@ -38,8 +41,18 @@ export function isCrashLoop({ count }: ApplyFailure): boolean {
 }
 
 /** As the flag --skip takes it. */
-export function positionText({ index, command }: LogPosition): string {
-  return command === 0 ? `${index}` : `${index}:${command}`
+export function positionText({ shard, index, command }: LogPosition): string {
+  return `${shard === undefined ? '' : `shard${shard}:`}${index}${command === 0 ? '' : `:${command}`}`
+}
+
+/** 'entry 4711', or 'entry 4711 of shard 2'. */
+export function entryText({ shard, index }: LogPosition): string {
+  return `entry ${index}${shard === undefined ? '' : ` of shard ${shard}`}`
+}
+
+/** Adds the group to a position in its log. */
+export function inShard<T extends LogPosition>(position: T, group: number): T {
+  return group === META_GROUP ? position : { ...position, shard: group }
 }
 
 /** The entries in (applied, last] that have failed, in log order. A missing or damaged file has none. */

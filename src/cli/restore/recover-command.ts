@@ -22,7 +22,7 @@ export function addRecoverCommand(program: Command): void {
         'given with --skip. Shows what it will do and asks for confirmation.',
     )
     .option('--data <DIR>', 'Data directory of the surviving node.')
-    .addOption(skipOption())
+    .addOption(skipOption(true))
     .option('-y, --yes', 'Do not ask for confirmation.')
     .action(async ({ data = '', yes = false, skip = [] }: Options) => {
       if (data === '') throw usageError('The data directory of the surviving node is required', '--data DIR')

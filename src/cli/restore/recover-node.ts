@@ -6,13 +6,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
-import type { RecoverySurvey, SurveyedRole } from '../../node/restore/survey.ts'
+import type { RecoverySurvey, SurveyedRole, SurveyedShard } from '../../node/restore/survey.ts'
 import { type UnsafeRecoveryResult, unsafeRecover } from '../../node/restore/unsafe-recovery.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
 import { confirm } from '../confirm.ts'
 import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
-import { entriesText, ProgressBar } from '../progress.ts'
+import { counted, entriesText, ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { exactTime } from '../timestamp.ts'
@@ -39,6 +39,7 @@ export async function recoverNode(
   let others: readonly string[] = []
   let refusal: Error | null = null
   const ask = (text: string, answer: (isConfirmed: boolean) => void): void => {
+    bar.clear()
     note(text)
     if (isSure) return answer(true)
     confirm('Continue? [y/N] ').then(answer, (error: Error) => {
@@ -58,6 +59,7 @@ export async function recoverNode(
           },
           skips,
           confirmSkips: (commands, answer) => ask(skippedText(SKIP_WARNING, commands), answer),
+          confirmCuts: (shards, answer) => ask(shards.flatMap(shardLines).join('\n'), answer),
           onEarlierFailure: warnOfFailure,
           onProgress: (applied, total) => bar.show(applied, total),
         },
@@ -73,30 +75,56 @@ export async function recoverNode(
 }
 
 function surveyText(survey: RecoverySurvey, isSkipping: boolean): string {
-  const { node, clusterId, role, others, lastIndex, lastTerm, lastMs, commitIndex } = survey
+  const { node, clusterId, role, others, lastIndex, lastTerm, lastMs, commitIndex, shards } = survey
+  const ofGroup = shards.length === 0 ? '' : ' of the meta group'
+  const isCut = shards.some(({ cutIndex }) => cutIndex > 0)
   const names = others.map(({ name }) => visibleText(name)).join(' and ')
   return [
     `${node} ${ROLES[role]}. The cluster is ${clusterId}, and its other members are ${names}.`,
-    `The last log entry on ${node} is ${lastIndex} of term ${lastTerm}, written at ${exactTime(lastMs)}.`,
+    `The last log entry${ofGroup} on ${node} is ${lastIndex} of term ${lastTerm}, written at ${exactTime(lastMs)}.`,
     `Entries up to ${commitIndex} are known to be committed.`,
+    ...shards.flatMap(shardLines),
     'If several members survive, recover the one whose last entry has the highest term, then the highest number.',
-    `All entries on this node are kept${isSkipping ? ', except the commands given with --skip' : ''}. ` +
+    `All ${isCut ? 'other ' : ''}entries on this node are kept${isSkipping ? ', except the commands given with --skip' : ''}. ` +
       'Writes that reached only the other members are lost, even if they were acknowledged.',
     `Continue only if ${names} cannot be restarted with their data. If a majority of the old members starts again, you will have two separate clusters.`,
   ].join('\n')
 }
 
+function shardLines(survey: SurveyedShard): string[] {
+  const { shard, lastIndex, lastTerm, lastMs, commitIndex, cutIndex, missingRecords, lostItems } = survey
+  const lines = [
+    `Shard ${shard}: the last entry is ${lastIndex} of term ${lastTerm}, and those up to ${commitIndex} are known ` +
+      `to be committed. Its data is kept as of ${exactTime(lastMs)}.`,
+  ]
+  if (cutIndex > 0)
+    lines.push(
+      `  Its writes from entry ${cutIndex} on are lost, because they follow a catalog change that the meta group lacks.`,
+    )
+  if (missingRecords > 0)
+    lines.push(`  It gets ${counted(missingRecords, 'catalog change')} from the meta group.`)
+  if (lostItems > 0)
+    lines.push(
+      `  The meta group has lost ${counted(lostItems, 'message')} from it, such as those for topics.`,
+    )
+  return lines
+}
+
 function printRecovered(
-  { self, clusterId, index, revision, filesIn, damage, skipped }: UnsafeRecoveryResult,
+  { self, clusterId, index, revision, shards, filesIn, damage, skipped }: UnsafeRecoveryResult,
   folder: string,
   others: readonly string[],
 ): void {
   const other = visibleText(others[0] ?? 'NAME')
   const json = { node: self.name, cluster_id: clusterId, folder, entry: index, revision, others, damage }
+  const kept =
+    shards === 0
+      ? `all data up to entry ${index}`
+      : `${counted(shards, 'shard')} and the meta group up to entry ${index}`
   noteSkipped(skipped)
   printResult(
-    { ...json, skipped: skippedJson(skipped) },
-    `Recovered ${self.name} as the new cluster ${clusterId}, with all data up to entry ${index} (revision ${revision}).`,
+    { ...json, shards, skipped: skippedJson(skipped) },
+    `Recovered ${self.name} as the new cluster ${clusterId}, with ${kept} (revision ${revision}).`,
   )
   if (filesIn !== '')
     narrate(
@@ -129,6 +157,12 @@ function toCliError(error: Error, folder: string): Error {
     case 'NO_DATA':
     case 'ALONE':
       return usageError(text, start)
+    case 'SHARD_UNFIT':
+      return new CliError(
+        exitCodes.failed,
+        `Cannot recover ${shown}: ${text}. Nothing was changed`,
+        'recover from another member, or restore the newest backup with kvorum restore',
+      )
     case 'CORRUPT':
     case 'INCOMPLETE':
       return new CliError(exitCodes.failed, text, `kvorum inspect ${shellQuote(folder)}\n${others}`)

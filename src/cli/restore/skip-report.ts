@@ -3,7 +3,7 @@
 import { errorCode } from '../../lib/coded-error.ts'
 import { ReplayCrash } from '../../node/restore/replay.ts'
 import type { SkippedCommand } from '../../node/restore/skipped-commands.ts'
-import { type ApplyFailure, type LogPosition, positionText } from '../../replica/apply-trace.ts'
+import { type ApplyFailure, entryText, type LogPosition, positionText } from '../../replica/apply-trace.ts'
 import { CliError, exitCodes, note, usageError } from '../exit.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { exactTime } from '../timestamp.ts'
@@ -27,9 +27,7 @@ export function noteSkipped(skipped: readonly SkippedCommand[]): void {
 
 export function warnOfFailure(failure: ApplyFailure): void {
   const times = failure.count === 1 ? 'once' : `${failure.count} times`
-  note(
-    `warning: applying entry ${failure.index} has failed ${times}. If it fails again, ${skipHint(failure)}`,
-  )
+  note(`warning: applying ${entryText(failure)} has failed ${times}. If it fails again, ${skipHint(failure)}`)
 }
 
 /** Null for errors that have nothing to do with skipping. */

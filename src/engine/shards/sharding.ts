@@ -191,6 +191,22 @@ export class Sharding implements GroupIdentity {
     this.commit()
   }
 
+  /** M23: the meta group believes only what the surviving replica of a shard has. */
+  resetReport({ group, head: { version, bytes }, outbox: { trimmed, last } }: Sharding): void {
+    const delivered = Math.min(Math.max(this.reportOf(group).delivered, trimmed), last)
+    this.updateReport(group, { version, bytes, delivered })
+    this.commit()
+  }
+
+  /** M23: begins the open backfills of `meta` again under the next record's number, so that no old result counts. */
+  restartBackfills(meta: Sharding): void {
+    const open = [...meta.tasks.all].filter(({ kind }) => kind === 'backfill')
+    const waiting = this.reports.map((_report, at) => at + 1)
+    for (const task of [...this.tasks.all]) if (task.kind === 'backfill') this.tasks.delete(task)
+    for (const { kind, tableId } of open) this.tasks.put({ kind, tableId, record: meta.version + 1, waiting })
+    this.commit()
+  }
+
   update(values: Partial<Values>): void {
     this.#values = { ...this.#values, ...values }
   }

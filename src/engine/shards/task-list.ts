@@ -32,6 +32,8 @@ export const NO_CAUSE = Buffer.alloc(0)
 
 export class ShardTaskList {
   readonly #tasks = new UndoMap<number, ShardTask>()
+  /** M23: the tasks whose places others took before they had ended. Only a recovery causes that, so it is not saved. */
+  readonly superseded: ShardTaskId[] = []
 
   /** In no particular order. */
   get all(): Iterable<ShardTask> {
@@ -49,6 +51,8 @@ export class ShardTaskList {
   }
 
   put(task: ShardTaskId & Partial<ShardTask>): void {
+    const former = this.of(task.tableId, task.kind)
+    if (former !== null && former.record !== task.record) this.superseded.push(former)
     this.#tasks.set(keyOf(task), { job: 0, waiting: [], problem: '', cause: NO_CAUSE, ...task })
   }
 

@@ -12,6 +12,8 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import {
   type ApplyFailure,
   decodeFailures,
+  entryText,
+  inShard,
   isCrashLoop,
   TRACE_FILE,
   worstFailure,
@@ -108,8 +110,8 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
       decodeFailures(readTrace(disk, groupFolder(folder, group)), store?.index ?? 0, last),
     )
     if (failure === null || !isCrashLoop(failure)) return failure
-    const { index, command, count } = failure
-    const entry = `entry ${index}${group === META_GROUP ? '' : ` of shard ${group}`}`
+    const { command, count } = failure
+    const entry = entryText(inShard(failure, group))
     const where = `${entry}${command === 0 ? '' : `, most recently at command ${command}`}`
     findings.add(
       'log',

@@ -37,7 +37,8 @@ export function beginLog(
   { group: id = META_GROUP, log, store, clock, attempt }: BeginLogOptions,
   done: Callback,
 ): void {
-  if (id !== META_GROUP) log.setReplica(id, { generation: FIRST_GENERATION, isDeleted: false }, () => {})
+  if (id !== META_GROUP && !log.replicas().has(id))
+    log.setReplica(id, { generation: FIRST_GENERATION, isDeleted: false }, () => {})
   const group = log.group(id)
   const snapshot = store.snapshot()
   const { index, term, manifest } = snapshot

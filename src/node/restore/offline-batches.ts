@@ -1,12 +1,13 @@
 /** Batched reads and writes of offline stores without a log, in bounded memory. */
 
+import type { RelayedCommand } from '../../engine/shards/commands.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { saveAppliedState } from '../../replica/applied-state.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { Row, ScanBounds, Store } from '../../storage/lsm/types.ts'
+import { MISS, type Pin, type Row, type ScanBounds, type Store } from '../../storage/lsm/types.ts'
 import { eachInSeries } from '../../storage/steps.ts'
-import type { AbortableSteps } from './abortable-steps.ts'
+import { type AbortableSteps, attempted } from './abortable-steps.ts'
 import type { OfflineState } from './offline-state.ts'
 
 /** A batch ends with the row that reaches one of these. They are also the limits of a delivery (M13). */
@@ -38,6 +39,33 @@ export function eachBatch(
       else eachBatch(store, { from: next, to }, visit, done)
     })
   })
+}
+
+/** R2: runs an internal command again until all that it reads is in memory. `purpose` follows 'Cannot' in an error. */
+export function executeOffline(
+  { store, engine }: OfflineState,
+  command: RelayedCommand,
+  purpose: string,
+  done: Callback,
+): void {
+  /** `pin` holds what the last fetch loaded. */
+  const execute = (pin: Pin | null): void => {
+    const failure = attempted(() => {
+      const reply = `${engine.executeOffline({ ...command, database: 0 })}`
+      if (reply.startsWith('-')) throw new Error(`Cannot ${purpose}: ${reply.trim()}`)
+    })
+    if (failure !== MISS) {
+      pin?.release()
+      return done(failure)
+    }
+    const fetched: Callback<Pin> = (error, next) => {
+      pin?.release()
+      if (error === null) execute(next)
+      else done(error)
+    }
+    store.fetch(engine.missedKeys, engine.missedRanges, fetched, engine.missedPlan)
+  }
+  execute(null)
 }
 
 /** Ends entries that are in no log, for all stores that share a memtable budget (M4). */

@@ -14,6 +14,7 @@ import { Applier } from '../../replica/applier.ts'
 import {
   type ApplyFailure,
   type ApplyTrace,
+  entryText,
   type LogPosition,
   worstFailure,
 } from '../../replica/apply-trace.ts'
@@ -34,7 +35,7 @@ export class ReplayCrash extends Error {
   readonly position: LogPosition
 
   constructor(cause: Error, position: LogPosition) {
-    super(`Applying entry ${position.index} threw an exception: ${cause.message}`, { cause })
+    super(`Applying ${entryText(position)} threw an exception: ${cause.message}`, { cause })
     this.position = position
   }
 }
@@ -59,6 +60,8 @@ export interface ReplayOptions {
   readonly skips: readonly LogPosition[]
   /** M20: no command after the one that applies this catalog record is executed, even within its entry. */
   readonly restorePoint?: number | undefined
+  /** M23: selects further commands that are not executed. */
+  readonly omits?: ((cursor: CommandCursor) => boolean) | undefined
   readonly state: OfflineState
   readonly log: Pick<LogGroup, 'entries' | 'read'>
   readonly clock: Clock
@@ -100,6 +103,7 @@ export class EntryReplay {
     })
     this.#applier.reset(store.manifestIndex)
     store.onManifest(() => this.#applier.resume())
+    store.onBudget(() => this.#applier.resume())
   }
 
   get index(): number {
@@ -125,6 +129,7 @@ export class EntryReplay {
   #substitute(cursor: CommandCursor): DecodedCommand | null {
     const { skips, state, restorePoint } = this.#options
     if (state.engine.sharding.version === restorePoint) return NOOP
+    if (this.#options.omits?.(cursor) === true) return NOOP
     if (!isSkipped(skips, cursor.index, cursor.number)) return null
     const last = this.skipped.at(-1)
     // After a miss the applier comes to the same command again.

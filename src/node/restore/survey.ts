@@ -10,7 +10,7 @@ import type { Callback } from '../../storage/disk.ts'
 import type { LogGroup } from '../../storage/wal/types.ts'
 import type { OfflineState } from './offline-state.ts'
 
-const READ_BYTES = 4 * 1024 * 1024
+export const READ_BYTES = 4 * 1024 * 1024
 
 /** 'former': it was removed from its cluster. */
 export type SurveyedRole = 'voter' | 'learner' | 'former'
@@ -28,6 +28,20 @@ export interface RecoverySurvey {
   readonly lastMs: number
   /** The node knew that the entries up to here were committed. */
   readonly commitIndex: number
+  /** With shards, the other fields describe the meta group. */
+  readonly shards: readonly SurveyedShard[]
+}
+
+/** M23: a shard's log, and what the recovery does with it. `lastMs` is the time of the last entry that is kept. */
+export interface SurveyedShard
+  extends Pick<RecoverySurvey, 'lastIndex' | 'lastTerm' | 'lastMs' | 'commitIndex'> {
+  readonly shard: number
+  /** The entry with the first catalog record that the meta group lacks, from which on the log is lost; 0 if none. */
+  readonly cutIndex: number
+  /** How many records the shard gets from the meta group. */
+  readonly missingRecords: number
+  /** The outbox items that the shard has deleted and the meta group has not received. */
+  readonly lostItems: number
 }
 
 /** What the log's unapplied entries add to the stored state. */
