@@ -83,7 +83,7 @@ export class BackupWorkload {
     if (backupEveryMs === 0) this.#every(rareMs, 'place loses power', () => this.destination.sim.crash())
     this.#every(rareMs, 'place is full', (random) => this.#fill(random))
     this.#every(rareMs, 'restore', (random) => this.#restoreDuringFaults(random))
-    // Unsafe recovery refuses a cluster with shards.
+    // The oracle cannot tell where a recovery ends a shard, so shard-disaster.ts covers clusters with shards.
     if (shards === 0) this.#every(rareMs, 'all others are lost', (random) => this.#captureSurvivor(random))
   }
 

@@ -5,6 +5,8 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { encodeWords } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
+import { httpRequest, type TestHttpResponse } from '../clients/http-client.ts'
+import { freePorts } from '../free-ports.ts'
 import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
 import { runExecutable } from '../processes/executables.ts'
 import { askKvorum, type KvorumResult, peerAddress, runKvorum } from '../processes/kvorum.ts'
@@ -34,7 +36,8 @@ async function poison(node: NodeProcess, key: string): Promise<void> {
 async function recoverAsAdvised(node: NodeProcess): Promise<KvorumResult> {
   const inspected = await runKvorum(['inspect', node.options.data])
   assert.equal(inspected.status, 1, inspected.stdout)
-  const [, words = '', entry] = /kvorum (recover --data \S+ --skip (\d+):\d+)$/m.exec(inspected.stdout) ?? []
+  const [, words = '', entry] =
+    /kvorum (recover --data \S+ --skip (?:shard\d+:)?(\d+):\d+)$/m.exec(inspected.stdout) ?? []
   assert.match(node.output, new RegExp(`"entry":${entry},.*${ALARM}`))
   const recovered = await runFaulty(...words.split(' '), '--yes')
   assert.equal(recovered.status, 0, recovered.stderr)
@@ -86,3 +89,38 @@ test('R21: a single node that hangs at one command and is killed is recovered in
     await node.restart()
     await assertKept(node)
   }))
+
+test('M23: a command that crashes a shard is named and left out', async () => {
+  const port = await freePorts(2)
+  const flags = { shards: 2, 'redis-cluster-port': port }
+  await withCluster({ size: 1, flags, entry: FAULTY_APPLY_ENTRY }, async ({ nodes }) => {
+    const [node] = nodes as [NodeProcess]
+    const inShard = (...body: string[]): Promise<TestHttpResponse> =>
+      httpRequest(node.options.httpPort, '/v1/command?db=shard2', { method: 'POST', body })
+    await askKvorum(
+      node,
+      'sql',
+      '-c',
+      "CREATE USER TABLE t (id TEXT PRIMARY KEY); INSERT INTO t VALUES ('row')",
+    )
+    assert.equal((await inShard('SET', '{a}', 'kept')).status, 200)
+    await assert.rejects(inShard('SET', 'fault:throw{a}', 'v'))
+    await until('the alarm', () => {
+      if (!node.isRunning) node.start()
+      return node.output.includes(ALARM)
+    })
+    await node.kill()
+    const recover = ['recover', '--data', node.options.data, '--skip']
+    const [, flag = ''] =
+      /--skip (shard2:\S+)/.exec((await runKvorum(['inspect', node.options.data])).stdout) ?? []
+    // A recovery that is not confirmed must not make inspect forget the crash loop.
+    assert.match((await runFaulty(...recover, flag)).stderr, /add --yes/)
+    const { stdout, stderr } = await recoverAsAdvised(node)
+    assert.match(stderr, /will be lost.*\n {2}shard2:\d+:1 {2}SET on "fault:throw\{a\}"/)
+    assert.match(stdout, /with 2 shards and the meta group up to entry/)
+    await node.restart()
+    assert.match((await inShard('GET', '{a}')).text, /kept/)
+    assert.match(await askKvorum(node, 'sql', '-c', 'SELECT id FROM t'), /row/)
+    assert.match(await askKvorum(node, 'check'), /No problems found/)
+  })
+})
