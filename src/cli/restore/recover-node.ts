@@ -81,11 +81,13 @@ function surveyText(survey: RecoverySurvey, isSkipping: boolean): string {
   const names = others.map(({ name }) => visibleText(name)).join(' and ')
   return [
     `${node} ${ROLES[role]}. The cluster is ${clusterId}, and its other members are ${names}.`,
-    `The last log entry${ofGroup} on ${node} is ${lastIndex} of term ${lastTerm}, written at ${exactTime(lastMs)}.`,
+    `The last log entry${ofGroup} on ${node} is ${lastIndex} of term ${lastTerm}, ` +
+      `written at ${exactTime(lastMs)}.`,
     `Entries up to ${commitIndex} are known to be committed.`,
     ...shards.flatMap(shardLines),
     'If several members survive, recover the one whose last entry has the highest term, then the highest number.',
-    `All ${isCut ? 'other ' : ''}entries on this node are kept${isSkipping ? ', except the commands given with --skip' : ''}. ` +
+    `All ${isCut ? 'other ' : ''}entries on this node are kept` +
+      `${isSkipping ? ', except the commands given with --skip' : ''}. ` +
       'Writes that reached only the other members are lost, even if they were acknowledged.',
     `Continue only if ${names} cannot be restarted with their data. If a majority of the old members starts again, you will have two separate clusters.`,
   ].join('\n')

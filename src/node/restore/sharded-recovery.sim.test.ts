@@ -7,7 +7,7 @@ import { Sharding } from '../../engine/shards/sharding.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
-import type { LogPosition } from '../../replica/apply-trace.ts'
+import { inShard, type LogPosition } from '../../replica/apply-trace.ts'
 import { addressOf } from '../../testing/node-sim/machine.ts'
 import { ShardDisaster } from '../../testing/node-sim/shard-disaster.ts'
 import { administer, appendRecord, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
@@ -285,6 +285,33 @@ describe('R21 with shards', () => {
     )
     it.verify()
     assert.match(it.inShard(it.shard, 'lrange', key, '0', '-1'), /^\*2\s.*before.*after/s)
+  })
+
+  test('a single node asks before it ends a shard early, and a record of a shard cannot be skipped', () => {
+    const it = new ShardDisaster(7, LARGE_MEMTABLE)
+    it.strike()
+    it.recover()
+    it.verify()
+    const lastEntry = (group: number): number =>
+      must(groupOn(it.survivor, group).replica, 'replica').applier.index
+    const applying = (group: number): LogPosition => {
+      const { sharding } = groupOn(it.survivor, group).state
+      const { version } = sharding
+      it.cluster.until('a record', () => sharding.version > version)
+      return inShard({ index: lastEntry(group), command: 0 }, group)
+    }
+    askSql(it.survivor, 'CREATE NAMESPACE later', () => {})
+    const [stored, applied] = [applying(META_GROUP), applying(1)]
+    it.pause()
+    it.strike()
+    assertRefused(it, () => it.recover({ skips: [applied] }), /in shard 1 cannot be skipped/)
+    const cut: number[] = []
+    const confirmCuts = (shards: readonly SurveyedShard[], answer: (isConfirmed: boolean) => void): void => {
+      cut.push(...shards.map(({ shard }) => shard))
+      answer(false)
+    }
+    assertRefused(it, () => it.recover({ skips: [stored], confirmCuts }), /DECLINED/)
+    assert.deepEqual(cut, [1, 2])
   })
 
   for (const isFlushed of [false, true])

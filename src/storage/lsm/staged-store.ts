@@ -1,7 +1,7 @@
 /**
  * Staged store: lets a store flush and compact without changing what its directory holds for the next start. Its
  * manifests go to a file of another name, and the SSTables that it began with stay. The staged state is then adopted or
- * discarded. If neither happens, the next start removes the new SSTables as leftovers.
+ * discarded (M23). If neither happens, the next start removes the new SSTables as leftovers.
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback, Disk } from '../disk.ts'
