@@ -36,7 +36,7 @@ export interface PrintScope {
 }
 
 const PATTERN_OPERATORS: Readonly<Record<string, string>> = { like: '~~', ilike: '~~*', similar: '~' }
-/** PostgreSQL nests the comparisons that it makes of a list or a row. A longer list would be too deep to be read back. */
+/** PostgreSQL nests the comparisons that it makes of a list or a row. More would be too deep to be read back. */
 const NESTED_COMPARISONS = 100
 
 export class ExpressionPrinter implements TermPrinter {
