@@ -152,3 +152,21 @@ SELECT * FROM rolled_up ORDER BY 1;
 --> a text
 --> all
 --> NULL
+SELECT 'all'::text AS a, GROUPING('all'::text), GROUPING(7, n) FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1, 7::integer, n) ORDER BY 2, 3;
+--> a text | grouping integer | grouping integer
+--> all | 0 | 0
+--> all | 0 | 1
+--> all | 0 | 3
+--> NULL | 1 | 3
+SELECT GROUPING(1) FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer, 2::integer) ORDER BY 1;
+--> grouping integer
+--> 0
+--> 0
+--> 1
+SELECT GROUPING(2) FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer, 2::integer) ORDER BY 1;
+--> grouping integer
+--> 0
+--> 1
+--> 1
+SELECT GROUPING(3) FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer, 2::integer) ORDER BY 1;
+--> error 42803

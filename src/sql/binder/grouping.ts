@@ -6,7 +6,7 @@ import { columnsOf, type Expression } from '../expression/expression.ts'
 import { matchByValue } from '../expression-binder/conditions.ts'
 import { ExpressionIndex } from '../expression-binder/expression-index.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
-import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { assumeValues, type StatementInputs } from '../expression-binder/inputs.ts'
 import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
@@ -123,6 +123,14 @@ class KeyList {
     return this.#plain.get(column)
   }
 
+  /** In GROUPING(…), a literal means the one key that equals it. */
+  indexOfEqual(literal: Expression): number | undefined {
+    // With other literals, another key could be equal too.
+    for (const { expression } of this.all) assumeValues(expression, this.#inputs)
+    const equal = this.all.filter(({ expression }) => matchByValue([expression], [literal], this.#inputs))
+    return equal.length === 1 ? this.all.indexOf(equal[0] as NamedExpression) : undefined
+  }
+
   indexOf(part: Expression): number | undefined {
     if (part.kind !== 'call') return this.#plain.get(part.kind === 'column' ? part.column : part)
     return this.#calls
@@ -211,7 +219,7 @@ function groupingArguments(aggregates: readonly Aggregate[], keys: KeyList): Gro
     if (aggregate !== groupingFunction) return
     if (args.length > MAX_GROUPING_ARGUMENTS)
       throw new SqlFailure('GROUPING_TOO_WIDE', [`${MAX_GROUPING_ARGUMENTS}`])
-    const indexes = args.flatMap((arg) => keys.indexOf(arg) ?? [])
+    const indexes = args.flatMap((arg) => keys.indexOf(arg) ?? keys.indexOfEqual(arg) ?? [])
     if (indexes.length < args.length) throw new SqlFailure('GROUPING_ARGUMENT')
     groupings.set(i, indexes)
   })
