@@ -151,6 +151,14 @@ test("F17: a storage's Parquet files have them, and the case of a key", {
   ])
 })
 
+test('F22: a Parquet file names a text search configuration', { skip: skipWithoutDuckDb() }, async () => {
+  await db.query(`CREATE TABLE languages (one regconfig PRIMARY KEY, many regconfig[]);
+    INSERT INTO languages VALUES ('german', '{simple}')`)
+  assert.deepEqual(askDuckDb(`SELECT one, many FROM ${await flushed('languages')}`), [
+    { one: 'german', many: ['simple'] },
+  ])
+})
+
 test('F17: a citext key keeps its case in errors, topics and resumed live queries', async () => {
   await db.query(`CREATE TABLE people (n int, name citext, shown bool, PRIMARY KEY (n, name));
     INSERT INTO people VALUES (1, 'Ann', true), (1, 'Bob', true)`)

@@ -130,6 +130,7 @@ function physicalTypeOf(type: SqlType): PhysicalType {
   // Lists do not nest.
   if (type.kind === 'array')
     return listType(type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element))
+  if (type.kind === 'oid' && type.variant === 'regconfig') return printedType(type)
   switch (descriptors[type.kind].parquet) {
     case 'boolean':
       return { elements: [{ type: 'BOOLEAN' }], physical: same }
