@@ -188,3 +188,18 @@ UPDATE prices SET amount = 1.0, tags = '{a}' RETURNING id;
 --> 3
 INSERT INTO prices VALUES (4);
 --> error 39P01
+
+-- Combining marks and normal forms are those of Unicode 14, whichever version the runtime has.
+SELECT n, length(to_tsvector('simple', 'xx' || chr(n) || 'yy')) FROM unnest(ARRAY[803, 2199, 6863, 71454, 73472]) n ORDER BY n;
+--> n integer | length integer
+--> 803 | 1
+--> 2199 | 2
+--> 6863 | 1
+--> 71454 | 1
+--> 73472 | 2
+SELECT length(normalize(U&'\+0105D2\0307')), ascii(normalize(U&'\+01CCD6', NFKC)), U&'a\0897\0323' IS NORMALIZED, normalize(U&'e\0301\A7F1\FB01\+01F600', NFKC);
+--> length integer | ascii integer | is_normalized boolean | normalize text
+--> 2 | 117974 | t | é꟱fi😀
+SELECT numnode(websearch_to_tsquery('simple', U&'cat or\+010D4A dog')), websearch_to_tsquery('simple', 'cat oré dog');
+--> numnode integer | websearch_to_tsquery tsquery
+--> 3 | ''cat' & 'oré' & 'dog''

@@ -1,10 +1,11 @@
 /**
- * The letters and digits of Unicode 14.0, which are those of PostgreSQL in the locale C.UTF-8 of glibc 2.36. Index
- * entries depend on this table, so it must never change (Q2).
+ * Character classes of Unicode 14.0, as PostgreSQL 15 has them in the locale C.UTF-8 of glibc 2.36. Index entries
+ * depend on these tables, so they must never change (Q2). Each lists the lengths of consecutive runs of code points, in
+ * base 36. Every second run belongs to the class.
  */
 
-/** The lengths of consecutive runs of code points, in base 36. Every second run consists of letters and digits. */
-const RUNS = `1c a 7 q 6 q 1b 1 a 1 4 1 5 n 1 v 1 cq 4 c e 5 7 1 1 1 2e 1 16 5 1 2 2 4 1 1 6 1 1 3 1 1 1 k 1 2b 1 3v 8
+const LETTERS = `1c a 7 q 6 q 1b 1 a 1 4 1 5 n 1 v 1 cq 4 c e 5 7 1 1 1 2e 1 16 5
+  1 2 2 4 1 1 6 1 1 3 1 1 1 k 1 2b 1 3v 8
   4m 1 12 2 1 6 15 13 e 1 1 1 2 1 2 1 1 8 r 4 4 t b 5 1k 1 h 4 2u 1 8 4 8 4 g 2 1 g 1c d 2t e 17 9 2 4 1 5
   o 2 j j p 7 b 5 o 1 6 h 16 a c 3 7 6 24 1 g 1 3 4 f 2 a 1 j 1 8 2 2 2 m 1 7 1 1 3 4 3 8 2 2 2 2 1 1 8 1
   4 2 1 5 2 c a 1 4 3 1 6 4 2 2 m 1 7 1 2 1 2 1 2 4 5 4 2 2 2 4 1 7 4 1 1 7 g b 3 1 9 1 3 1 m 1 7 1 2 1 5
@@ -37,10 +38,38 @@ const RUNS = `1c a 7 q 6 q 1b 1 a 1 4 1 5 n 1 v 1 cq 4 c e 5 7 1 1 1 2e 1 16 5 1
   1 1 6 1 4 1 1 1 1 1 1 3 1 2 1 1 2 1 1 1 1 1 1 1 1 1 1 2 1 1 2 4 1 7 1 4 1 4 1 1 1 a 1 h 5 3 1 5 1 h hg q
   6 q 6 q 21y a sm wyo w 37d 7 66 2 4g2 e 5rl 2e7 f2 15u 3t7`
 
-let table: Uint8Array | undefined
+/** As in PostgreSQL, this includes the unassigned code points between two marks, and five spacing marks. */
+const MARKS = `lc 34 7n 7 7b 19 1 1 1 2 1 2 1 1 20 b 1c l g 1 2t 7 2 6 2 2 1 4 z 1 u r 2j b 1m 9 9 1 o 4 1 9
+  1 3 1 5 17 3 1o 8 16 o 1 w 1j 1 1 1 4 8 4 1 3 7 a 2 t 1 1m 1 4 4 8 1 k 2 q 5 1l 1 4 h u 2 3 1 b 2 1l 1 4 8
+  4 1 k 2 m 8 1m 1 2 1 1 4 8 a b 2 u 1 1p 1 c 1 1e 1 3 1 1j 1 1 3 5 h b 2 t 1 1m 1 2 1 6 1 5 2 k 2 s 2 1l 2
+  4 4 8 1 k 2 t 1 20 1 7 5 2i 1 2 7 c 8 2q 1 2 9 b 6 22 2 r 1 1 1 1 1 4 2 1d e 1 5 1 2 5 1c 9 1 2u 4 1 6 1 2
+  2 2 p 2 4 3 g 4 d 1 2 2 6 1 f 1 jj 3 qa 3 t 2 u 2 u 2 1s 2 1 7 8 1 2 b 9 1 19 3 1 1 39 2 y 1 3a 3 4 2 9 1
+  6 3 63 2 2 1 1m 1 1 9 1 1 2 8 6 d 1c 2c 1c 1 1 5 1 1 5 1 1 1 12 9 c 2 w 4 2 6 1k 1 1 2 3 1 1 3 1m 8 2 2 48
+  3 1 d 1 7 4 1 6 1 3 2 5i 1s k0 x 2da 3 3x 1 2o w fe 4 2z 2 n9w 4 1 a w 2 28 2 7k 1 3 1 4 1 p 2 5 1 47 2 q
+  i d 1 12 8 p b 1 1 18 3 1c 1 2 4 2 2 13 1 1v 6 2 2 2 2 c 1 8 1 1b 1 1f 1 1 3 2 2 5 2 1 1 16 2 8 1 6m 1 2 1
+  4 1 fn4 1 kh g g g r1 1 6a 1 45 5 1ae f 14 8 4l 2 fx 4 ar 2 49 b 1d 4 3f 1 1i f 15 1 2 2 a 3 1d 4 2 2 7 1
+  1p 3 10 5 1 8 1q 1 c 2 1g 9 a 4 2 1 2n 3 2 1 1 2 6 1 4g 1 3 8 l 2 1l 2 3 1 11 f 5f 8 2 3 1 1 n 1 2c 6 1 1
+  4 2 1 2 6m 4 6 2 1 2 r 2 2d 8 2 1 1 2 2y 1 1 1 2 6 1 1 2t 3 2 4 1 5 77 9 1 2 74 2 1 1 4 1 40 8 4 1 w a 14
+  6 2 4 8 1 9 6 2 3 1a d 1 2 ba e 1 1 2a m 2 7 1 2 1 2 3e l 1 1 20 2 3 1 1 1 9n 2 f0b 5 1n 7 t4 1 1r 4 29 1
+  f5k 2 3mp 1z f4 3 h 8 2 7 u 4 44 3 1iz 1j 4 1e 8 1 e 1 m l 11s 17 79 7 af 1 1p 4 15s 7 31 7 gzhx 6o`
 
-function decodedRuns(): Uint8Array {
-  const lengths = RUNS.split(/\s+/).map((run) => Number.parseInt(run, 36))
+/** The runs of assigned code points in which normalization can change, move or combine a character. */
+const NORMALIZABLE = `0 oo 2 6 4 7 1 1 1 k 1 b1 15 1e 6 1j 8 r 4 6 b 7i 1 1o 39 1n 2 1d i s 1o 6k f m 1 7 b
+  9 2 2 2 4 8 1 4 2 1 5 2 p k m 1 7 1 2 1 2 1 2 2 1 e 3 b 4 1 1 2l a 5 3 1x m j 9 2 2 2 3 7 3 4 2 1g 4 14 5
+  3 3 1 4 9 1 2s 9 1 3 1 4 7 2 2t 9 1 3 1 4 7 2 1n 1f 1 3 1 6 4 g 2u 1 4 6 3 8 x 1m 4 t 23 n a 6 e 4 w 20 1
+  10 4 13 1 10 1 f 1f 5i a ah 7o w oz m 9 o 21 2m 4i 17 3p c 4i 1q 1w t 2 b 12 v 1d 25 3 1b 1 38 8 1o 48 17
+  5 eu 2 6 2 12 2 6 2 8 1 1 1 1 1 1 1 v 2 1h 1 f 1 e 2 6 1 j 2 3 1 9 1 2t 1 c 2 r 1 d 3 x f x f 3w 4 if 1l
+  1ec z 9p 3f 2 e o 21 3i 1p 2h c 5y 16 1s 1 2e 2 2v 1d 2m 1 2c c 1b 1 mlp c3 54 8 5n 13 1n 2b 1y q 38 18 26
+  3y 2v o s 1l 1o 4 3i i 8mc 1ng 57y 2 2y 12 7 c 5 5 q 1 5 1 1 1 2 1 2 1 3h g cd 2 1i 14 16 6 1f 1 j 1 4 4 5
+  1 3r 4 5a 3 6 2 6 2 6 2 3 3 7 1 7 dd 1a 6a s 2c 17 sl 6 1 16 1 9 gh 8 10 3 4 a 3b 13 er 1a ar 3 3m 16 m q
+  3a 26 4 10 9 1w 1p 1h r 13 9 2o 1f 18 35 1n 28 a 2 2 2 3 9 1 e 7 3 5 3v 2k 1 5 u 20 54 1i 2 12 y 1x 1n 1m
+  2r f 5w 1o 64 u 1 2 2 c 43 b r 20 8 2b b9 e 6x 9 23 6 f9z 6 a 1y x6 2 f56 8 41x 5e l 1y ca 2d 1 1z 1 2 2 1
+  2 2 2 4 1 c 1 1 1 7 1 1t 1 4 2 8 1 7 1 s 1 4 1 5 1 1 3 7 1 9g 2 84 2 ji 12s 7 1 h 2 7 1 2 1 5 79 e 9e v h
+  1m 159 g 15 24 xg 4 1 r 1 2 1 1 2 1 1 a 1 4 1 1 1 1 6 1 4 1 1 1 1 1 1 3 1 2 1 1 2 1 1 1 1 1 1 1 1 1 1 2 1
+  1 2 4 1 7 1 4 1 4 1 1 1 a 1 h 5 3 1 5 1 h g4 4u 1k t d 18 4 9 7 2 1we a sm wyo g0w f2`
+
+function decodedRuns(runs: string): Uint8Array {
+  const lengths = runs.split(/\s+/).map((run) => Number.parseInt(run, 36))
   const flags = new Uint8Array(lengths.reduce((sum, length) => sum + length))
   let start = 0
   for (const [run, length] of lengths.entries()) {
@@ -50,7 +79,14 @@ function decodedRuns(): Uint8Array {
   return flags
 }
 
-export function isLetterOrDigit(point: number): boolean {
-  table ??= decodedRuns()
-  return table[point] === 1
+function classOf(runs: string): (point: number) => boolean {
+  let table: Uint8Array | undefined
+  return (point) => {
+    table ??= decodedRuns(runs)
+    return table[point] === 1
+  }
 }
+
+export const isLetterOrDigit = classOf(LETTERS)
+export const isCombiningMark = classOf(MARKS)
+export const isNormalizable = classOf(NORMALIZABLE)

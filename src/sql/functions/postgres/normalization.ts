@@ -5,6 +5,7 @@ import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { shortened } from '../../types/value.ts'
 import { define, type SqlFunction, strictInContext } from '../function.ts'
+import { isNormalizable } from '../letters.ts'
 
 /** The runtime sorts a run of combining marks in quadratic time. Two halfwidth letters decompose into marks. */
 const MARK_RUNS = /[\uff9e-\uff9f\p{M}]{8,}/gu
@@ -17,7 +18,23 @@ function normalize(context: StatementContext, text: string, form = 'NFC'): strin
   for (const [run] of text.matchAll(MARK_RUNS)) steps += STEPS_PER_PAIR * run.length ** 2
   if (steps > limits.sqlCallSteps) throw new SqlFailure('CALL_TOO_SLOW', ['normalize'])
   context.spend?.(steps)
-  return text.normalize(form.toUpperCase())
+  return normalizeKnown(text, form.toUpperCase())
+}
+
+/** Unicode never changes the normal forms of assigned characters, so every runtime agrees on those of version 14. */
+function normalizeKnown(text: string, form: string): string {
+  const parts: string[] = []
+  for (let at = 0, isKnown = true; at < text.length; isKnown = !isKnown) {
+    const start = at
+    while (at < text.length) {
+      const point = text.codePointAt(at) as number
+      if (isNormalizable(point) !== isKnown) break
+      at += point > 0xffff ? 2 : 1
+    }
+    const run = text.slice(start, at)
+    parts.push(isKnown ? run.normalize(form) : run)
+  }
+  return parts.join('')
 }
 
 function isNormalized(context: StatementContext, text: string, form?: string): boolean {

@@ -59,6 +59,11 @@ export class SearchScanner {
     return this.#text.slice(from, this.#at)
   }
 
+  /** The code point that starts `offset` code units ahead, or 0 after the end. */
+  peek(offset: number): number {
+    return this.#text.codePointAt(this.#at + offset) ?? 0
+  }
+
   accept(character: string): boolean {
     if (this.#text[this.#at] !== character) return false
     this.#at++

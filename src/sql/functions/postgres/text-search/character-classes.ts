@@ -1,6 +1,6 @@
 /** Character classes of the text search parser, as bits. They follow PostgreSQL with a UTF-8 locale of glibc. */
 
-import { isLetterOrDigit } from '../../letters.ts'
+import { isCombiningMark, isLetterOrDigit } from '../../letters.ts'
 
 export const ASCII_LETTER = 1
 export const DIGIT = 2
@@ -42,7 +42,7 @@ function classify(point: number): number {
   if (point < 128)
     return ASCII_CLASSES.reduce((all, [bit, pattern]) => (pattern.test(character) ? all | bit : all), 0)
   if (isLetterOrDigit(point)) return OTHER_LETTER | IN_XML_NAME
-  if (/\p{Mn}|\p{Me}|\u0f3e|\u0f3f|\u1b44|\u1baa|\ua953/u.test(character)) return MARK | IN_BLANK
+  if (isCombiningMark(point)) return MARK | IN_BLANK
   const isSpace = /[\u1680\u2000-\u2006\u2008-\u200a\u2028\u2029\u205f\u3000]/.test(character)
   return isSpace ? SPACE | IN_TAG | IN_BLANK : IN_BLANK
 }

@@ -15,6 +15,7 @@ import {
 } from '../../../types/text-search/text-input.ts'
 import { checkTreeSize, type TsNode, type TsQuery, tsQueryOf } from '../../../types/text-search/tsquery.ts'
 import { type CompileCall, define, type SqlFunction } from '../../function.ts'
+import { isLetterOrDigit } from '../../letters.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { TextSearchConfig } from './configurations.ts'
 import { defaultConfig, defineConfigured, PARSING } from './configured.ts'
@@ -67,7 +68,11 @@ const SEPARATORS = new RegExp(`[${IGNORED}]+`, 'y')
 const WEB_WORD = new RegExp(`:?[^${IGNORED}":]*`, 'y')
 const WEB_PHRASE = /[^"]*/y
 /** At the end of the text, it is an ordinary word. */
-const WEB_OR = new RegExp(`[oO][rR](?=[^-_\\p{Alphabetic}\\p{Nd}][${SPACE}]*[^${SPACE}])`, 'uy')
+const WEB_OR = new RegExp(`[oO][rR](?=[^-_][${SPACE}]*[^${SPACE}])`, 'uy')
+
+function acceptOr(scanner: SearchScanner): boolean {
+  return !isLetterOrDigit(scanner.peek('or'.length)) && scanner.take(WEB_OR) !== ''
+}
 
 /** The syntax of search engines, which has no errors: words, "phrases", -exclusions and OR. */
 const webQuery: QueryParser = (text, words) => {
@@ -87,7 +92,7 @@ const webQuery: QueryParser = (text, words) => {
   let any = partOf(null)
   while (scanner.hasMore()) {
     let all = operand()
-    while (scanner.hasMore() && scanner.take(WEB_OR) === '') all = joinedParts('and', all, operand())
+    while (scanner.hasMore() && !acceptOr(scanner)) all = joinedParts('and', all, operand())
     any = joinedParts('or', any, all)
   }
   return tsQueryOf(any.node)
