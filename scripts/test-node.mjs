@@ -1,6 +1,7 @@
 /**
  * `npm run test:node [-- word… --only 24]`: runs the tests on the latest Node.js 20, 22 and 24, which are installed
  * into .tmp/node from the npm package `node`. Words select test files as for `npm test`. --only selects one version.
+ * --mixed instead runs one cluster that has a node on each of them.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -9,14 +10,21 @@ import { parseArgs } from 'node:util'
 import { ROOT, run, runOrExit, say, seconds } from './prepare.mjs'
 
 const LINES = ['20', '22', '24']
+/** The latest releases all have the same Unicode tables. These have Unicode 16 and 15.1. */
+const EARLY_VERSIONS = ['20.19.0', '22.2.0']
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
-  options: { only: { type: 'string', multiple: true, default: LINES } },
+  options: { only: { type: 'string', multiple: true, default: LINES }, mixed: { type: 'boolean' } },
 })
 const unknown = values.only.find((line) => !LINES.includes(line))
 if (unknown !== undefined) {
   say(`--only takes ${LINES.join(', ')}; not ${unknown}`)
   process.exit(2)
+}
+
+if (values.mixed) {
+  const flags = [...EARLY_VERSIONS, newest('24')].map((version) => `--runtime=${installed(version).program}`)
+  process.exit(run('npm', ['run', 'faults', '--', 'mixed-runtimes', ...flags]))
 }
 
 const results = []

@@ -28,6 +28,7 @@ import { leaderLoss, sqlLeaderLoss } from './scenarios/leader-loss.ts'
 import { lateWrites, overload } from './scenarios/links.ts'
 import { majority } from './scenarios/majority.ts'
 import { members } from './scenarios/members.ts'
+import { mixedRuntimes } from './scenarios/mixed-runtimes.ts'
 import { BOTH_WAYS, ONE_WAY, partition } from './scenarios/partition.ts'
 import { powerLoss } from './scenarios/power-loss.ts'
 import { pubSubThroughKills } from './scenarios/pubsub.ts'
@@ -43,6 +44,8 @@ import { watches } from './scenarios/watches.ts'
 interface Size {
   readonly rounds: number
   readonly clients: number
+  /** Node.js binaries of different versions. */
+  readonly runtimes: readonly string[]
 }
 
 /** The measurements of a run, or the reason why it cannot run here. */
@@ -104,6 +107,10 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
       )
     return reports
   },
+  'mixed-runtimes': async ({ runtimes }) =>
+    runtimes.length === 3
+      ? mixedRuntimes(runtimes)
+      : 'it needs three runtimes (npm run test:node -- --mixed)',
   expiry: () => expiry({ keys: 100_000, keysPerSecond: 20_000, seconds: 10 }),
   differential: async ({ rounds }) => {
     const redis = findRedisServer('7.4')
@@ -125,10 +132,11 @@ async function main(): Promise<number> {
     options: {
       rounds: { type: 'string', default: '20' },
       clients: { type: 'string', default: '32' },
+      runtime: { type: 'string', multiple: true, default: [] },
       json: { type: 'boolean', default: false },
     },
   })
-  const size = { rounds: Number(values.rounds), clients: Number(values.clients) }
+  const size = { rounds: Number(values.rounds), clients: Number(values.clients), runtimes: values.runtime }
   const names = positionals.length > 0 ? positionals : Object.keys(scenarios)
   let failures = 0
   for (const name of names) if (!(await runOne(name, size, values.json))) failures++

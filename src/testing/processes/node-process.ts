@@ -62,6 +62,8 @@ export class NodeProcess {
   readonly options: NodeProcessOptions
   /** The entry point for the next start: this build's, or node-main.js of another build. */
   entry = ENTRY
+  /** The Node.js binary for the next start. */
+  runtime = process.execPath
   #child: ChildProcess | null = null
   #exited: Promise<number | null> = Promise.resolve(null)
   #output = ''
@@ -90,7 +92,7 @@ export class NodeProcess {
 
   /** Starts the process and returns at once. */
   start(): void {
-    const [executable = process.execPath, ...words] = [...(this.options.prefix ?? []), process.execPath]
+    const [executable = this.runtime, ...words] = [...(this.options.prefix ?? []), this.runtime]
     const child = spawn(executable, [...words, this.entry, 'start', ...this.#flags()], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       env: { ...withoutSettings(process.env), ...LONG_TIMEOUTS, ...this.options.env },
