@@ -362,7 +362,11 @@ function mergedColumn(pair: ColumnPair, { join, at }: Of<'join'>, inputs: Statem
     at,
     inputs,
   )
-  const preserved = args[join === 'right' ? 1 : 0] as Expression
+  // Equal values can differ, as 1 and 1.0 do. In an inner join, PostgreSQL prefers the side that needs no cast.
+  const [isLeftCast, isRightCast] = pair.map(({ expression }, side) => expression !== args[side])
+  const prefersRight =
+    join === 'inner' && isLeftCast && !isRightCast && inputs.environment.dialect === 'postgres'
+  const preserved = args[join === 'right' || prefersRight ? 1 : 0] as Expression
   const { type } = preserved
   const expression: Expression =
     join === 'full' ? { kind: 'call', type, function: FUNCTION.coalesce, args } : preserved
