@@ -36,6 +36,7 @@ const HARD_TO_PRINT = [
   'CREATE VIEW joined AS SELECT mail, s.id FROM senders s JOIN readers USING (mail)',
   'CREATE VIEW merged AS SELECT j.* FROM (senders NATURAL FULL JOIN readers) j (a) LEFT JOIN readers USING (mail)',
   "CREATE VIEW compared AS SELECT (mail, id) < ('ANN', 1) a, (mail, id) IS DISTINCT FROM ('BOB', 2) b FROM senders",
+  'CREATE VIEW whole AS SELECT to_jsonb(j) FROM (senders NATURAL FULL JOIN readers) j',
   'CREATE VIEW listed AS SELECT id FROM senders WHERE (mail, id) IN (SELECT mail, id FROM readers)',
   "CREATE VIEW untyped_item AS SELECT 'all' a, 'all'::text b FROM senders GROUP BY ROLLUP ('all'::text)",
   "CREATE VIEW second_item AS SELECT 'all'::text a, 'all' b FROM senders GROUP BY ROLLUP (b)",

@@ -139,6 +139,11 @@ export class FromNames {
     return written.map((name) => ({ name, sides: [column(left, name), column(right, name)] }))
   }
 
+  /** Whether the printed source has both columns of a pair that USING would merge. */
+  hasExtraColumns(source: SourceSyntax): boolean {
+    return this.avoidsUsing && source.kind === 'join'
+  }
+
   /** The binder reports each row of a written table as a source. */
   rowsOf({ table }: WriteSyntax): readonly SourceSyntax[] {
     return [...this.#bound.keys()].filter((source) => source.kind === 'table' && source.table === table)
@@ -229,7 +234,8 @@ export class FromNames {
     const own = source.kind === 'join' ? this.#join(source, NO_USING) : this.#ownColumns(source)
     // Aliases would rename the fields of a subquery that stands for a table, unless a join has the row.
     const isFormer = this.formerRowOf(source) !== null && this.#rowNames.has(writtenName(source))
-    const mayRepeat = this.#fixedRows.has(source) && this.inputOf(source) === null
+    const mayRepeat =
+      this.#fixedRows.has(source) && this.inputOf(source) === null && !this.hasExtraColumns(source)
     const written = new Map<Expression | null, string | undefined>(
       this.starOf(source).map(({ expression }, at) => [
         expression,

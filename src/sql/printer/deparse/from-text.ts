@@ -82,6 +82,10 @@ export class FromPrinter {
 
   #row(source: SourceSyntax, type: SqlType): PrintedTerm {
     const names = this.#names
+    if (names.hasExtraColumns(source)) {
+      const items = this.star(source).map(({ name, term }) => [term.text, ` AS ${quoteIdentifier(name)}`])
+      return { kind: 'atom', type, text: ['(SELECT q.*::record FROM (SELECT ', separated(items), ') q)'] }
+    }
     const input = names.formerRowOf(source) === null ? names.inputOf(source) : null
     // Only the row of a table or view keeps its field names under a list of aliases.
     const fields = (type.kind === 'record' ? type.fields : []).map(({ name }) => name)
