@@ -45,6 +45,11 @@ test('the data goes to a volume', () => {
   assert.equal(dataWith('/var/lib/postgresql/data'), '/var/lib/postgresql/data')
   assert.equal(dataWith('/var/lib/postgresql'), '/var/lib/postgresql/data')
   assert.equal(dataWith('/var/lib/postgres'), '/data')
+  assert.equal(dataWith('/var/lib/postgresql/18/docker'), '/var/lib/postgresql/18/docker')
+  const below = { PGDATA: '/var/lib/postgresql/data/pgdata' }
+  assert.equal(dataWith('/var/lib/postgresql/data', below), below.PGDATA)
+  assert.equal(dataWith(below.PGDATA, { PGDATA: `${below.PGDATA}/` }), `${below.PGDATA}/`)
+  assert.equal(dataWith('/elsewhere', below), '/data')
   assert.equal(dataWith('/pg', { PGDATA: '/pg/main' }), '/pg/main')
   assert.equal(dataWith('/pg', { PGDATA: '/pg/main', KVORUM_DATA: '/own' }), '/own')
 })

@@ -15,7 +15,10 @@ import {
 
 /** The image sets KVORUM_DATA to this, so it does not count as the user's choice. */
 const IMAGE_DATA = '/data'
-const POSTGRES_DATA = '/var/lib/postgresql/data'
+const POSTGRES_HOME = '/var/lib/postgresql/'
+const POSTGRES_DATA = `${POSTGRES_HOME}data`
+/** The default of PGDATA in the images of PostgreSQL 18 and later. */
+const VERSIONED = /^\/var\/lib\/postgresql\/\d+\/docker$/
 /** A single node has no peers, so a secret that nobody knows closes its peer port. A reload must not change it. */
 let unknownSecret: string | undefined
 
@@ -76,22 +79,31 @@ export function withPostgresImage(
     unknownSecret ??= randomBytes(32).toString('hex')
     offer('clusterSecret', implied(unknownSecret))
   }
-  if ((own.get('data')?.text ?? IMAGE_DATA) === IMAGE_DATA)
-    given.set(
-      'data',
-      read('PGDATA', false) ?? implied(hasPostgresVolume(sources) ? POSTGRES_DATA : IMAGE_DATA),
-    )
+  if ((own.get('data')?.text ?? IMAGE_DATA) === IMAGE_DATA) {
+    const asked = read('PGDATA', false)
+    const data = dataDirectory(asked?.text, sources)
+    given.set('data', data === asked?.text ? asked : implied(data))
+  }
   const user = read('POSTGRES_USER', true)?.text ?? 'postgres'
   const database = read('POSTGRES_DB', true)?.text ?? user
   return { given, image: { user, database, isTrusting, initDirectory } }
 }
 
-/** Without a volume there, the data would be lost with the container, whereas the image always has one at /data. */
-function hasPostgresVolume({ readFile }: ConfigSources): boolean {
+/**
+ * PostgreSQL's image declares a volume in its home, and ours only at /data. Without a mounted volume, a directory in
+ * that home would be lost whenever the container is recreated.
+ */
+function dataDirectory(asked: string | undefined, { readFile }: ConfigSources): string {
+  let mounts: string[]
   try {
-    const mounts = Buffer.from(readFile('/proc/self/mountinfo')).toString().split('\n')
-    return mounts.some((line) => `${POSTGRES_DATA}/`.startsWith(`${line.split(' ')[4]}/`))
+    const lines = Buffer.from(readFile('/proc/self/mountinfo')).toString().split('\n')
+    mounts = lines.map((line) => `${line.split(' ')[4]}`)
   } catch {
-    return true
+    return asked ?? POSTGRES_DATA
   }
+  const isKept = (path: string): boolean =>
+    !path.startsWith(POSTGRES_HOME) || mounts.some((mount) => `${path}/`.startsWith(`${mount}/`))
+  const choices =
+    asked === undefined ? [POSTGRES_DATA, ...mounts.filter((path) => VERSIONED.test(path))] : [asked]
+  return choices.find(isKept) ?? IMAGE_DATA
 }
