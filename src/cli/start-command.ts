@@ -68,7 +68,6 @@ async function startNode(
     note('warning: TLS is OFF. --tls is a client option; a node requires --tls-cert, --tls-key and --tls-ca')
   const { runNode } = await import('../server/main.ts')
   const initializer = image && new (await import('./initdb/initialize.ts')).Initializer(config, image)
-  if (initializer === undefined) await (await import('./initdb/data-volume.ts')).forbidDiscarding(config.data)
   runNode(config, () => resolve(flags), flags.config ?? process.env.KVORUM_CONFIG ?? '', null, initializer)
   printConsoleUrl(config)
 }

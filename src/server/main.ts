@@ -32,6 +32,7 @@ import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
 import { buildDate, packageFile, packageVersion } from './package-file.ts'
 import { warnOfPasswordlessRoot } from './passwordless-root.ts'
+import { forbidDiscarding } from './postgres-volume.ts'
 import { exportStore } from './s3/s3-object-store.ts'
 import { killSelf } from './seams/kill-self.ts'
 import { realPasswordWork } from './seams/password-work.ts'
@@ -204,10 +205,8 @@ class NodeProcess {
     const { password, previousPassword } = live.config
     const { logger } = this.#log
     try {
-      if (this.#initializer !== null) {
-        await this.#initializer.run(node, this.#clock, logger)
-        if (this.#isShuttingDown) return
-      }
+      await (this.#initializer?.run(node, this.#clock, logger) ?? forbidDiscarding(this.#config.data))
+      if (this.#isShuttingDown) return
       const frontends = await openFrontends({
         executor: node,
         clock: this.#clock,

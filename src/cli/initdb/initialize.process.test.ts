@@ -4,6 +4,8 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
+import { replyText } from '../../client/reply.ts'
+import { open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { lacksExecutables, type RunResult, runExecutable } from '../../testing/processes/executables.ts'
@@ -165,6 +167,23 @@ describe("in place of PostgreSQL's image", options, () => {
       assert.equal(await sql(first, 'SELECT sum(n) FROM runs'), '11')
     }))
 
+  test('what an embedded server has written is never discarded', () =>
+    withContainers(1, SHOP, async ({ first, write }) => {
+      await write({ 'init.sql': STALLS })
+      await (await stalled([first])).kill()
+      const embedded = await open({ data: first.options.data, nodeId: 'n0' })
+      await embedded.client.set('order', 'paid')
+      await embedded.client.delete('kvorum:initdb')
+      await embedded.close()
+      await write({ 'init.sql': COUNTED })
+      await first.restart()
+      const connection = await first.connect(PASSWORD)
+      assert.equal(
+        replyText(await connection.command('GET', 'order').finally(() => connection.close())),
+        'paid',
+      )
+    }))
+
   test("PostgreSQL's files and shell scripts are refused before anything is written", () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       const { data } = first.options
@@ -175,12 +194,15 @@ describe("in place of PostgreSQL's image", options, () => {
       assert.deepEqual(await readdir(data), [])
     }))
 
-  test('with trust, no account needs its password', () =>
+  test('with trust, no account needs its password, and NOLOGIN still holds', () =>
     withContainers(1, { POSTGRES_HOST_AUTH_METHOD: 'trust' }, async ({ first, write }) => {
-      await write({ 'init.sql': "CREATE USER ann WITH PASSWORD 'tea' ROLE dba" })
+      const roles = "CREATE ROLE staff; CREATE ROLE bob NOLOGIN PASSWORD 'tea'"
+      await write({ 'init.sql': `CREATE USER ann WITH PASSWORD 'tea' ROLE dba; ${roles}` })
       await first.restart()
       for (const PGUSER of ['postgres', 'ann', 'root'])
         assert.equal(await sql(first, 'SELECT current_user', { PGUSER, PGPASSWORD: '' }), PGUSER)
+      for (const PGUSER of ['staff', 'bob'])
+        assert.match(await sql(first, 'SELECT 1', { PGUSER, PGPASSWORD: 'tea' }), /authentication failed/)
     }))
 
   test('three nodes initialize once', () =>

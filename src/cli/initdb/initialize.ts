@@ -25,15 +25,15 @@ import { isErrorReply } from '../../protocol/reply.ts'
 import type { NodeConfig } from '../../server/config.ts'
 import type { NodeInitializer } from '../../server/main.ts'
 import type { PostgresImage } from '../../server/postgres-image.ts'
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { alwaysQuoted, quoteLiteral } from '../../sql/functions/quotes.ts'
 import {
   allowDiscarding,
   beginInitialization,
   checkVolume,
   endInitialization,
   isUninitialized,
-} from './data-volume.ts'
+} from '../../server/postgres-volume.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { alwaysQuoted, quoteLiteral } from '../../sql/functions/quotes.ts'
 import { InitSession } from './init-session.ts'
 import { listScripts, type OpenInitSession, runScript } from './sql-script.ts'
 

@@ -5,10 +5,10 @@
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { errorCode } from '../../lib/coded-error.ts'
-import { lockDirectory } from '../../server/seams/directory-lock.ts'
-import { directoryFailure } from '../../server/start-failure.ts'
-import { decodeIdentity, IDENTITY } from '../../storage/data-directory.ts'
+import { errorCode } from '../lib/coded-error.ts'
+import { decodeIdentity, IDENTITY } from '../storage/data-directory.ts'
+import { lockDirectory } from './seams/directory-lock.ts'
+import { directoryFailure } from './start-failure.ts'
 
 /** It is empty, or holds the incarnation of a directory that may be discarded. */
 const MARKER = 'INITIALIZING'
