@@ -3,10 +3,11 @@ import { basename } from 'node:path'
 import { CommanderError } from 'commander'
 import { packageVersion } from '../server/package-file.ts'
 import { CliError, exitCodeOf, exitCodes, printError, usageError } from './exit.ts'
+import { readPostgresCommand } from './initdb/postgres-command.ts'
 import { isJsonOutput, setJsonOutput } from './output/json.ts'
 import { buildProgram } from './program.ts'
 import { withCallSubcommand } from './redis/call-command.ts'
-import { startFlagNames } from './start-command.ts'
+import { startFlagNames, startNode } from './start-command.ts'
 import { withTwoDashes } from './start-flags.ts'
 
 /** Sets process.exitCode and returns when the subcommand is done. A started node keeps running. */
@@ -32,6 +33,8 @@ export async function runCli(argv: readonly string[]): Promise<void> {
 }
 
 async function runKvorum(argv: readonly string[]): Promise<void> {
+  const postgres = readPostgresCommand(argv.slice(2), process.env)
+  if (postgres !== null) return startNode(postgres.flags, false, postgres)
   setJsonOutput(argv.find((word) => word === '--json' || word === '--') === '--json')
   const program = buildProgram()
   await program.parseAsync(withTwoDashes(withCallSubcommand(argv, program), startFlagNames()))

@@ -7,6 +7,7 @@ import { envName, type Setting, settingRows } from '../server/config-settings.ts
 import { EVICTION_FLAGS } from '../server/config-sources.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
 import { note, usageError } from './exit.ts'
+import type { PostgresCommand } from './initdb/postgres-command.ts'
 import { visibleText } from './sql/text-width.ts'
 import { translateFlags, vikdbFlags } from './start-flags.ts'
 import { withExamples, withJson } from './subcommand.ts'
@@ -58,12 +59,18 @@ function optionOf(setting: Setting<unknown>): Option {
   return setting.hidden ? option.hideHelp() : option
 }
 
-async function startNode(
+export async function startNode(
   options: Readonly<Record<string, string | boolean>>,
   hasClientTlsFlag: boolean,
+  postgres: PostgresCommand | null = null,
 ): Promise<void> {
   const flags = flagsOf(options)
   const { config, image } = configure(flags)
+  // Such a node would keep its data outside the volume that was meant for PostgreSQL.
+  if (postgres !== null && image === undefined)
+    throw usageError('Remove the command postgres, or remove KVORUM_PASSWORD and KVORUM_INSECURE')
+  if (postgres !== null && postgres.ignored.length > 0)
+    note(`warning: These settings of PostgreSQL have no effect: ${postgres.ignored.join(', ')}`)
   if (hasClientTlsFlag && config.tlsCert === '')
     note('warning: TLS is OFF. --tls is a client option; a node requires --tls-cert, --tls-key and --tls-ca')
   const { runNode } = await import('../server/main.ts')

@@ -9,7 +9,7 @@ import { open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { lacksExecutables, type RunResult, runExecutable } from '../../testing/processes/executables.ts'
-import { NodeProcess } from '../../testing/processes/node-process.ts'
+import { ENTRY, NodeProcess } from '../../testing/processes/node-process.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
 import { until } from '../../testing/processes/wait.ts'
 
@@ -184,13 +184,27 @@ describe("in place of PostgreSQL's image", options, () => {
       )
     }))
 
+  test('the command postgres starts the node, unless a setting must not be ignored', () =>
+    withContainers(1, SHOP, async ({ first }) => {
+      const run = (words: string[], env: Variables = {}): Promise<RunResult> =>
+        runExecutable(process.execPath, [ENTRY, ...words], { env: { ...first.options.env, ...env } })
+      assert.match((await run(['postgres', '-c', 'ssl=on'])).stderr, /Cannot ignore PostgreSQL's setting ssl/)
+      assert.match((await run(['postgres'], { KVORUM_INSECURE: 'true' })).stderr, /Remove the command/)
+      assert.match((await run(['postgres'], { KVORUM_INITDB: '' })).stderr, /unknown command/)
+      await mkdir(first.options.data)
+      await writeFile(join(first.options.data, 'PG_VERSION'), '16')
+      const { stdout, stderr } = await run(['-c', 'max_connections=200', '-c', 'fsync=off'])
+      assert.match(stderr, /have no effect: max_connections, fsync\n/)
+      assert.match(stdout, /start_failed.*contains the files of PostgreSQL/)
+    }))
+
   test("PostgreSQL's files and shell scripts are refused before anything is written", () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       const { data } = first.options
       await write({ '../n0/PG_VERSION': '16\n', 'users.sh': 'psql' })
       assert.match(await refusal(first), /contains the files of PostgreSQL/)
       await rm(join(data, 'PG_VERSION'))
-      assert.match(await refusal(first), /users\.sh: shell scripts are not supported/)
+      assert.match(await refusal(first), /users\.sh: shell scripts are not supported, because .* no psql/)
       assert.deepEqual(await readdir(data), [])
     }))
 

@@ -34,7 +34,10 @@ export async function listScripts(directory: string, onIgnored: (path: string) =
   for (const name of names.sort(new Intl.Collator('en').compare)) {
     const path = join(directory, name)
     if (name.endsWith('.sh'))
-      throw new Error(`Cannot run ${path}: shell scripts are not supported. Move its SQL into a .sql file`)
+      throw new Error(
+        `Cannot run ${path}: shell scripts are not supported, because the image has no psql and the ports are ` +
+          'closed during initialization. Move its SQL into a .sql file, and remove the script',
+      )
     if (/\.sql\.(?:xz|zst)$/.test(name))
       throw new Error(`Cannot run ${path}: decompress it, or compress it with gzip`)
     if (/\.sql(?:\.gz)?$/.test(name)) {
