@@ -1,5 +1,6 @@
 # The image of a Kvorum node. Build it from the repository root:
 #   docker build -f deploy/docker/Dockerfile -t kvorum .
+#   docker build -f deploy/docker/Dockerfile -t kvorum:postgres --target postgres .
 # The first stage builds the package that `npm publish` would publish. The second contains that package, its locked
 # runtime dependencies, nc and pg_isready. The node writes only to /data or, in place of PostgreSQL's image, to that
 # image's volume. /data/storage is a mount point for a shared volume.
@@ -21,7 +22,7 @@ RUN npm run build \
  && node -e "import('./dist/program/chunk-loader.js').then(({ fillCache }) => fillCache())" \
  && mkdir -p /app/data/storage
 
-FROM node:24-bookworm-slim
+FROM node:24-bookworm-slim AS runtime
 LABEL org.opencontainers.image.title="Kvorum" \
       org.opencontainers.image.description="A durable, replicated database: Raft underneath; Redis, HTTP and SQL on top." \
       org.opencontainers.image.licenses="Apache-2.0" \
@@ -67,3 +68,16 @@ STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=10s --start-period=30s --retries=3 CMD ["node", "/app/bin/kvorum.js", "health"]
 ENTRYPOINT ["node", "/app/bin/kvorum.js"]
 CMD ["start"]
+
+# Like PostgreSQL's image, this one starts as root, to take over a directory that Docker created for a bind mount. The
+# default image cannot, because root needs capabilities to become another user, and containers may drop them all.
+FROM runtime AS postgres
+USER root
+COPY deploy/docker/postgres-entrypoint.sh /usr/local/bin/
+RUN chmod 755 /usr/local/bin/postgres-entrypoint.sh \
+ && useradd --non-unique --uid 1000 --gid 1000 --no-create-home --home-dir /var/lib/postgresql postgres
+ENTRYPOINT ["postgres-entrypoint.sh"]
+CMD ["start"]
+
+# The last stage is the default target.
+FROM runtime

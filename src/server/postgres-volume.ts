@@ -38,7 +38,7 @@ export function checkVolume(data: string): void {
   } catch (error) {
     throw new Error(
       `${directoryFailure(data, errorCode(error), existing)}. If it holds the files of PostgreSQL, ${move}. ` +
-        `Otherwise, make user ${process.getuid?.()} its owner`,
+        `Otherwise, make user ${process.getuid?.()} its owner. The image kvorum:postgres does so if it is empty`,
     )
   }
 }

@@ -7,7 +7,7 @@ import { compose } from './docker/compose.ts'
 import { docker, whyNoDocker } from './docker/docker-cli.ts'
 import { kalamdb } from './docker/kalamdb.ts'
 import * as upkeep from './docker/operations.ts'
-import { postgresImage } from './docker/postgres-image.ts'
+import { POSTGRES_TAG, postgresImage, postgresOwners } from './docker/postgres-image.ts'
 import * as scenarios from './docker/scenarios.ts'
 import * as scripts from './docker/scripts.ts'
 
@@ -27,6 +27,7 @@ const ORDER: Readonly<Record<string, () => Promise<scenarios.ScenarioMetrics>>> 
   'cluster-script': scripts.clusterScript,
   volumes: scenarios.volumes,
   'postgres-image': postgresImage,
+  'postgres-owners': postgresOwners,
   kalamdb: () => kalamdb(0),
   'kalamdb-shards': () => kalamdb(4),
 }
@@ -46,7 +47,8 @@ async function main(): Promise<number> {
     return 2
   }
   await docker('build', '-f', 'deploy/docker/Dockerfile', '-t', 'kvorum:latest', '.')
-  process.stdout.write('built the image kvorum:latest\n')
+  await docker('build', '-f', 'deploy/docker/Dockerfile', '-t', POSTGRES_TAG, '--target', 'postgres', '.')
+  process.stdout.write(`built the images kvorum:latest and ${POSTGRES_TAG}\n`)
   try {
     return await runAll(selected.length > 0 ? selected : Object.keys(ORDER))
   } finally {

@@ -1,10 +1,14 @@
-/** The container scenario for a Compose file that was written for `image: postgres`. */
+/** The container scenarios for a Compose file that was written for `image: postgres`. */
 import assert from 'node:assert/strict'
-import { chmod, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readdir, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
+import { until } from '../processes/wait.ts'
 import { docker } from './docker-cli.ts'
 import { image, type ScenarioMetrics } from './scenarios.ts'
+
+export const POSTGRES_TAG = 'kvorum:postgres'
+const UNPRIVILEGED = /^Uid:(\s1000){4}\nGid:(\s1000){4}$.*^CapEff:\s0+$/ms
 
 export function postgresImage(): Promise<ScenarioMetrics> {
   return withTemporaryFolder('docker', async (folder) => {
@@ -15,11 +19,18 @@ export function postgresImage(): Promise<ScenarioMetrics> {
     const script = 'SELECT pg_sleep(3); CREATE TABLE IF NOT EXISTS runs (n int); INSERT INTO runs VALUES (1);'
     await writeFile(join(folder, 'init.sql'), script)
     await chmod(join(folder, 'init.sql'), 0o644)
-    for (const mount of ['/var/lib/postgresql/data', '/var/lib/postgresql']) {
+    const cases = [
+      [image(), 'data:/var/lib/postgresql/data'],
+      [image(), 'data:/var/lib/postgresql'],
+      [POSTGRES_TAG, './bind:/var/lib/postgresql/data'],
+      [POSTGRES_TAG, './bind:/var/lib/postgresql'],
+    ]
+    for (const [name, volume] of cases) {
       const db = {
-        image: image(),
+        image: name,
+        command: 'postgres -c max_connections=200',
         environment: { POSTGRES_USER: 'shop', POSTGRES_PASSWORD: 'tea-for-two' },
-        volumes: [`data:${mount}`, './init.sql:/docker-entrypoint-initdb.d/init.sql:ro'],
+        volumes: [volume, './init.sql:/docker-entrypoint-initdb.d/init.sql:ro'],
         healthcheck: { test: ['CMD-SHELL', 'pg_isready -U shop -d shop'], interval: '1s', retries: 60 },
         network_mode: 'none',
       }
@@ -35,9 +46,44 @@ export function postgresImage(): Promise<ScenarioMetrics> {
         await compose('down')
         await compose('up', '-d', '--wait')
         assert.match(await sql('SELECT sum(n) FROM "shop.public".runs'), /^11\r?$/m)
+        assert.match(await compose('exec', '-T', 'db', 'cat', '/proc/1/status'), UNPRIVILEGED)
       } finally {
         await compose('down', '-v')
+        // The files of a bind mount belong to another user than the one who runs the test.
+        await docker(
+          'run',
+          '--rm',
+          '-u0',
+          '-v',
+          `${folder}:/mnt`,
+          '--entrypoint=rm',
+          image(),
+          '-rf',
+          '/mnt/bind',
+        )
       }
+    }
+    return {}
+  })
+}
+
+/** The image that starts as root leaves a directory with files alone, and never runs a node as root. */
+export function postgresOwners(): Promise<ScenarioMetrics> {
+  return withTemporaryFolder('docker', async (folder) => {
+    const data = join(folder, 'data')
+    await mkdir(data)
+    await writeFile(join(data, 'PG_VERSION'), '16\n')
+    const { uid } = await stat(data)
+    const flags = ['--network', 'none', '-v', `${data}:/var/lib/postgresql/data`]
+    const refused = docker('run', '--rm', ...flags, '-e', 'POSTGRES_PASSWORD=tea', POSTGRES_TAG)
+    await assert.rejects(refused, /contains the files of PostgreSQL/)
+    assert.deepEqual([(await stat(data)).uid, await readdir(data)], [uid, ['PG_VERSION']])
+    const id = (await docker('run', '-d', ...flags, '-e', 'KVORUM_INSECURE=true', POSTGRES_TAG)).trim()
+    try {
+      await until('the node is up', async () => (await docker('logs', id)).includes('node_started'))
+      assert.match(await docker('exec', id, 'cat', '/proc/1/status'), UNPRIVILEGED)
+    } finally {
+      await docker('rm', '-f', '-v', id)
     }
     return {}
   })

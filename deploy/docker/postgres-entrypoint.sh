@@ -1,0 +1,13 @@
+#!/bin/sh
+# The entry point of the image kvorum:postgres. Root only gives an empty data volume to user 1000, who runs everything
+# else. A directory with files keeps its owner, because they may be PostgreSQL's.
+set -eu
+if [ "$(id -u)" != 0 ]; then exec node /app/bin/kvorum.js "$@"; fi
+
+for directory in "${PGDATA:-/var/lib/postgresql/data}" /var/lib/postgresql/[0-9]*/docker; do
+  while [ ! -e "$directory" ]; do directory=$(dirname "$directory"); done
+  # If this fails, the node still starts wherever it can write, and otherwise names the directory.
+  if names=$(ls -A -I lost+found "$directory") && [ -z "$names" ]; then chown -h 1000:1000 "$directory" || true; fi
+done
+export HOME=/home/node
+exec setpriv --reuid 1000 --regid 1000 --clear-groups node /app/bin/kvorum.js "$@"
