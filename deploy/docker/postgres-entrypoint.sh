@@ -9,5 +9,10 @@ for directory in "${PGDATA:-/var/lib/postgresql/data}" /var/lib/postgresql/[0-9]
   # If this fails, the node still starts wherever it can write, and otherwise names the directory.
   if names=$(ls -A -I lost+found "$directory") && [ -z "$names" ]; then chown -h 1000:1000 "$directory" || true; fi
 done
+unprivileged='setpriv --reuid 1000 --regid 1000 --clear-groups'
+if ! $unprivileged true; then
+  echo 'error: Cannot become user 1000. Add the capabilities SETUID and SETGID, or set user: 1000:1000' >&2
+  exit 1
+fi
 export HOME=/home/node
-exec setpriv --reuid 1000 --regid 1000 --clear-groups node /app/bin/kvorum.js "$@"
+exec $unprivileged node /app/bin/kvorum.js "$@"

@@ -1,5 +1,5 @@
 /**
- * The command of PostgreSQL's image, `postgres -c name=value …`. Most of its settings tune or log, and can be ignored.
+ * The command of PostgreSQL's image, `postgres -c name=value …`. Most settings only tune or log, and are ignored.
  * Those that protect the server or its data, or that change what a statement stores, stop the start instead.
  */
 import { INITDB_VARIABLE } from '../../server/config-sources.ts'

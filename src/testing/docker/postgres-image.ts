@@ -78,6 +78,7 @@ export function postgresOwners(): Promise<ScenarioMetrics> {
     const refused = docker('run', '--rm', ...flags, '-e', 'POSTGRES_PASSWORD=tea', POSTGRES_TAG)
     await assert.rejects(refused, /contains the files of PostgreSQL/)
     assert.deepEqual([(await stat(data)).uid, await readdir(data)], [uid, ['PG_VERSION']])
+    await assert.rejects(docker('run', '--rm', '--cap-drop=ALL', POSTGRES_TAG), /Cannot become user 1000/)
     const id = (await docker('run', '-d', ...flags, '-e', 'KVORUM_INSECURE=true', POSTGRES_TAG)).trim()
     try {
       await until('the node is up', async () => (await docker('logs', id)).includes('node_started'))
