@@ -7,11 +7,11 @@ import { gzipSync } from 'node:zlib'
 import { replyText } from '../../client/reply.ts'
 import { open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
-import { freePorts } from '../../testing/free-ports.ts'
-import { lacksExecutables, type RunResult, runExecutable } from '../../testing/processes/executables.ts'
-import { ENTRY, NodeProcess } from '../../testing/processes/node-process.ts'
-import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
-import { until } from '../../testing/processes/wait.ts'
+import { freePorts } from '../free-ports.ts'
+import { lacksExecutables, type RunResult, runExecutable } from '../processes/executables.ts'
+import { ENTRY, NodeProcess } from '../processes/node-process.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
+import { until } from '../processes/wait.ts'
 
 type Files = Readonly<Record<string, string | Buffer>>
 type Variables = Readonly<Record<string, string>>
