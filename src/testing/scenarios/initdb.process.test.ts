@@ -4,12 +4,14 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
+import { replyText } from '../../client/reply.ts'
+import { open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
-import { freePorts } from '../../testing/free-ports.ts'
-import { lacksExecutables, type RunResult, runExecutable } from '../../testing/processes/executables.ts'
-import { NodeProcess } from '../../testing/processes/node-process.ts'
-import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
-import { until } from '../../testing/processes/wait.ts'
+import { freePorts } from '../free-ports.ts'
+import { lacksExecutables, type RunResult, runExecutable } from '../processes/executables.ts'
+import { ENTRY, NodeProcess } from '../processes/node-process.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
+import { until } from '../processes/wait.ts'
 
 type Files = Readonly<Record<string, string | Buffer>>
 type Variables = Readonly<Record<string, string>>
@@ -165,22 +167,56 @@ describe("in place of PostgreSQL's image", options, () => {
       assert.equal(await sql(first, 'SELECT sum(n) FROM runs'), '11')
     }))
 
+  test('what an embedded server has written is never discarded', () =>
+    withContainers(1, SHOP, async ({ first, write }) => {
+      await write({ 'init.sql': STALLS })
+      await (await stalled([first])).kill()
+      const embedded = await open({ data: first.options.data, nodeId: 'n0' })
+      await embedded.client.set('order', 'paid')
+      await embedded.client.delete('kvorum:initdb')
+      await embedded.close()
+      await write({ 'init.sql': COUNTED })
+      await first.restart()
+      const connection = await first.connect(PASSWORD)
+      assert.equal(
+        replyText(await connection.command('GET', 'order').finally(() => connection.close())),
+        'paid',
+      )
+    }))
+
+  test('the command postgres starts the node, unless a setting must not be ignored', () =>
+    withContainers(1, SHOP, async ({ first }) => {
+      const run = (words: string[], env: Variables = {}): Promise<RunResult> =>
+        runExecutable(process.execPath, [ENTRY, ...words], { env: { ...first.options.env, ...env } })
+      assert.match((await run(['postgres', '-c', 'ssl=on'])).stderr, /Cannot ignore PostgreSQL's setting ssl/)
+      assert.match((await run(['postgres'], { KVORUM_INSECURE: 'true' })).stderr, /Remove the command/)
+      assert.match((await run(['postgres'], { KVORUM_INITDB: '' })).stderr, /unknown command/)
+      await mkdir(first.options.data)
+      await writeFile(join(first.options.data, 'PG_VERSION'), '16')
+      const { stdout, stderr } = await run(['-c', 'max_connections=200', '-c', 'fsync=off'])
+      assert.match(stderr, /have no effect: max_connections, fsync\n/)
+      assert.match(stdout, /start_failed.*contains the files of PostgreSQL/)
+    }))
+
   test("PostgreSQL's files and shell scripts are refused before anything is written", () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       const { data } = first.options
       await write({ '../n0/PG_VERSION': '16\n', 'users.sh': 'psql' })
       assert.match(await refusal(first), /contains the files of PostgreSQL/)
       await rm(join(data, 'PG_VERSION'))
-      assert.match(await refusal(first), /users\.sh: shell scripts are not supported/)
+      assert.match(await refusal(first), /users\.sh: shell scripts are not supported, because .* no psql/)
       assert.deepEqual(await readdir(data), [])
     }))
 
-  test('with trust, no account needs its password', () =>
+  test('with trust, no account needs its password, and NOLOGIN still holds', () =>
     withContainers(1, { POSTGRES_HOST_AUTH_METHOD: 'trust' }, async ({ first, write }) => {
-      await write({ 'init.sql': "CREATE USER ann WITH PASSWORD 'tea' ROLE dba" })
+      const roles = "CREATE ROLE staff; CREATE ROLE bob NOLOGIN PASSWORD 'tea'"
+      await write({ 'init.sql': `CREATE USER ann WITH PASSWORD 'tea' ROLE dba; ${roles}` })
       await first.restart()
       for (const PGUSER of ['postgres', 'ann', 'root'])
         assert.equal(await sql(first, 'SELECT current_user', { PGUSER, PGPASSWORD: '' }), PGUSER)
+      for (const PGUSER of ['staff', 'bob'])
+        assert.match(await sql(first, 'SELECT 1', { PGUSER, PGPASSWORD: 'tea' }), /authentication failed/)
     }))
 
   test('three nodes initialize once', () =>
