@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 
 const DENIED = /^ERROR 42501/
+const OPEN_TABLE = "CREATE TABLE open (id int PRIMARY KEY) WITH (ACCESS_LEVEL = 'public')"
 
 /** `b` can also connect to the database of `a`, whose function keep() records its arguments. */
 async function withTenants(): Promise<RoleNode> {
@@ -114,10 +115,21 @@ test("F27: the account role user needs CONNECT to read or call the routines in a
   const roles = await withTenants()
   await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
   await roles.run('a@a', "CREATE FUNCTION token() RETURNS text LANGUAGE sql AS 'SELECT ''secret'''")
-  await roles.run('root@a', "CREATE FUNCTION of_root() RETURNS int LANGUAGE sql AS 'SELECT 1'")
+  await roles.run('root@a', OPEN_TABLE, "CREATE FUNCTION of_root() RETURNS int LANGUAGE sql AS 'SELECT 1'")
   assert.equal(await roles.ask('u@a', "SELECT prosrc FROM pg_proc WHERE proname = 'token'"), '')
   assert.match(await roles.ask('u@a', 'SELECT token()'), DENIED)
   assert.equal(await roles.ask('u@a', 'SELECT of_root()'), '1')
   await roles.run('a@a', 'GRANT CONNECT ON DATABASE a TO u')
   assert.equal(await roles.ask('u@a', 'SELECT token()'), 'secret')
+})
+
+test("F27: a role's code in its own database cannot use a sequence of one that it may not connect to", async () => {
+  const roles = await withTenants()
+  await roles.run('a@a', 'CREATE SEQUENCE s; GRANT ALL ON s TO b; GRANT CREATE ON SCHEMA public TO b')
+  const sequence = await roles.ask('a@a', "SELECT 's'::regclass::oid")
+  await roles.run('b@a', 'CREATE TABLE left_behind (id int)')
+  await roles.run('b@b', `CREATE FUNCTION f(s regclass) RETURNS int8 SECURITY DEFINER RETURN setval(s, 99)`)
+  await roles.run('a@a', 'REVOKE CONNECT ON DATABASE a FROM b')
+  assert.match(await roles.ask('b@b', `SELECT f(${sequence})`), DENIED)
+  assert.equal(await roles.ask('a@a', "SELECT nextval('s')"), '1')
 })

@@ -14,6 +14,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
+import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import {
@@ -29,7 +30,7 @@ import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { refreshed } from '../privileges/holders.ts'
+import { refreshed, withoutGrants } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
 import { failed, refusedWith } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
@@ -136,6 +137,7 @@ export class QuerySequences implements WaitingSequences {
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
   *#sequenceOf(oid: number, needed: number): Pauses<SequenceDefinition> {
     const { definitions, options, control, executor } = this.#call
+    const { dialect, database } = this.#call.environment
     // F24: a query without tables has had no read barrier, and a draw does not compare the rules epoch.
     if (this.#call.actor.holders !== undefined && !this.#isFresh && control.outer?.isFresh !== true) {
       const code = yield* this.#requests.send<ErrorCode | null>((done) =>
@@ -146,7 +148,9 @@ export class QuerySequences implements WaitingSequences {
     }
     const actor = refreshed(this.#call.actor, executor.newestDefinitions)
     const sequence = sequenceOf(definitions, oid)
-    authorizeSequenceUse(actor, definitions, sequence, needed)
+    // F27: an author needs no CONNECT, so an OID must not take its code into another database.
+    const isForeign = dialect === 'postgres' && databaseOf(sequence.namespace) !== canonicalDatabase(database)
+    authorizeSequenceUse(isForeign ? withoutGrants(actor) : actor, definitions, sequence, needed)
     return sequence
   }
 
