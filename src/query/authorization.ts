@@ -45,6 +45,7 @@ import {
   mayDrawFrom,
   mayUseType,
   type RelationAccess,
+  roleMayEnter,
 } from './privileges/object-access.ts'
 import { schemaQuotaFailure } from './privileges/schema-changes.ts'
 
@@ -68,14 +69,18 @@ export function usesGrantsIn(actor: Actor, { dialect, database }: SqlEnvironment
   return actor.holders.every(({ role, privileges }) => isAdministrator(role) || privileges.mayConnect(name))
 }
 
-/** F27: frameworks create their databases from the default one or from template1. Throws SqlFailure. */
-export function authorizeDatabase(actor: Actor, definitions: Definitions, database: string): void {
-  const [current = actor] = actor.holders ?? []
-  if (current.role !== 'none') return
+/** F27: frameworks create their databases from the default one or from template1, so those are open to all. */
+export function mayEnterDatabase(actor: Actor, definitions: Definitions, database: string): boolean {
   const name = canonicalDatabase(database)
-  if (name === DEFAULT_DATABASE || isBuiltInTemplate(definitions, name)) return
-  if (!('privileges' in current && current.privileges.mayConnect(name)))
-    throw databaseDenial(actor.user, name, maskOf('connect'))
+  if (name === DEFAULT_DATABASE || isBuiltInTemplate(definitions, name)) return true
+  const current = actor.holders?.[0]
+  return current?.privileges.mayConnect(name) || roleMayEnter((current ?? actor).role, definitions, name)
+}
+
+/** Throws SqlFailure. */
+export function authorizeDatabase(actor: Actor, definitions: Definitions, database: string): void {
+  if (!mayEnterDatabase(actor, definitions, database))
+    throw databaseDenial(actor.user, canonicalDatabase(database), maskOf('connect'))
 }
 
 /** The kind of a new table. It defaults to USER if a non-admin creates it in the namespace with their name. */
@@ -188,7 +193,13 @@ function authorizeIndexChange(actor: Actor, resolution: NameResolution, name: Qu
   const isPostgres = resolution.environment.dialect === 'postgres'
   const table =
     lookUpIndex(resolution, name)?.table ?? (isPostgres ? lookUpPrimaryKey(resolution, name) : null)
-  if (table !== null) authorizeAccess(actor, resolution.definitions, table, { use: 'alter' }, name.at)
+  if (table !== null) return authorizeAccess(actor, resolution.definitions, table, { use: 'alter' }, name.at)
+  // `classic` can name any database, and a missing index must fail like a hidden one.
+  if (
+    !isPostgres &&
+    !mayEnterDatabase(actor, resolution.definitions, databaseOf(searchedName(resolution, name)))
+  )
+    throw new SqlFailure('TABLE_HIDDEN', [], name.at)
 }
 
 const drawingCache = new WeakMap<StatementSyntax, boolean>()

@@ -17,7 +17,7 @@ import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts
 import { SQL_LEVEL } from '../engine/level.ts'
 import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import { hasDatabase } from '../sql/schema/namespace-names.ts'
+import { canonicalDatabase, hasDatabase } from '../sql/schema/namespace-names.ts'
 import { authorizeDatabase } from './authorization.ts'
 import type { ExecutableStatement } from './call.ts'
 import { ConnectionSession } from './connection/connection.ts'
@@ -25,6 +25,7 @@ import { type ConnectionDeps, executeOptionsOf } from './connection/connection-s
 import { PreparedPools } from './connection/prepared-statements.ts'
 import type { QueryHost } from './host.ts'
 import { withGrants } from './privileges/holders.ts'
+import { roleMayEnter } from './privileges/object-access.ts'
 import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request/request-run.ts'
@@ -115,7 +116,9 @@ export class QueryService implements SqlExecutor {
       done(connection, null)
     }
     // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
-    const needsGrants = roleOf(client.principal) === 'none' || client.settings.has('role')
+    const needsGrants =
+      !roleMayEnter(roleOf(client.principal), state.tables.definitions, canonicalDatabase(client.database)) ||
+      client.settings.has('role')
     if (state.engineLevel >= POSTGRES_LEVEL && hasItsDatabase() && !needsGrants) open(null)
     else this.#catchUp(POSTGRES_LEVEL, executeOptionsOf(client), open)
   }

@@ -133,3 +133,37 @@ test("F27: a role's code in its own database cannot use a sequence of one that i
   assert.match(await roles.ask('b@b', `SELECT f(${sequence})`), DENIED)
   assert.equal(await roles.ask('a@a', "SELECT nextval('s')"), '1')
 })
+
+test("F27: the account role user enters a role's database only for its public tables, and sees only those", async () => {
+  const roles = await withTenants()
+  await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
+  await roles.run('a@a', "CREATE SCHEMA n; CREATE TYPE n.e AS ENUM ('label'); CREATE VIEW n.v AS SELECT 1")
+  assert.equal(await roles.ask('u@a', 'SELECT 1'), 'ERROR 42501 permission denied for database a')
+  await roles.run('root@a', OPEN_TABLE)
+  await roles.run('u@a', 'TABLE open')
+  assert.equal(await roles.ask('u@a', 'SELECT enumlabel FROM pg_enum'), '')
+  assert.equal(await roles.ask('u@a', "SELECT nspname FROM pg_namespace WHERE nspname = 'n'"), '')
+  assert.match(await roles.ask('u@a', "SELECT 'label'::n.e"), /^ERROR 42704/)
+  assert.match(await roles.ask('u@a', 'TABLE n.v'), DENIED)
+  await roles.run('root@a', 'DROP TABLE open')
+  assert.match(await roles.ask('u@a', 'SELECT 1'), DENIED)
+  await roles.run('a@a', 'GRANT CONNECT ON DATABASE a TO u')
+  assert.equal(await roles.ask('u@a', 'SELECT enumlabel FROM pg_enum'), 'label')
+})
+
+test("F27: classic does not tell which schemas and indexes another role's database has", async () => {
+  const roles = await withTenants()
+  await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
+  await roles.run('b@b', 'CREATE SCHEMA present; CREATE TABLE t (id int); CREATE INDEX present ON t (id)')
+  for (const account of ['a', 'u'])
+    for (const text of [
+      'USE "b.NAME"',
+      'DROP INDEX "b.public".NAME',
+      'DROP INDEX IF EXISTS "b.public".NAME',
+    ]) {
+      const principal = await roles.node.principalOf(account)
+      const answer = async (name: string): Promise<string> =>
+        (await roles.node.message(text.replace('NAME', name), principal)).replace(name, '')
+      assert.equal(await answer('present'), await answer('absent'), `${account}: ${text}`)
+    }
+})

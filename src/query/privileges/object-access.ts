@@ -9,7 +9,7 @@ import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { foldViews } from '../../sql/binder/view-inputs.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { OWNERSHIP, type RolePrivileges } from '../../sql/privileges/role-privileges.ts'
-import { ALL_OF, maskOf, securableDatabase } from '../../sql/privileges/securable.ts'
+import { ALL_OF, maskOf, securableDatabase, securableOf } from '../../sql/privileges/securable.ts'
 import {
   type AccessLevel,
   type Definitions,
@@ -80,7 +80,8 @@ const viewReaderOf = foldViews(readerOf, (roles) =>
 
 export function roleMayRead(role: SqlRole, definitions: Definitions, member: NamespaceMember): boolean {
   if (isTable(member)) return isAtLeast(role, readerOf(member))
-  if (member.kind === 'view') return isAtLeast(role, viewReaderOf(definitions, member))
+  if (member.kind === 'view')
+    return isAtLeast(role, viewReaderOf(definitions, member)) && isOpenTo(role, definitions, member)
   if (member.kind !== 'sequence') return isService(role)
   // The counter of a shared table tells nothing that its rows would hide, and a dump needs it.
   const table = definitions.tableByOid(member.owner?.oid ?? 0)
@@ -184,7 +185,7 @@ export function mayUseType(actor: Actor, definitions: Definitions, owner: Namesp
   if (isTable(owner) || owner.kind === 'view') return maySee(actor, definitions, owner)
   const isUsable = allows(
     actor,
-    (role) => role !== 'none',
+    (role) => isOpenTo(role, definitions, owner),
     (privileges) => (privileges.on(owner) & (USAGE | OWNERSHIP)) !== 0,
   )
   if (!isUsable || (owner.kind !== 'composite' && owner.kind !== 'domain')) return isUsable
@@ -204,14 +205,38 @@ export function mayUseType(actor: Actor, definitions: Definitions, owner: Namesp
 /** F25: an account role may call a SECURITY DEFINER routine only if it has its author's privileges anyway. */
 function roleMayExecute(role: SqlRole, routine: RoutineDefinition, actor: Actor): boolean {
   if (routine.isSecurityDefiner) return isAtLeast(role, routine.author === SERVICE_AUTHOR ? 'service' : 'dba')
-  return isService(role) || (role === 'user' && !isInDatabaseOfRole(routine, actor))
+  const definitions = actor.holders?.[0]?.privileges.definitions
+  return definitions === undefined ? role !== 'none' : isOpenTo(role, definitions, routine)
 }
 
-/** F27: what a role writes in a role's database is not for every account to read or call. */
-function isInDatabaseOfRole({ author, namespace }: RoutineDefinition, { holders }: Actor): boolean {
-  const definitions = holders?.[0]?.privileges.definitions
-  if (definitions === undefined || author === ROOT_AUTHOR || author === SERVICE_AUTHOR) return false
-  return securableDatabase(definitions, databaseOf(namespace)).owner !== ROOT_AUTHOR
+/** F27: the routines, types and views of a role in a role's database are not for every account. */
+function isOpenTo(
+  role: SqlRole,
+  definitions: Definitions,
+  object: NamespaceMember | RoutineDefinition,
+): boolean {
+  if (role !== 'user') return isService(role)
+  const { owner, database } = securableOf(object)
+  return owner === ROOT_AUTHOR || owner === SERVICE_AUTHOR || !isDatabaseOfRole(definitions, database)
+}
+
+function isDatabaseOfRole(definitions: Definitions, database: string): boolean {
+  return securableDatabase(definitions, database).owner !== ROOT_AUTHOR
+}
+
+const databasesOfUsers = new WeakMap<Definitions, ReadonlySet<string>>()
+
+/** F27: the account role `user` enters the database of a role only if that has a table which it may read. */
+export function roleMayEnter(role: SqlRole, definitions: Definitions, database: string): boolean {
+  if (role !== 'user') return isService(role)
+  if (!isDatabaseOfRole(definitions, database)) return true
+  let databases = databasesOfUsers.get(definitions)
+  if (databases === undefined) {
+    const readable = definitions.tables.filter((table) => readerOf(table) === 'user')
+    databases = new Set(readable.map(({ namespace }) => databaseOf(namespace)))
+    databasesOfUsers.set(definitions, databases)
+  }
+  return databases.has(database)
 }
 
 function isExecutable(privileges: RolePrivileges, routine: RoutineDefinition, isStored: boolean): boolean {

@@ -2,15 +2,21 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
-import { aliasMode, PUBLIC_SCHEMA, schemaName } from '../../sql/schema/namespace-names.ts'
+import { aliasMode, databaseOf, PUBLIC_SCHEMA, schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUpNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
+import { mayEnterDatabase } from '../authorization.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
 
 export const useNamespace: RunnerOf<'use namespace'> = (_host, call, { name: { text } }, done) => {
   const namespace = namespaceNamed(call, text)
-  if (namespace === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [text])
-  if (call.environment.dialect === 'postgres') call.session.set('search_path', quoteName(text), false)
+  const isClassic = call.environment.dialect === 'classic'
+  if (
+    namespace === null ||
+    (isClassic && !mayEnterDatabase(call.actor, call.definitions, databaseOf(namespace)))
+  )
+    throw new SqlFailure('NAMESPACE_NOT_FOUND', [text])
+  if (!isClassic) call.session.set('search_path', quoteName(text), false)
   done(messageResult(`Namespace switched to '${namespace}'`))
 }
 

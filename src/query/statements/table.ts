@@ -11,6 +11,7 @@ import type { NameResolution } from '../../sql/schema/resolver.ts'
 import { authorizeDatabase, usesGrantsIn } from '../authorization.ts'
 import type { StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
+import { isService } from '../privileges/holders.ts'
 import { ADMINISTRATION_ROWS } from './rows/administration.ts'
 import { DATA_ROWS } from './rows/data.ts'
 import { ROLE_ROWS } from './rows/roles.ts'
@@ -89,7 +90,7 @@ export function checkDatabase(
 ): void {
   if (!hasDatabase(definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
   // A session that has lost its database must still be able to end its transaction, or to reset its role.
-  if (actor.role === 'none' && !isInRoutine && specOf(statement).fixesModes && !endsTransaction(statement))
+  if (!isService(actor.role) && !isInRoutine && specOf(statement).fixesModes && !endsTransaction(statement))
     authorizeDatabase(actor, definitions, database)
 }
 
