@@ -376,9 +376,12 @@ export class ForeignKeys {
       work()
     } catch (error) {
       const showsRow = error instanceof SqlFailure && error.form.isStatementLevel !== true
-      throw showsRow && isRestricted(table) && !this.#isAdministrator
-        ? new SqlFailure('HIDDEN_CASCADE')
-        : error
+      if (!showsRow) throw error
+      if (isRestricted(table) && !this.#isAdministrator) throw new SqlFailure('HIDDEN_CASCADE')
+      // F29: a data error does not name its table, which the gateway needs to apply grants and policies.
+      const { state, number } = error.form
+      if (!state.startsWith('22') || !this.#context.tables.definitions.hasPrivileges) throw error
+      throw new SqlFailure('CASCADE_DATA_ERROR', [`${table.oid}`, `${number}`, ...error.values])
     }
   }
 }

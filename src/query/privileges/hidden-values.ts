@@ -1,4 +1,4 @@
-/** Hidden values (F29): a constraint violation must not show a row that the role could not select. */
+/** Hidden values (F29): an error must not show a row that the role could not select. */
 
 import type { Actor } from '../../api/actor.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
@@ -10,6 +10,18 @@ import { isService } from './holders.ts'
 import { mayWrite } from './object-access.ts'
 import { mayReadAllRows } from './row-security.ts'
 
+const HIDDEN = '(hidden)'
+
+/** It keeps the SQLSTATE. */
+export function withoutValues({ code, values, at, row }: SqlFailure): SqlFailure {
+  return new SqlFailure(
+    code,
+    values.map(() => HIDDEN),
+    at,
+    row,
+  )
+}
+
 /** Replicas know no privileges, so the gateway node removes the values from their error. */
 export function withoutHiddenValues(
   failure: SqlFailure,
@@ -17,6 +29,13 @@ export function withoutHiddenValues(
   definitions: Definitions,
   { dialect, database }: SqlEnvironment,
 ): SqlFailure {
+  if (failure.code === 'CASCADE_DATA_ERROR') {
+    const [oid, number, ...values] = failure.values
+    const cause = SqlFailure.ofNumber(Number(number), values, failure.row)
+    const table = definitions.tableByOid(Number(oid))
+    const isShown = actor !== null && table !== null && mayReadAllRows(actor, definitions, table)
+    return isShown ? cause : withoutValues(cause)
+  }
   // Below `service`, only grants allow writing a shared table, and the rows of other tables are the account's own.
   if (actor !== null && (isService(actor.role) || actor.holders === undefined)) return failure
   const { code, values, at, row } = failure
@@ -55,7 +74,7 @@ export function withoutHiddenValues(
       const writesShared =
         actor === null ||
         definitions.tables.some((table) => table.kind === 'shared' && mayWrite(actor, definitions, table))
-      return writesShared ? new SqlFailure(code, values.with(1, '(hidden)'), at, row) : failure
+      return writesShared ? new SqlFailure(code, values.with(1, HIDDEN), at, row) : failure
     }
     default:
       return failure

@@ -167,3 +167,23 @@ test("F27: classic does not tell which schemas and indexes another role's databa
       assert.equal(await answer('present'), await answer('absent'), `${account}: ${text}`)
     }
 })
+
+test('F29: a data error in a cascade shows values only to a role that can read the table', async () => {
+  for (const check of ['secret::int > parent', 'number(secret) > parent']) {
+    const roles = await withTenants()
+    await roles.run(
+      'a@a',
+      "CREATE FUNCTION number(text) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1::int'",
+      `CREATE TABLE p (id int PRIMARY KEY); GRANT UPDATE ON p TO b; INSERT INTO p VALUES (1);
+       CREATE TABLE c (parent int REFERENCES p ON UPDATE CASCADE, secret text, CHECK (parent = 1 OR ${check}));
+       INSERT INTO c VALUES (1, 'tea')`,
+    )
+    for (const text of ['UPDATE p SET id = 2', 'UPDATE p SET id = (SELECT max(id) + 1 FROM p)']) {
+      await roles.run('a@a', 'REVOKE SELECT ON c FROM b')
+      assert.match(await roles.ask('b@a', text), /^ERROR 22P02 (?!.*tea)/, `${check}: ${text}`)
+      await roles.run('a@a', 'GRANT SELECT ON c TO b')
+      for (const who of ['a@a', 'b@a', 'root@a'])
+        assert.match(await roles.ask(who, text), /^ERROR 22P02 .*"tea"/)
+    }
+  }
+})

@@ -37,6 +37,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { TransactionCall } from '../call.ts'
+import { mayReadAllRows } from '../privileges/row-security.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -161,6 +162,10 @@ export class TransactionWriter {
       control.relations = [...control.relations, { relation: write.table, use: 'write to', at: -1 }]
     if (write.verb !== 'insert') this.#changing.set(write.table.id, write)
     if (write.table.id === this.#largeTable) this.#call.transaction.batchedTable = write.table
+  }
+
+  mayReadAllRows(table: TableDefinition): boolean {
+    return mayReadAllRows(this.#call.actor, this.#call.definitions, table)
   }
 
   /** F8: an action is a statement of its own, and may write the same rows again. */

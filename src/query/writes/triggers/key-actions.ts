@@ -3,12 +3,15 @@
  * fire a trigger. Then the gateway takes the actions one by one, and runs each through the statement's writer.
  */
 
+import { NestedError } from '../../../api/command-error.ts'
 import { type DueAction, type ForeignKeys, isRestricted } from '../../../engine/write-plans/foreign-keys.ts'
 import type { WritePlanTables } from '../../../engine/write-plans/targets.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { RowWriter } from '../../../sql/executor/operators/row-writer.ts'
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
+import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { withoutValues } from '../../privileges/hidden-values.ts'
 import { failed } from '../../runtime/outcome.ts'
 import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
 
@@ -100,7 +103,20 @@ class KeyActions {
       const showsRow = failure instanceof SqlFailure && /^2[23]/.test(failure.form.state)
       if (showsRow && isRestricted(table) && !this.#isAdministrator)
         store.requests.failure = failed(new SqlFailure('HIDDEN_CASCADE'))
+      else this.#hideValues(table, failure)
       throw error
     }
+  }
+
+  /** F29: a data error does not name its table, so only the action knows whose values it shows. */
+  #hideValues(table: TableDefinition, thrown: unknown): void {
+    const failure =
+      thrown instanceof NestedError && thrown.error.kind === 'sql' ? thrown.error.failure : thrown
+    if (
+      failure instanceof SqlFailure &&
+      failure.form.state.startsWith('22') &&
+      !this.#store.mayReadAllRows(table)
+    )
+      this.#store.requests.failure = failed(withoutValues(failure))
   }
 }

@@ -67,6 +67,12 @@ export const foreignKeyErrors = {
     state: '23000',
     text: 'a foreign key action violates a constraint of a table that only administrators may read',
   },
+  /** F29: its values are the OID of the table, and the number and values of the error that the gateway may show. */
+  CASCADE_DATA_ERROR: {
+    number: 1315,
+    state: '22000',
+    text: 'a foreign key action failed on the values of a row',
+  },
   CASCADE_TOO_LARGE: {
     number: 1313,
     state: '54000',
