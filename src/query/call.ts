@@ -165,6 +165,8 @@ export interface SessionExecutor
   readonly definitions: NameResolution['definitions']
   /** F2: privileges come from this schema at every isolation level. */
   readonly newestDefinitions: Definitions
+  /** With the newest grants. Null if the account was dropped or disabled. */
+  currentActor(): Actor | null
   /** Throws SqlFailure if the actor may not use the objects that the statement's names mean in `resolution`. */
   authorizeNames(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
   /** Like authorizeNames(), and also if the actor may not run statements of this kind. */

@@ -20,6 +20,8 @@ interface AdvisoryQuery {
   readonly holder: Holder
   readonly requests: QueryRequests
   readonly nameOf: (key: AdvisoryKey) => ByteString
+  /** F27: the names depend on grants, which this node may not have applied. */
+  readonly namesNeedBarrier: boolean
   /** F26: whether a call of this author is the code of a service in an administrator's session. */
   readonly isConfined: (author?: number) => boolean
   readonly notice: (report: ErrorReport) => void
@@ -42,7 +44,8 @@ export class AdvisoryCalls implements AdvisoryAccess {
 
   *call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey, author?: number): Pauses<boolean> {
     if (++this.#calls > CALLS_MAX) throw new SqlFailure('TOO_MANY_ADVISORY_CALLS', [`${CALLS_MAX}`])
-    const { call, holder, nameOf } = this.#query
+    const { call, holder, nameOf, namesNeedBarrier, readBarrier } = this.#query
+    if (namesNeedBarrier) this.#isFresh ||= yield* this.#succeeds(readBarrier)
     const request = { name: nameOf(key), mode }
     const isConfined = this.#query.isConfined(author)
     const lock = countKey(request, isConfined)

@@ -156,6 +156,11 @@ export function sharesDatabase(actor: Actor, database: string): boolean {
   return allows(actor, isService, (privileges) => privileges.mayConnect(database))
 }
 
+/** F24: whether sharesDatabase() needs a read barrier first, because grants decide and this node may lag. */
+export function sharesByGrants({ role, holders }: Actor): boolean {
+  return holders !== undefined && !isService(role)
+}
+
 /** F27: whether it may block others, as migrations and large transactions do. */
 export function hasServiceLimits(actor: Actor): boolean {
   return allows(actor, isService, ({ hasDatabase }) => hasDatabase)

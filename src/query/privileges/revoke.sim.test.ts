@@ -1,8 +1,8 @@
-/** An acknowledged REVOKE in a cluster whose nodes lag. */
+/** An acknowledged REVOKE or change of a policy, in a cluster whose nodes lag. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
-import { clientOf } from '../../testing/queries/cluster-client.ts'
+import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 
 const STATEMENTS = [
   'SELECT * FROM t WHERE id = 1',
@@ -24,8 +24,17 @@ test('F24: an acknowledged REVOKE holds on a node that has not applied it', () =
 
 test('F24: it holds with shards too', () => revokeIn(new SmallCluster({ params: { shards: 2 } })))
 
+/** The follower gets the change only after its next statement has begun. */
+function whileLagging(cluster: SmallCluster, change: () => void): void {
+  const { leader, follower, network } = cluster
+  cluster.pass(100)
+  network.block(leader.name, follower.name)
+  change()
+  cluster.world.schedule(50, 'heal', () => network.heal())
+}
+
 function revokeIn(cluster: SmallCluster): void {
-  const { leader, follower, network, machines } = cluster
+  const { leader, follower, machines } = cluster
   const root = clientOf(cluster, 'root', machines.indexOf(leader))
   const run = (text: string): void => assert.doesNotMatch(root.query(text), /^ERROR/, text)
   run('CREATE ROLE app LOGIN')
@@ -35,12 +44,7 @@ function revokeIn(cluster: SmallCluster): void {
     GRANT ALL ON t, u, v, s TO staff; GRANT EXECUTE ON FUNCTION f TO staff; GRANT staff TO app`)
   const app = clientOf(cluster, 'app', machines.indexOf(follower))
   assert.equal(app.query('PREPARE q AS SELECT * FROM t'), 'PREPARE')
-  const behind = (change: string): void => {
-    cluster.pass(100)
-    network.block(leader.name, follower.name)
-    run(change)
-    cluster.world.schedule(50, 'heal', () => network.heal())
-  }
+  const behind = (change: string): void => whileLagging(cluster, () => run(change))
   const outcomes = STATEMENTS.map((text) => {
     behind('GRANT staff TO app')
     const granted = app.query(text)
@@ -51,3 +55,64 @@ function revokeIn(cluster: SmallCluster): void {
   })
   assert.deepEqual(outcomes.flat(), [])
 }
+
+for (const shards of [0, 2])
+  test(`F27: channels and advisory locks follow CONNECT on a lagging node, with ${shards} shards`, () => {
+    const cluster = new SmallCluster({ params: { shards } })
+    const root = clientOf(cluster, 'root', cluster.machines.indexOf(cluster.leader))
+    root.query('CREATE ROLE app LOGIN')
+    root.query('LISTEN c; SELECT pg_advisory_lock(1)')
+    const app = clientOf(cluster, 'app', cluster.machines.indexOf(cluster.follower))
+    const outcomes = ['NOTIFY c', 'SELECT pg_try_advisory_lock(1)'].map((text) =>
+      ['GRANT CONNECT ON DATABASE kvorum TO app', 'REVOKE CONNECT ON DATABASE kvorum FROM app'].map(
+        (change) => {
+          whileLagging(cluster, () => root.query(change))
+          const answer = app.query(text)
+          cluster.pass(500)
+          return text === 'NOTIFY c' ? root.connection.takeNotification()?.channel : answer
+        },
+      ),
+    )
+    assert.deepEqual(outcomes, [
+      ['c', undefined],
+      ['f', 't'],
+    ])
+  })
+
+const UNDER_POLICIES = [
+  'SELECT n FROM t WHERE id = 1',
+  'SELECT n FROM t',
+  'EXECUTE q',
+  'UPDATE t SET n = 7 WHERE id = 1 RETURNING n',
+  'INSERT INTO t VALUES (1, 7) ON CONFLICT (id) DO UPDATE SET n = 7 RETURNING n',
+]
+
+for (const shards of [0, 2])
+  test(`F28: an acknowledged change of a policy holds on every node and after a failover, with ${shards} shards`, () => {
+    const cluster = new SmallCluster({ params: { shards } })
+    const { leader, follower, machines } = cluster
+    const root = clientOf(cluster, 'root', machines.indexOf(leader))
+    const run = (text: string): void => assert.doesNotMatch(root.query(text), /^ERROR/, text)
+    run('CREATE ROLE app LOGIN')
+    run(`CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 7); CREATE POLICY p ON t USING (false);
+      GRANT CONNECT ON DATABASE kvorum TO app; GRANT ALL ON t TO app`)
+    const apps = machines.map((_, at) => clientOf(cluster, 'app', at))
+    for (const app of apps) assert.equal(app.query('PREPARE q AS SELECT n FROM t'), 'PREPARE')
+    const check = (app: ClusterSqlClient, text: string, seesRow: boolean): void =>
+      assert.match(app.query(text), seesRow ? /^7$/ : /^$|^ERROR 42501/, `${app.machine.name}: ${text}`)
+    for (const text of UNDER_POLICIES)
+      for (const [change, seesRow] of [
+        ['ALTER TABLE t ENABLE ROW LEVEL SECURITY', false],
+        ['ALTER POLICY p ON t USING (true)', true],
+        ['ALTER POLICY p ON t USING (id <> 1)', false],
+        ['ALTER TABLE t DISABLE ROW LEVEL SECURITY', true],
+      ] as const) {
+        whileLagging(cluster, () => run(change))
+        check(apps[machines.indexOf(follower)] as ClusterSqlClient, text, seesRow)
+        for (const app of apps) check(app, text, seesRow)
+      }
+    whileLagging(cluster, () => run('ALTER TABLE t ENABLE ROW LEVEL SECURITY'))
+    leader.crash()
+    for (const app of apps.filter(({ machine }) => machine !== leader))
+      for (const text of UNDER_POLICIES) check(app, text, false)
+  })

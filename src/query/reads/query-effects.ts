@@ -9,7 +9,7 @@ import type { StatementCall } from '../call.ts'
 import { actorOfCode } from '../code-actor.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
-import { sharesDatabase } from '../privileges/holders.ts'
+import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders.ts'
 import { failed, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -102,12 +102,17 @@ function advisoryCalls(
 ): AdvisoryCalls {
   const { session, actor, options } = call
   const database = databaseOid(call.definitions, call.environment.database)
-  const owner = sharesDatabase(actor, canonicalDatabase(call.environment.database)) ? '' : actor.owner
+  const isShared = (): boolean =>
+    sharesDatabase(
+      refreshed(actor, call.executor.newestDefinitions),
+      canonicalDatabase(call.environment.database),
+    )
   return new AdvisoryCalls({
     call,
     requests,
     holder: holderOf(host, session),
-    nameOf: (key) => advisoryName(database, key, owner),
+    nameOf: (key) => advisoryName(database, key, isShared() ? '' : actor.owner),
+    namesNeedBarrier: sharesByGrants(actor),
     isConfined: (author = ROOT_AUTHOR) => actorOfCode(call, author).isConfined === true,
     notice: (report) => session.connection.notice(report),
     readBarrier: (done) => reads.confirm({ ...options, consistency: 'linearizable' }, done),

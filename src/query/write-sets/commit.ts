@@ -3,7 +3,8 @@
 import type { StatementError } from '../../api/sql.ts'
 import type { CommittedAnswer } from '../../sql/write-format/commit-request.ts'
 import type { StatementCall } from '../call.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { sharesByGrants } from '../privileges/holders.ts'
+import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { finishPrivateTables } from './private-tables.ts'
 import { sendCommit } from './send-commit.ts'
@@ -19,13 +20,20 @@ export function commitTransaction(
   const { host, state } = transaction
   const send = (failure: FailedOutcome | null): void => {
     if (failure !== null) return transaction.rollBack(() => done(failure.error))
-    sendCommit(host, call, transaction.seal(), answer, (outcome) => {
+    if (state.notifications.bytes === 0 || !sharesByGrants(call.actor)) return sendAs(call)
+    // F27: CONNECT decides who gets the notifications, and a commit does not compare the rules epoch.
+    host.hosts.meta.group.readBarrier(call.options, (code) => {
+      if (code !== null) return send(refusedWith(code))
+      sendAs({ ...call, actor: { ...call.actor, holders: call.executor.currentActor()?.holders } })
+    })
+  }
+  const sendAs = (caller: StatementCall): void =>
+    sendCommit(host, caller, transaction.seal(), answer, (outcome) => {
       if (outcome !== 'committed')
         return transaction.rollBack(() => done(outcome === 'empty' ? null : outcome))
       transaction.end()
       done(null)
     })
-  }
   const refusal = transaction.commitRefusal()
   if (refusal !== null || state.writeSet.privateIds.length === 0 || transaction.isExactCopy)
     return send(refusal && failed(refusal))
