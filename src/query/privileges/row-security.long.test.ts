@@ -7,6 +7,7 @@ import { LiveQueryMirror } from '../../testing/live/mirror.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { FileCluster } from '../../testing/queries/file-cluster.ts'
+import { RoleNode } from '../../testing/queries/role-node.ts'
 
 /** The rows as text, or the SQLSTATE with the detail. */
 async function answer(session: LocalSession, text: string): Promise<string> {
@@ -212,5 +213,20 @@ test('F26: a dump keeps the author of a policy', async () => {
     await run(root, 'DROP POLICY peek ON public.bait')
     await run(root, text)
     assert.equal(author(), bob)
+  }
+})
+
+test('F10: a composite or row type cannot change in a way that breaks a policy', async () => {
+  for (const [create, alter, using] of [
+    ['CREATE TYPE pair AS (a int, b int)', 'ALTER TYPE pair ALTER ATTRIBUTE b TYPE', ''],
+    ['CREATE TABLE pair (a int, b int)', 'ALTER TABLE pair ALTER b TYPE', 'USING NULL'],
+  ] as const) {
+    const roles = await new RoleNode().run(
+      'root',
+      `${create}; CREATE TABLE t (v text)`,
+      'CREATE POLICY own ON t USING (v::pair = ROW(1, 2)::pair)',
+    )
+    assert.match(await roles.ask('root', `${alter} date ${using}`), /^ERROR 0A000 .* policy/, alter)
+    await roles.run('root', `${alter} bigint`)
   }
 })

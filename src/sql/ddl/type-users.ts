@@ -24,6 +24,7 @@ import {
   type ViewColumn,
   type ViewDefinition,
 } from '../schema/objects.ts'
+import { conditionsOfPolicy, conditionView, type PolicyCondition, policiesOf } from '../schema/policies.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
@@ -32,7 +33,7 @@ import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
 import { tablesUsing } from './dependencies.ts'
 import { withChange } from './schema-draft.ts'
 
-/** Throws SqlFailure if `change` makes a type too large or recursive, or breaks a view, domain or trigger. */
+/** Throws SqlFailure if `change` makes a type too large or recursive, or breaks a view, domain, trigger or policy. */
 export function checkTypeUsers(
   { definitions, environment }: NameResolution,
   change: Partial<SchemaChange>,
@@ -53,7 +54,7 @@ export function checkTypeUsers(
   const conditional = new Set(
     [...reached, ...users.map(({ oid }) => oid)]
       .flatMap((oid) => [definitions.tableByOid(oid), ...tablesUsing(definitions, oid)])
-      .filter((table) => table?.triggers?.some(({ condition }) => condition)),
+      .filter((table) => table?.rowSecurity ?? table?.triggers?.some(({ condition }) => condition)),
   )
   const changed =
     users.some(isAffected) || conditional.size > 0 ? withChange(definitions, { ...change, tables }) : null
@@ -61,7 +62,9 @@ export function checkTypeUsers(
   const meter = new QueryMeter()
   for (const before of conditional) {
     const table = changed.tableByOid(before?.oid ?? 0)
-    if (table !== null) checkConditions(table, { definitions: changed, environment }, meter)
+    if (table === null) continue
+    checkConditions(table, { definitions: changed, environment }, meter)
+    checkPolicyConditions(table, { definitions: changed, environment }, meter)
   }
   const columnsIn = (schema: Definitions, view: ViewDefinition): string | null => {
     const bound = bindStoredView(view, schema, environment, meter)
@@ -117,6 +120,20 @@ function checkConditions(
       ])
     }
   }
+}
+
+function checkPolicyConditions(
+  table: TableDefinition,
+  { definitions, environment }: Omit<NameResolution, 'namespace'>,
+  meter: QueryMeter,
+): void {
+  const fails = (condition: PolicyCondition): boolean =>
+    bindStoredView(conditionView(condition, table.namespace), definitions, environment, meter) instanceof
+    SqlFailure
+  const broken = policiesOf(table).find((policy) => conditionsOfPolicy(policy).some(fails))
+  if (broken === undefined) return
+  const hint = `drop the policy ${broken.name} on ${table.name} first, and create it again`
+  throw new SqlFailure('NOT_SUPPORTED', ['this change of a type that a policy uses', hint])
 }
 
 type Definition = TableDefinition | SchemaObject
