@@ -1,15 +1,19 @@
-/** The owner that CREATE DATABASE or CREATE SCHEMA names (F25). */
+/** The owner that CREATE DATABASE, CREATE SCHEMA or one of several actions of ALTER TABLE names (F25). */
 
 import { ROLES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
+import { securableOf } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
+import { isOwned, isTable, type NamespaceMember } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { warning } from './access-change.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
-import { RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
+import { RESERVED_ROLES, roleText, withAccounts, withRoles } from './role-lookup.ts'
 
 /** `create` gets what the new definition must have. As in released versions, an unknown role is no error. */
 export function withNamedOwner(
@@ -20,16 +24,7 @@ export function withNamedOwner(
   create: (own: { readonly access?: Access }, done: StatementCallback) => void,
 ): void {
   if (owner === undefined) return create({}, done)
-  const ignore = (): void =>
-    create({}, (outcome) => {
-      if (outcome.kind !== 'result' || outcome.result.kind !== 'done') return done(outcome)
-      done(
-        messageResult(
-          outcome.result.message,
-          warning(`the owner is ignored: role "${roleText(call, owner)}" does not exist`),
-        ),
-      )
-    })
+  const ignore = (): void => create({}, ignoring(call, owner, done))
   if (call.environment.clusterVersion < ROLES_LEVEL) return ignore()
   const own = ownRole(call)
   withRoles(
@@ -46,4 +41,45 @@ export function withNamedOwner(
     },
     true,
   )
+}
+
+/** ALTER TABLE cannot change the owner together with other actions. `alter` runs those, unless it would have to. */
+export function withUnchangedOwner(
+  host: QueryHost,
+  call: StatementCall,
+  member: NamespaceMember,
+  owner: RoleName,
+  done: StatementCallback,
+  alter: (done: StatementCallback) => void,
+): void {
+  const current = securableOf(member).owner
+  // The OWNER TO of a service has no effect on what belongs to root, and USER and STREAM tables have no owner.
+  const isFixed =
+    (call.actor.role === 'service' && current === ROOT_AUTHOR) || (isTable(member) && isOwned(member))
+  if (isFixed || call.environment.clusterVersion < ROLES_LEVEL) return alter(done)
+  withAccounts(host, call, [owner], done, (accounts) => {
+    const name = roleText(call, owner)
+    const account = accounts.get(name)
+    const oid =
+      name === 'root' || isAdministrator(account?.role ?? 'none')
+        ? ROOT_AUTHOR
+        : call.definitions.role(name)?.oid
+    if (oid === current) return alter(done)
+    if (oid === undefined && account === undefined) return alter(ignoring(call, owner, done))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['OWNER TO among other actions', 'use an ALTER TABLE of its own'],
+      owner.at,
+    )
+  })
+}
+
+function ignoring(call: StatementCall, owner: RoleName, done: StatementCallback): StatementCallback {
+  const notice = warning(`the owner is ignored: role "${roleText(call, owner)}" does not exist`)
+  return (outcome) =>
+    done(
+      outcome.kind === 'result' && outcome.result.kind === 'done'
+        ? messageResult(outcome.result.message, notice)
+        : outcome,
+    )
 }

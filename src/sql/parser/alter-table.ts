@@ -14,6 +14,7 @@ import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import { parseRowSecurity } from './policies.ts'
 import type { Name } from './query-syntax.ts'
+import { parseRoleName } from './roles.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
@@ -44,6 +45,8 @@ export function parseAlterTable(reader: TokenReader, at: number): StatementSynta
 function parseChange(reader: TokenReader): TableChange {
   const { at, word } = reader
   if (reader.dialect === 'postgres' && takeWithoutEffect(reader)) return { kind: 'no effect', at }
+  if (reader.dialect === 'postgres' && reader.takeAll('owner to'))
+    return { kind: 'no effect', owner: parseRoleName(reader), at }
   const mode = reader.dialect === 'postgres' ? (parseTriggerMode(reader) ?? parseRowSecurity(reader)) : null
   if (mode !== null) return mode
   reader.advance()
@@ -102,11 +105,6 @@ function parseChange(reader: TokenReader): TableChange {
 function takeWithoutEffect(reader: TokenReader): boolean {
   if (reader.takeAll('cluster on') || reader.takeAll('replica identity using index')) {
     reader.name('an index name')
-    return true
-  }
-  // F25: among other actions, OWNER TO has no effect.
-  if (reader.takeAll('owner to')) {
-    reader.anyName('a role name')
     return true
   }
   if (!reader.take('reset')) return WITHOUT_EFFECT.some((words) => reader.takeAll(words))

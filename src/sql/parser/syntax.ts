@@ -237,8 +237,8 @@ export type TableChange = Positioned &
     /** ENABLE and DISABLE TRIGGER. */
     | { readonly kind: 'trigger mode'; readonly target: Name | 'all' | 'user'; readonly mode: TriggerMode }
     | { readonly kind: 'row security'; readonly action: string; readonly flags: Partial<RowSecurity> }
-    /** P26: OWNER TO and storage options. */
-    | { readonly kind: 'no effect' }
+    /** P26: storage options, and OWNER TO among other actions. */
+    | { readonly kind: 'no effect'; readonly owner?: RoleName }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */
     | { readonly kind: 'options'; readonly options: readonly OptionSyntax[] }
   )
