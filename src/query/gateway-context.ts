@@ -14,6 +14,7 @@ import { ROOT_AUTHOR } from '../sql/schema/objects.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
 import type { Integer } from '../sql/types/value.ts'
 import type { StatementCall } from './call.ts'
+import type { AccountDirectory } from './catalogs/account-directory.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
 import { CatalogObjects } from './catalogs/objects.ts'
 import { actorOfCode } from './code-actor.ts'
@@ -26,6 +27,7 @@ export class GatewayContext implements StatementContext {
   readonly user: string
   readonly gateway: StatementCall | undefined
   readonly meter: QueryMeter
+  accounts: AccountDirectory | undefined
 
   #host: QueryHost
   #ids: NodeIds | null
@@ -102,7 +104,8 @@ export class GatewayContext implements StatementContext {
   }
 
   get catalogs(): CatalogLookup | undefined {
-    this.#catalogs ??= this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter))
+    this.#catalogs ??=
+      this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter), () => this.accounts)
     return this.#catalogs
   }
 

@@ -68,6 +68,7 @@ import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
 import { authorizeTypeName } from '../authorization.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import type { AccountDirectory } from './account-directory.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, relationsOf } from './objects.ts'
@@ -92,12 +93,14 @@ export function nodeTree(
 export class SchemaLookup implements CatalogLookup {
   readonly #objects: CatalogObjects
   readonly #routines: RoutineLookup
+  readonly #accounts: (() => AccountDirectory | undefined) | undefined
   #directory: RoleDirectory | undefined
   #inquiry: PrivilegeInquiry | undefined
   /** Where unqualified names are looked up. */
   #searched: readonly NamespaceDefinition[] | undefined
 
-  constructor(objects: CatalogObjects) {
+  constructor(objects: CatalogObjects, accounts?: () => AccountDirectory | undefined) {
+    this.#accounts = accounts
     this.#objects = objects
     this.#routines = new RoutineLookup(objects, this)
   }
@@ -442,7 +445,7 @@ export class SchemaLookup implements CatalogLookup {
 
   hasPrivilege(question: PrivilegeQuestion): boolean | null {
     this.#inquiry ??= new PrivilegeInquiry(this.#objects, this.#roles, (objects) => new SchemaLookup(objects))
-    return this.#inquiry.answer(question)
+    return this.#inquiry.answer(question, this.#accounts?.())
   }
 
   hasActivePolicies(oid: number): boolean {

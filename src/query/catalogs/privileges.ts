@@ -1,6 +1,6 @@
 /**
- * Privilege inquiry: has_table_privilege() and its kin. For the current role, they count its account role too. Other
- * accounts are in the store, which an expression cannot wait for, so for those only ownership and grants count.
+ * Privilege inquiry: has_table_privilege() and its kin. They count the account role of the current role, and for an
+ * administrator's query that of any account. Others may not read accounts, and learn only of ownership and grants.
  */
 
 import type { Actor } from '../../api/actor.ts'
@@ -23,7 +23,8 @@ import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { usesGrantsIn } from '../authorization.ts'
-import { allows, asAuthor, isAdministrator } from '../privileges/holders.ts'
+import { allows, asAuthor, isAdministrator, withGrants } from '../privileges/holders.ts'
+import type { AccountDirectory } from './account-directory.ts'
 import { CatalogObjects, columnsOf, databasesOf, SYSTEM_SCHEMAS } from './objects.ts'
 import { administers, type RoleDirectory } from './role-directory.ts'
 
@@ -76,18 +77,23 @@ export class PrivilegeInquiry {
     this.#lookup = lookupOf(this.#known)
   }
 
-  answer(question: PrivilegeQuestion): boolean | null {
+  answer(question: PrivilegeQuestion, accounts?: AccountDirectory): boolean | null {
     const { kind, user, object } = question
     const { actor, definitions } = this.#objects.reader
+    const account = user === null || !isAdministrator(actor.role) ? undefined : accounts?.find(user)
     const oid =
       user === null
         ? this.#roles.current
         : user === 'public' && kind !== 'role'
           ? PUBLIC_ROLE
-          : this.#role(user)
+          : (account?.oid ?? this.#role(user))
     const isCurrent = oid === this.#roles.current
-    const asked = isCurrent ? actor : asAuthor(oid, actor, definitions, false)
-    const isHidden = !isCurrent && oid !== PUBLIC_ROLE && !this.#roles.maySee(oid)
+    const asked = isCurrent
+      ? actor
+      : account
+        ? withGrants(account, definitions)
+        : asAuthor(oid, actor, definitions, false)
+    const isHidden = !isCurrent && !account && oid !== PUBLIC_ROLE && !this.#roles.maySee(oid)
     if (kind === 'role') {
       const role = this.#role(object)
       const answers = askedPrivileges(question).map((one) => this.#hasRole(asked, oid, role, one))

@@ -14,10 +14,13 @@ import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
+import { AccountDirectory } from '../catalogs/account-directory.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
+import { isAdministrator } from '../privileges/holders.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
+import { refusedWith } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
@@ -146,6 +149,15 @@ function readSource(
       context.backends = activity
       run.storedBytes += activity.statementBytes
       const failure = run.holdPlan(uses.statementStatistics)
+      if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
+      readSource(host, reads, run, done)
+    })
+  } else if (uses.otherAccounts && context.accounts === undefined && isAdministrator(run.call.actor.role)) {
+    AccountDirectory.read(host.hosts.meta, run.call, (accounts) => {
+      if (typeof accounts === 'string') return end(refusedWith(accounts))
+      context.accounts = accounts
+      run.storedBytes += accounts.bytes
+      const failure = run.holdPlan(true)
       if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
       readSource(host, reads, run, done)
     })

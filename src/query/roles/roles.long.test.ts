@@ -198,3 +198,21 @@ test('F25: OWNER TO among other actions is refused if it would change the owner'
   )
   assert.match(await roles.ask('root', 'ALTER TABLE t ADD d int, OWNER TO root'), /^ERROR 0A000/)
 })
+
+test("F24: an administrator's privilege inquiry counts the account role of another account", async () => {
+  const roles = await new RoleNode().run(
+    'root',
+    'CREATE ROLE app LOGIN',
+    'CREATE TABLE t (id int PRIMARY KEY)',
+  )
+  for (const role of ['user', 'service', 'dba'])
+    await roles.run('root', `CREATE USER a_${role} WITH PASSWORD 'tea-for-two' ROLE ${role}`)
+  await roles.run('root', 'GRANT TRUNCATE ON t TO a_user')
+  const asked = `SELECT rolname, has_table_privilege(rolname, 't', 'INSERT'), has_table_privilege(oid, 't', 'TRUNCATE'),
+    has_database_privilege(rolname, 'kvorum', 'CONNECT'), pg_has_role(rolname, 'app', 'MEMBER')
+    FROM pg_roles WHERE rolname LIKE 'a%' ORDER BY 1`
+  assert.equal(
+    await roles.ask('root', asked),
+    'a_dba|t|t|t|t, a_service|t|f|t|f, a_user|f|t|t|f, app|f|f|f|t',
+  )
+})

@@ -163,6 +163,7 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
+  if (asksAboutOtherRole(syntax)) inputs.uses.otherAccounts = true
   return call.kind === 'call' ? adaptedToContext(name, call, inputs) : call
 }
 
@@ -198,6 +199,13 @@ function bindNullIf(bound: readonly Expression[], at: number, inputs: StatementI
   }
   const result = withoutDomain(nullIfType(must(bound[0], 'argument').type, type))
   return coerce(call, result, 'explicit', at, inputs)
+}
+
+function asksAboutOtherRole({ name, args }: CallSyntax): boolean {
+  if (name !== 'pg_has_role' && !/^has_\w+_privilege$/.test(name)) return false
+  const [role] = args
+  const isOwn = role?.kind === 'call' && role.name === 'current_user'
+  return !isOwn && args.length > (name === 'has_column_privilege' ? 3 : 2)
 }
 
 function readsCatalogs(name: string): boolean {

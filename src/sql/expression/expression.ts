@@ -94,6 +94,8 @@ export interface StatementContext {
   advisoryLocks?: AdvisoryAccess | undefined
   waitingSequences?: WaitingSequences | undefined
   backends?: BackendAccess | undefined
+  /** For has_table_privilege() and its kin. Its type belongs to a higher layer. */
+  accounts?: object | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
   /**

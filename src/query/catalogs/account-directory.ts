@@ -1,0 +1,44 @@
+/** AccountDirectory: all accounts, read before a query starts because an expression cannot wait for the store. */
+
+import type { Actor } from '../../api/actor.ts'
+import { ownerOf, sqlRoleOf } from '../../engine/accounts/account.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { accountOid } from './role-directory.ts'
+
+const ACCOUNT_BYTES = 400
+
+export interface ListedAccount extends Actor {
+  readonly oid: number
+}
+
+export class AccountDirectory {
+  /** By name and by OID. */
+  readonly #accounts = new Map<string | number, ListedAccount>()
+  bytes = 0
+
+  static read(
+    host: QueryHost,
+    call: StatementCall,
+    done: (result: AccountDirectory | ErrorCode) => void,
+  ): void {
+    const directory = new AccountDirectory()
+    host.accounts.list(
+      (account) => {
+        const [user, owner] = [account.name, ownerOf(account)]
+        const oid = accountOid(call.definitions, user, owner)
+        const listed = { oid, user, owner, role: sqlRoleOf(account), revision: 0 }
+        directory.#accounts.set(user, listed).set(oid, listed)
+        directory.bytes += ACCOUNT_BYTES
+        return true
+      },
+      call.options,
+      (code) => done(code ?? directory),
+    )
+  }
+
+  find(nameOrOid: string | number): ListedAccount | undefined {
+    return this.#accounts.get(nameOrOid)
+  }
+}
