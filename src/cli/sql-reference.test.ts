@@ -124,6 +124,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   owner: 'ALTER table t OWNER TO ann',
   'create role': 'CREATE ROLE readers',
   'create login': 'CREATE ROLE app login',
+  'set default': 'ALTER ROLE app IN DATABASE shop SET timezone TO utc',
   'alter role': 'ALTER ROLE app createdb',
   'drop role': 'DROP ROLE app',
   grant: 'GRANT select ON t TO app',

@@ -141,7 +141,7 @@ export function changeAccount(
 }
 
 /** An admin cannot change a user with a higher role. */
-export function checkRank({ role }: Account, actor: SqlRole, at: number): void {
+export function checkRank({ role }: Pick<Account, 'role'>, actor: SqlRole, at: number): void {
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users with the'], at)
   }

@@ -41,7 +41,7 @@ import {
 import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
 import { policyRows, policyViewRows } from './policy-rows.ts'
 import { checkSchemaName } from './portability.ts'
-import { groupRows, memberRows } from './roles.ts'
+import { groupRows, memberRows, storedSettingRows } from './roles.ts'
 import { languageRows, routineRows } from './routine-rows.ts'
 import { TEXT_SEARCH_ROWS, textSearchDescriptions } from './text-search-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
@@ -105,6 +105,7 @@ export const pgCatalogRows: Readonly<
       }),
     ),
   pg_database: databases,
+  pg_db_role_setting: storedSettingRows,
   pg_default_acl: defaultAclRows,
   pg_depend: dependencyRows,
   pg_description: descriptions,

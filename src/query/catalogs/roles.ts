@@ -3,6 +3,7 @@
  * account. Any other role that it sees appears as one that cannot log in.
  */
 
+import type { Actor } from '../../api/actor.ts'
 import {
   ACCOUNTS_RANGE,
   type AccountRole,
@@ -13,8 +14,9 @@ import {
 } from '../../engine/accounts/account.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
-import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
-import { isAdministrator } from '../privileges/holders.ts'
+import { liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
+import { ROOT_AUTHOR, type RoutineSetting } from '../../sql/schema/objects.ts'
+import { allows, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
 import type { CatalogObjects, CatalogReader } from './objects.ts'
 import { accountOid, RoleDirectory } from './role-directory.ts'
@@ -37,10 +39,13 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
       createsDatabases,
       bypassesRowSecurity = false,
     } = roleByOid(definitions, oid) ?? {}
+    const config = maySeeSettings(actor, oid) ? configOf(settingsIn(roleByOid(definitions, oid), 0)) : null
     const createdb = isAdmin || createsDatabases === true
     if (isOfLogins) {
       const attributes = { usecreatedb: createdb, usesuper: isAdmin, usebypassrls: bypassesRowSecurity }
-      return mayLogIn ? { usename: name, usesysid: oid, ...attributes, passwd: password } : null
+      return mayLogIn
+        ? { usename: name, usesysid: oid, ...attributes, passwd: password, useconfig: config }
+        : null
     }
     return {
       oid,
@@ -53,6 +58,7 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
       rolbypassrls: bypassesRowSecurity,
       rolconnlimit: -1,
       rolpassword: password,
+      rolconfig: config,
     }
   }
   const own = actor.role === 'none' ? accountOf(actor.owner).name : actor.user
@@ -73,6 +79,25 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
         listed.delete(oid)
       }
     },
+  }
+}
+
+/** F29: the value of a setting can be a secret. */
+function maySeeSettings(actor: Actor, role: number): boolean {
+  return allows(actor, isAdministrator, (privileges) => privileges.isMemberOf(role))
+}
+
+function configOf(settings: readonly RoutineSetting[]): string[] | null {
+  return settings.length === 0 ? null : settings.map(({ name, value }) => `${name}=${value}`)
+}
+
+export function* storedSettingRows({ reader: { definitions, actor } }: CatalogObjects): Generator<SystemRow> {
+  for (const object of definitions.objects) {
+    if (object.kind === 'database' && object.settings?.length && sharesDatabase(actor, object.name))
+      yield { setdatabase: object.oid, setrole: 0, setconfig: configOf(object.settings) }
+    if (object.kind !== 'role' || !maySeeSettings(actor, object.oid)) continue
+    for (const database of new Set(liveSettings(definitions, object).map((one) => one.database)))
+      yield { setdatabase: database, setrole: object.oid, setconfig: configOf(settingsIn(object, database)) }
   }
 }
 

@@ -15,6 +15,7 @@ import type { ExecutableStatement } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { parseMessage } from '../parse-message.ts'
 import { sessionActor } from '../privileges/holders.ts'
+import { applyStoredSettings } from '../roles/settings.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite } from '../runtime/reports.ts'
@@ -104,6 +105,7 @@ export class ConnectionState {
       channels: () => [...this.listener.channels],
       cursors: () => this.block.portals.named,
     })
+    applyStoredSettings(session, host.hosts.tables.definitions, client.database)
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()
     this.session = session

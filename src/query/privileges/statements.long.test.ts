@@ -84,6 +84,7 @@ const ATTEMPTS: Readonly<Record<StatementKind, string | null>> = {
   owner: 'ALTER TABLE t OWNER TO CURRENT_USER',
   'reassign owned': 'REASSIGN OWNED BY app TO CURRENT_USER',
   'drop owned': 'DROP OWNED BY app',
+  'set default': 'ALTER DATABASE shop SET search_path = n',
   'alter user': "ALTER USER app SET PASSWORD 'other-password'",
   'export user data': 'EXPORT USER DATA',
   'show export': 'SHOW EXPORT',

@@ -7,6 +7,7 @@ import type { Name } from './query-syntax.ts'
 import type { GrantAction, GrantTarget, RoleName } from './role-syntax.ts'
 import { parseRoleName, parseRoleNames } from './roles.ts'
 import { parseRoutineName } from './routine-signatures.ts'
+import { parseSetting } from './routine-statements.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import { parseCascade } from './tables.ts'
@@ -154,7 +155,7 @@ function parseDefaultPrivileges(reader: TokenReader, at: number): StatementSynta
   }
 }
 
-/** ALTER kind name OWNER TO role. Returns null, and consumes nothing, for any other action. */
+/** ALTER kind name OWNER TO role, and ALTER DATABASE. Returns null, and consumes nothing, for any other action. */
 function parseOwner(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
   const kind = reader.peek()
@@ -175,6 +176,12 @@ function parseOwner(reader: TokenReader): StatementSyntax | null {
       : { kind: kind as 'schema', name: reader.namespace() }
   if (reader.takeAll('owner to') && reader.peek() !== ',')
     return { kind: 'owner', target, ifExists, to: parseRoleName(reader), at }
+  if (
+    target.kind === 'database' &&
+    (reader.is('set') || reader.is('reset')) &&
+    reader.peek() !== 'tablespace'
+  )
+    return { kind: 'set default', role: null, database: target.name, setting: parseSetting(reader), at }
   if (kind === 'database') reader.unsupported(`ALTER DATABASE … ${reader.word.toUpperCase()}`)
   reader.literals.length = literals
   reader.literalTokens.length = literals

@@ -3,7 +3,7 @@
 import type { QualifiedName } from '../names/object-name.ts'
 import type { AccessKind, Privilege } from '../schema/access.ts'
 import type { Name, Positioned } from './query-syntax.ts'
-import type { RoutineName } from './routine-syntax.ts'
+import type { RoutineName, SettingClause } from './routine-syntax.ts'
 
 /** PUBLIC has the text `public`. */
 export interface RoleName extends Name {
@@ -57,6 +57,13 @@ export type RoleStatementSyntax = Positioned &
         readonly name: RoleName
         readonly options: RoleOptions
         readonly isUser: boolean
+      }
+    /** ALTER ROLE and ALTER DATABASE with SET or RESET. It names a role, a database or both. */
+    | {
+        readonly kind: 'set default'
+        readonly role: RoleName | null
+        readonly database: Name | null
+        readonly setting: SettingClause
       }
     | { readonly kind: 'drop role'; readonly names: readonly RoleName[]; readonly ifExists: boolean }
     | { readonly kind: 'grant' | 'revoke'; readonly action: GrantAction; readonly target: GrantTarget }

@@ -4,6 +4,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { parseValue } from './options.ts'
 import type { RoleName, RoleOptions } from './role-syntax.ts'
+import { parseSetting } from './routine-statements.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -51,17 +52,18 @@ export function parseRoleNames(reader: TokenReader): RoleName[] {
 export function parseRoleStatement(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
   const noun = reader.peek()
-  const isUser = noun === 'user' && word !== 'drop' && hasRoleOption(reader)
+  const isUser = noun === 'user' && word !== 'drop' && (hasRoleOption(reader) || hasSetting(reader))
   if (!['create', 'alter', 'drop'].includes(word) || (noun !== 'role' && !isUser)) return null
   reader.moveTo(at + 2)
   if (word === 'drop')
     return { kind: 'drop role', ifExists: reader.takeAll('if exists'), names: parseRoleNames(reader), at }
+  if (word === 'alter' && reader.is('all')) reader.unsupported('ALTER ROLE ALL', 'use ALTER DATABASE … SET')
   const name = parseRoleName(reader)
-  if (word === 'alter' && ['set', 'reset', 'rename', 'in'].includes(reader.word)) {
-    const hint = reader.is('rename')
-      ? ''
-      : 'give the setting in the connection string, as in options=-c%20timezone=UTC'
-    reader.unsupported(`ALTER ROLE … ${reader.word.toUpperCase()}`, hint)
+  if (word === 'alter' && reader.is('rename')) reader.unsupported('ALTER ROLE … RENAME')
+  if (word === 'alter' && ['set', 'reset', 'in'].includes(reader.word)) {
+    const database = reader.takeAll('in database') ? reader.namespace() : null
+    if (!reader.is('reset') && !reader.is('set')) reader.expect('set')
+    return { kind: 'set default', role: name, database, setting: parseSetting(reader), at }
   }
   reader.take('with')
   const options = parseRoleOptions(reader, word === 'create')
@@ -90,6 +92,13 @@ function hasRoleOption(reader: TokenReader): boolean {
   const own = words.slice(0, words.includes(';') ? words.indexOf(';') : words.length)
   const first = own.findIndex((word) => ROLE_OPTION.test(word))
   return first >= 0 && !own.slice(0, first).some((word) => ['role', 'email', 'set'].includes(word))
+}
+
+/** It looks past ALTER USER name. SET PASSWORD, SET ROLE and SET EMAIL have a value right after their word. */
+function hasSetting(reader: TokenReader): boolean {
+  const [verb, name, next] = [reader.peek(3), reader.peek(4), reader.peek(5)]
+  if (!reader.is('alter') || name === 'password') return false
+  return verb === 'reset' || (verb === 'set' && (name === 'time' || ['=', 'to', '.', 'from'].includes(next)))
 }
 
 function parseRoleOptions(reader: TokenReader, isNew: boolean): RoleOptions {

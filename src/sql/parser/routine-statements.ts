@@ -189,7 +189,7 @@ function parseAttribute(reader: TokenReader): RoutineAttributes | null {
   throw new SqlFailure('INVALID_ROUTINE_OPTION', [`${word.toUpperCase()} must be positive`])
 }
 
-function parseSetting(reader: TokenReader): SettingClause {
+export function parseSetting(reader: TokenReader): SettingClause {
   const { at } = reader
   if (reader.take('set')) {
     const name = parseDotted(reader)

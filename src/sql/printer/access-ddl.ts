@@ -3,11 +3,13 @@
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { roleName } from '../privileges/role-names.ts'
 import { initialDefaults, mergedGrants, type Securable } from '../privileges/securable.ts'
+import { settingsIn } from '../privileges/stored-settings.ts'
 import { type DefaultPrivileges, type Grant, PRIVILEGES, PUBLIC_ROLE } from '../schema/access.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { databaseOid, schemaName } from '../schema/namespace-names.ts'
 import type { RoleDefinition } from '../schema/objects.ts'
 import { printText } from './expression.ts'
+import { settingClause } from './routine-text.ts'
 
 export interface AccessDdl {
   readonly statements: readonly string[]
@@ -20,12 +22,8 @@ export function roleText(definitions: Definitions, oid: number): string {
 }
 
 /** The role cannot log in, because a dump has no passwords. An account of that name takes its place. */
-export function roleStatements({
-  name,
-  inherits,
-  createsDatabases,
-  bypassesRowSecurity,
-}: RoleDefinition): string[] {
+export function roleStatements(definition: RoleDefinition): string[] {
+  const { name, inherits, createsDatabases, bypassesRowSecurity } = definition
   const role = `ROLE ${quoteIdentifier(name)}`
   const options = [
     ...(inherits ? [] : ['NOINHERIT']),
@@ -35,7 +33,23 @@ export function roleStatements({
   return [
     `DO ${printText(`BEGIN CREATE ${role}; EXCEPTION WHEN duplicate_object THEN NULL; END`)}`,
     ...(options.length === 0 ? [] : [`ALTER ${role} ${options.join(' ')}`]),
+    ...settingsIn(definition, 0).map((setting) => `ALTER ${role}${settingClause(setting)}`),
   ]
+}
+
+/** The settings of a database, and those that roles have in it. */
+export function databaseSettingsDdl(definitions: Definitions, name: string): AccessDdl {
+  const target = `DATABASE ${quoteIdentifier(name)}`
+  const statements = (definitions.database(name)?.settings ?? []).map(
+    (one) => `ALTER ${target}${settingClause(one)}`,
+  )
+  const roles: number[] = []
+  for (const role of definitions.objects)
+    for (const setting of role.kind === 'role' ? settingsIn(role, databaseOid(definitions, name)) : []) {
+      statements.push(`ALTER ROLE ${quoteIdentifier(role.name)} IN ${target}${settingClause(setting)}`)
+      roles.push(role.oid)
+    }
+  return { statements, roles }
 }
 
 /**

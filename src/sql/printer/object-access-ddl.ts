@@ -17,7 +17,7 @@ import {
 } from '../schema/definition.ts'
 import { databaseOf, schemaName } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR, type SchemaObject } from '../schema/objects.ts'
-import { type AccessDdl, grantsDdl, roleText } from './access-ddl.ts'
+import { type AccessDdl, databaseSettingsDdl, grantsDdl, roleText } from './access-ddl.ts'
 import { routineTarget } from './code-ddl.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 
@@ -30,6 +30,7 @@ export class ObjectAccessDdl {
     this.#definitions = definitions
   }
 
+  /** With its stored settings. */
   ofDatabase(name: string): AccessDdl {
     const now = securableDatabase(this.#definitions, name)
     const { owner } = now
@@ -37,7 +38,14 @@ export class ObjectAccessDdl {
       ...now,
       grants: [{ grantee: owner, grantor: owner, privileges: ALL_OF.database, options: 0 }],
     }
-    return this.#ddl(`DATABASE ${printName(name)}`, now, first, ROOT_AUTHOR)
+    const parts = [
+      this.#ddl(`DATABASE ${printName(name)}`, now, first, ROOT_AUTHOR),
+      databaseSettingsDdl(this.#definitions, name),
+    ]
+    return {
+      statements: parts.flatMap((part) => part.statements),
+      roles: parts.flatMap((part) => part.roles),
+    }
   }
 
   ofSchema(namespace: NamespaceDefinition): AccessDdl {

@@ -8,6 +8,7 @@ import { isIntact } from '../binder/view-inputs.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
+import { databaseName } from '../privileges/stored-settings.ts'
 import {
   type CheckDefinition,
   columnType,
@@ -271,10 +272,7 @@ export class SchemaDdl {
   *#defaultPrivileges(): Generator<ObjectDdl> {
     for (const { oid, name, defaults } of this.#all('role'))
       for (const one of defaults) {
-        const database =
-          one.database === DEFAULT_DATABASE_OID
-            ? DEFAULT_DATABASE
-            : this.#definitions.objectByOid(one.database)?.name
+        const database = databaseName(this.#definitions, one.database)
         const access = defaultPrivilegesDdl(this.#definitions, oid, one)
         if (database === undefined || access === null) continue
         const member = this.#member({ kind: 'default privileges', namespace: '', name }, [])

@@ -122,7 +122,7 @@ export class RoutinePrinter {
   }
 }
 
-function settingClause({ name, value }: RoutineSetting): string {
+export function settingClause({ name, value }: RoutineSetting): string {
   const values = name === 'search_path' ? (readNameList(value) ?? []) : [value]
   return ` SET ${quoteIdentifier(name)} TO ${values.map(printText).join(', ') || "''"}`
 }

@@ -28,6 +28,7 @@ import {
   PARAMETER_MODES,
   PAYLOAD_MODES,
   ROUTINE_LANGUAGES,
+  type RoleSetting,
   type RoutineParameter,
   type RoutineSetting,
   type SchemaObject,
@@ -103,8 +104,13 @@ const DOUBLE: FieldCodec<number> = {
   read: (from) => Number(from.shortText()),
 }
 
+const SETTING = { name: [1, STRING], value: [2, STRING] } as const
+
 const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
-  database: recordOf<Fields<'database'>>(COMMON),
+  database: recordOf<Fields<'database'>>({
+    ...COMMON,
+    settings: [16, listOf(recordOf<RoutineSetting>(SETTING))],
+  }),
   role: recordOf<Fields<'role'>>({
     ...COMMON,
     account: [16, STRING],
@@ -116,6 +122,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     createsDatabases: [19, BOOLEAN],
     bypassesRowSecurity: [20, BOOLEAN],
     defaults: [21, listOf(DEFAULT_PRIVILEGES)],
+    settings: [22, listOf(recordOf<RoleSetting>({ ...SETTING, database: [3, U32] }))],
   }),
   routine: recordOf<Fields<'routine'>>({
     ...COMMON,
@@ -129,7 +136,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     volatility: [23, oneOf(VOLATILITIES)],
     isStrict: [24, BOOLEAN],
     isSecurityDefiner: [25, BOOLEAN],
-    settings: [26, listOf(recordOf<RoutineSetting>({ name: [1, STRING], value: [2, STRING] }))],
+    settings: [26, listOf(recordOf<RoutineSetting>(SETTING))],
     author: [27, U32],
     dependsOn: [29, listOf(DEPENDENCY)],
     isLeakproof: [30, BOOLEAN],

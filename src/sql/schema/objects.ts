@@ -26,6 +26,8 @@ interface ObjectBase {
 /** The default database has no definition. */
 export interface DatabaseDefinition extends ObjectBase {
   readonly kind: 'database'
+  /** What its connections start with. From cluster version 17 on. */
+  readonly settings?: readonly RoutineSetting[]
 }
 
 export interface ViewColumn {
@@ -269,6 +271,12 @@ export interface RoutineParameter {
 }
 
 /** A SET clause, with the value as set_config() takes it. */
+/** What the connections of a role start with. */
+export interface RoleSetting extends RoutineSetting {
+  /** Its OID, or 0 for all databases. */
+  readonly database: number
+}
+
 export interface RoutineSetting {
   readonly name: string
   readonly value: string
@@ -317,6 +325,7 @@ export interface RoleDefinition extends ObjectBase {
   readonly createsDatabases: boolean
   readonly bypassesRowSecurity: boolean
   readonly defaults: readonly DefaultPrivileges[]
+  readonly settings?: readonly RoleSetting[]
 }
 
 export type SchemaObject =

@@ -8,6 +8,10 @@ export const FIXTURE_ROLES = [
   `GRANT readers TO "o'dd */ one" WITH ADMIN OPTION`,
   'CREATE DATABASE store OWNER app',
   `GRANT CONNECT ON DATABASE store TO readers, "o'dd */ one"`,
+  `ALTER ROLE app SET search_path = "it's", public`,
+  "ALTER ROLE readers IN DATABASE store SET timezone = 'Asia/Tokyo'",
+  "ALTER ROLE readers IN DATABASE postgres SET lock_timeout = '2s'",
+  "ALTER DATABASE store SET app.mode = 'it''s'",
 ]
 
 /** It runs in the database `store`. */
@@ -40,7 +44,7 @@ export const FIXTURE_GRANTS = `
   CREATE TRIGGER pass BEFORE INSERT ON ledger FOR EACH ROW EXECUTE FUNCTION sales.pass();
   RESET ROLE`
 
-/** One text for each owner, grant, default privilege and membership. It also runs in PostgreSQL. */
+/** One text for each owner, grant, default privilege, membership and stored setting. It also runs in PostgreSQL. */
 export const FIXTURE_PRIVILEGES = `WITH objects (name, owner, acl) AS (
     SELECT relname::text, relowner, coalesce(relacl, acldefault('r', relowner)) FROM pg_class
       WHERE oid >= 16384 AND relkind IN ('r', 'v', 'S')
@@ -53,4 +57,5 @@ export const FIXTURE_PRIVILEGES = `WITH objects (name, owner, acl) AS (
     FROM pg_proc WHERE oid >= 16384
   UNION ALL SELECT concat_ws(' ', roleid::regrole, member::regrole, admin_option) FROM pg_auth_members
     WHERE member >= 16384
+  UNION ALL SELECT concat_ws(' ', setrole::regrole, setdatabase = 0, setconfig) FROM pg_db_role_setting
   UNION ALL SELECT concat_ws(' ', rolname, rolinherit, rolcreatedb) FROM pg_roles WHERE oid >= 16384 AND NOT rolsuper`

@@ -8,6 +8,7 @@ import { alterDefaultPrivileges, grantOrRevoke } from '../../roles/grants.ts'
 import { grantOrRevokeRole } from '../../roles/memberships.ts'
 import { changeOwner, dropOwned, reassignOwned } from '../../roles/owners.ts'
 import { alterRole, createLogin, createRole, dropRole } from '../../roles/role-ddl.ts'
+import { setDefault } from '../../roles/settings.ts'
 import { BY_NAME } from '../audit-notes.ts'
 import type { StatementRows } from '../spec.ts'
 
@@ -66,6 +67,17 @@ export const ROLE_ROWS = {
   },
   'alter role': { ...ROLE, audit: ROLE_AUDIT, run: alterRole },
   'drop role': { ...ROLE, audit: { targets: ({ names }) => names, of: 'user' }, run: dropRole },
+  'set default': {
+    ...ROLE,
+    role: 'none',
+    tag: ({ role }) => (role === null ? 'ALTER DATABASE' : 'ALTER ROLE'),
+    audit: {
+      targets: ({ role, database }) => [role, database].filter((name) => name !== null),
+      // The value of a setting can be a secret.
+      details: ({ setting }) => `${setting.values === null ? 'reset' : 'set'} ${setting.name ?? 'all'}`,
+    },
+    run: setDefault,
+  },
   grant: GRANT,
   revoke: GRANT,
   'grant role': GRANT_ROLE,

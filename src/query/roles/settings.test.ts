@@ -1,0 +1,92 @@
+/** The settings that connections start with. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { RoleNode } from '../../testing/queries/role-node.ts'
+
+async function withShop(): Promise<RoleNode> {
+  return new RoleNode().run(
+    'root',
+    'CREATE ROLE app LOGIN',
+    'CREATE ROLE other LOGIN',
+    'CREATE DATABASE shop OWNER app',
+  )
+}
+
+/** The last value of `text` on a new connection of `app`. */
+async function onNewConnection({ node }: RoleNode, database: string, text: string, settings = {}) {
+  const options = {
+    database,
+    principal: await node.principalOf('app'),
+    settings: new Map<string, string>(Object.entries(settings)),
+  }
+  const answer = await new LocalSession(node, options).query(text)
+  return 'rows' in answer ? answer.rows[0]?.[0] : answer.error.M
+}
+
+test("the statements of Django's guides set what a new connection starts with, and what RESET returns to", async () => {
+  const roles = await withShop()
+  await roles.run(
+    'root',
+    "ALTER ROLE app SET client_encoding TO 'utf8'",
+    "ALTER ROLE app SET default_transaction_isolation TO 'repeatable read'",
+    "ALTER USER app SET TIME ZONE 'Asia/Tokyo'",
+    'ALTER USER app SET search_path = "A b", public',
+  )
+  assert.equal(await onNewConnection(roles, 'shop', 'SHOW transaction_isolation'), 'repeatable read')
+  assert.equal(
+    await onNewConnection(roles, 'shop', 'SET timezone = UTC; RESET ALL; SHOW timezone'),
+    'Asia/Tokyo',
+  )
+  assert.equal(
+    await roles.ask('root', "SELECT rolconfig FROM pg_roles WHERE rolname = 'app'"),
+    '{client_encoding=utf8,"default_transaction_isolation=repeatable read",TimeZone=Asia/Tokyo,"search_path=\\"A b\\", public"}',
+  )
+  await roles.run('root', 'ALTER USER app RESET timezone')
+  assert.equal(await onNewConnection(roles, 'shop', 'SHOW timezone'), 'UTC')
+  await roles.run('root', 'ALTER ROLE app RESET ALL')
+  assert.equal(await roles.ask('root', 'TABLE pg_db_role_setting'), '')
+})
+
+test('the client overrides the role in its database, that overrides the role, and the role the database', async () => {
+  const roles = await withShop()
+  for (const target of ['DATABASE shop', 'ROLE app', 'ROLE app IN DATABASE shop']) {
+    await roles.run('app', `ALTER ${target} SET application_name = '${target}'`)
+    assert.equal(await onNewConnection(roles, 'shop', 'SHOW application_name'), target)
+  }
+  assert.equal(await onNewConnection(roles, 'kvorum', 'SHOW application_name'), 'ROLE app')
+  assert.equal(
+    await onNewConnection(roles, 'shop', 'SHOW application_name', { application_name: 'own' }),
+    'own',
+  )
+  const count = 'SELECT count(*) FROM pg_db_role_setting'
+  assert.deepEqual([await roles.ask('app', count), await roles.ask('other', count)], ['3', '0'])
+  assert.equal(await roles.ask('other', 'SELECT rolname FROM pg_roles WHERE rolconfig IS NOT NULL'), '')
+  await roles.run('root', 'DROP DATABASE shop')
+  assert.equal(await roles.ask('root', count), '1')
+})
+
+test('a role changes only its own settings, and only to what a session can start with', async () => {
+  const roles = await withShop()
+  await roles.run('root', 'GRANT CONNECT ON DATABASE shop TO other')
+  await roles.run(
+    'app@shop',
+    "CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN ALTER ROLE other SET app.x = 1; END'",
+  )
+  for (const [who, text, state] of [
+    ['other', 'ALTER ROLE app SET app.x = 1', '42501'],
+    ['other', 'ALTER DATABASE shop SET app.x = 1', '42501'],
+    ['other@shop', 'CALL p()', '42501'],
+    ['root@shop', 'CALL p()', '42501'],
+    ['root', 'ALTER ROLE nobody SET app.x = 1', '42704'],
+    ['root', 'ALTER ROLE app IN DATABASE missing SET app.x = 1', '3D000'],
+    ['root', 'ALTER ROLE app SET no_such_setting = 1', '42704'],
+    ['root', "ALTER ROLE app SET timezone = 'Nowhere'", '22023'],
+    ['root', 'ALTER ROLE app SET role = other', '0A000'],
+    ['root', 'ALTER ROLE app SET log_min_duration_statement = 1', '0A000'],
+    ['root', 'ALTER ROLE ALL SET app.x = 1', '0A000'],
+    ['root', 'ALTER DATABASE postgres SET app.x = 1', '0A000'],
+  ] as const)
+    assert.match(await roles.ask(who, text), new RegExp(`^ERROR ${state}`), `${who}: ${text}`)
+  assert.equal(await roles.ask('root', 'TABLE pg_db_role_setting'), '')
+})

@@ -1,0 +1,101 @@
+/** ALTER ROLE and ALTER DATABASE with SET or RESET, and the settings that a connection starts with (F27). */
+
+import { actorOf } from '../../api/actor.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { SettingClause } from '../../sql/parser/routine-syntax.ts'
+import { OWNERSHIP, roleByOid } from '../../sql/privileges/role-privileges.ts'
+import { liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import { databaseOid } from '../../sql/schema/namespace-names.ts'
+import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
+import { checkRank } from '../accounts/users.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
+import { routineSettings } from '../routines/routine-ddl.ts'
+import type { SessionState } from '../session/session-state.ts'
+import { LOG_MIN_DURATION } from '../session/setting-table.ts'
+import { AccessChange } from './access-change.ts'
+import { ownedDatabase } from './grants.ts'
+import { denialOn, ownRole } from './own-privileges.ts'
+import { RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
+
+/** Whether a session may set these depends on its account, or they last for only one transaction. */
+const NOT_STORED = new RegExp(`^(?:role|session_authorization|transaction_\\w+|${LOG_MIN_DURATION})$`, 'i')
+
+export const setDefault: RunnerOf<'set default'> = (host, call, { role, database, setting }, done) => {
+  const { actor, definitions, options } = call
+  const propose = (changed: RoleDefinition | DatabaseDefinition): void => {
+    const change = new AccessChange(call)
+    change.put(changed)
+    change.propose(host, `The settings of ${changed.kind} '${changed.name}' have changed`, undefined, done)
+  }
+  if (role === null)
+    return withRoles(host, call, [], done, () => propose(changedDatabase(call, database as Name, setting)))
+  const name = roleText(call, role)
+  const denial = new SqlFailure('ADMIN_ONLY', ['the settings of another role'], role.at)
+  if (!isAdministrator(actor.role) && name !== actorOf(options.principal)?.user) throw denial
+  if (RESERVED_ROLES.has(name))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`a stored setting of the role ${name}`, 'use SET in the session'],
+      role.at,
+    )
+  withRoles(host, call, [role], done, (roles) => {
+    const { oid, accountRole } = roles.get(role)
+    // F26: the code of another role must not change the settings of the account that runs it.
+    if ((ownRole(call)?.privileges.oid ?? oid) !== oid) throw denial
+    if (accountRole === 'system') checkRank({ role: accountRole }, actor.role, role.at)
+    const old = roleByOid(definitions, oid) as RoleDefinition
+    const scope = database === null ? 0 : databaseOid(definitions, ownedDatabase(call, database))
+    const own = changedSettings(call, settingsIn(old, scope), setting).map((one) => ({
+      ...one,
+      database: scope,
+    }))
+    const others = liveSettings(definitions, old).filter((one) => one.database !== scope)
+    propose({ ...old, settings: [...others, ...own] })
+  })
+}
+
+function changedDatabase(call: StatementCall, written: Name, setting: SettingClause): DatabaseDefinition {
+  const name = ownedDatabase(call, written)
+  const own = ownRole(call)
+  if (own !== null && (own.privileges.onDatabase(name) & OWNERSHIP) === 0) throw denialOn(own, name)
+  if (name === DEFAULT_DATABASE)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['a setting of the default database', 'use ALTER ROLE … SET'],
+      written.at,
+    )
+  const old = call.definitions.database(name) as DatabaseDefinition
+  return { ...old, settings: changedSettings(call, old.settings ?? [], setting) }
+}
+
+function changedSettings(
+  { session }: StatementCall,
+  old: readonly RoutineSetting[],
+  clause: SettingClause,
+): readonly RoutineSetting[] {
+  if (clause.values !== null && NOT_STORED.test(clause.name ?? ''))
+    throw new SqlFailure('NOT_SUPPORTED', [`a stored value of "${clause.name}"`, 'use SET in the session'])
+  return routineSettings(session, old, [clause])
+}
+
+/** As in PostgreSQL, a stored setting that cannot be applied must not prevent the login that could remove it. */
+export function applyStoredSettings(session: SessionState, definitions: Definitions, database: string): void {
+  const account = actorOf(session.principal)
+  const role = account && roleByOid(definitions, accountRoleOid(account, definitions))
+  const settings = [
+    ...(definitions.database(database)?.settings ?? []),
+    ...settingsIn(role, 0),
+    ...settingsIn(role, databaseOid(definitions, database)),
+  ]
+  for (const { name, value } of settings) {
+    try {
+      session.set(name, value, false)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+    }
+  }
+}
