@@ -134,7 +134,7 @@ test("F27: a role's code in its own database cannot use a sequence of one that i
   assert.equal(await roles.ask('a@a', "SELECT nextval('s')"), '1')
 })
 
-test("F27: the account role user enters a role's database only for its public tables, and sees only those", async () => {
+test("F27: the account role user enters a role's database only for its public tables", async () => {
   const roles = await withTenants()
   await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
   await roles.run('a@a', "CREATE SCHEMA n; CREATE TYPE n.e AS ENUM ('label'); CREATE VIEW n.v AS SELECT 1")

@@ -88,7 +88,7 @@ const UNDER_POLICIES = [
 ]
 
 for (const shards of [0, 2])
-  test(`F28: an acknowledged change of a policy holds on every node and after a failover, with ${shards} shards`, () => {
+  test(`F28: a changed policy holds on every node and after a failover, with ${shards} shards`, () => {
     const cluster = new SmallCluster({ params: { shards } })
     const { leader, follower, machines } = cluster
     const root = clientOf(cluster, 'root', machines.indexOf(leader))

@@ -7,10 +7,13 @@ import { securableOf } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
 import { isOwned, isTable, type NamespaceMember } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
-import type { StatementCall } from '../call.ts'
+import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { alterTable } from '../schema/alter-table.ts'
 import { warning } from './access-change.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
 import { RESERVED_ROLES, roleText, withAccounts, withRoles } from './role-lookup.ts'
@@ -43,8 +46,24 @@ export function withNamedOwner(
   )
 }
 
-/** ALTER TABLE cannot change the owner together with other actions. `alter` runs those, unless it would have to. */
-export function withUnchangedOwner(
+/** ALTER TABLE cannot change the owner together with other actions, so it refuses an OWNER TO that would have to. */
+export const alterTableKeepingOwner: RunnerOf<'alter table', ReadDeps> = (
+  host,
+  call,
+  statement,
+  done,
+  deps,
+) => {
+  const owner = statement.changes
+    .flatMap((change) => (change.kind === 'no effect' && change.owner) || [])
+    .at(-1)
+  const found = owner === undefined ? null : lookUpRelation(call, statement.table)
+  const alter = (end: StatementCallback): void => alterTable(host, call, statement, end, deps)
+  if (owner === undefined || found === null) alter(done)
+  else withUnchangedOwner(host, call, found, owner, done, alter)
+}
+
+function withUnchangedOwner(
   host: QueryHost,
   call: StatementCall,
   member: NamespaceMember,

@@ -24,7 +24,7 @@ async function onNewConnection({ node }: RoleNode, database: string, text: strin
   return 'rows' in answer ? answer.rows[0]?.[0] : answer.error.M
 }
 
-test("the statements of Django's guides set what a new connection starts with, and what RESET returns to", async () => {
+test("F27: the statements of Django's guides set what a connection starts with, and RESET returns to", async () => {
   const roles = await withShop()
   await roles.run(
     'root',
@@ -48,7 +48,7 @@ test("the statements of Django's guides set what a new connection starts with, a
   assert.equal(await roles.ask('root', 'TABLE pg_db_role_setting'), '')
 })
 
-test('the client overrides the role in its database, that overrides the role, and the role the database', async () => {
+test('F27: the order of precedence is the client, the role in its database, the role, the database', async () => {
   const roles = await withShop()
   for (const target of ['DATABASE shop', 'ROLE app', 'ROLE app IN DATABASE shop']) {
     await roles.run('app', `ALTER ${target} SET application_name = '${target}'`)
@@ -66,7 +66,7 @@ test('the client overrides the role in its database, that overrides the role, an
   assert.equal(await roles.ask('root', count), '1')
 })
 
-test('a role changes only its own settings, and only to what a session can start with', async () => {
+test('F27: a role changes only its own settings, and only to what a session can start with', async () => {
   const roles = await withShop()
   await roles.run('root', 'GRANT CONNECT ON DATABASE shop TO other')
   await roles.run(

@@ -26,7 +26,6 @@ import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
-import { withUnchangedOwner } from '../roles/named-owner.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -45,15 +44,7 @@ import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from
 import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
-export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, deps) => {
-  const owners = statement.changes.flatMap((change) => (change.kind === 'no effect' && change.owner) || [])
-  const owner = owners.at(-1)
-  const found = owner === undefined ? null : lookUpRelation(call, statement.table)
-  if (owner === undefined || found === null) return alterRelation(host, call, statement, done, deps)
-  withUnchangedOwner(host, call, found, owner, done, (end) => alterRelation(host, call, statement, end, deps))
-}
-
-const alterRelation: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
+export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { table: name, changes, ifExists, at } = statement
   const found = lookUpRelation(call, name)
   const isPostgres = call.environment.dialect === 'postgres'
@@ -106,7 +97,7 @@ const alterRelation: RunnerOf<'alter table', ReadDeps> = (host, call, statement,
       host,
       reads,
       call,
-      (own, end) => alterRelation(host, own, statement, end, { host, reads }),
+      (own, end) => alterTable(host, own, statement, end, { host, reads }),
       done,
     )
   // Row-level security and the modes of triggers do not depend on the table being empty.

@@ -3,10 +3,10 @@
 import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
 import { alterPolicy, createPolicy, dropPolicy } from '../../policies/policy-ddl.ts'
-import { withNamedOwner } from '../../roles/named-owner.ts'
+import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
-import { alterIndex, alterTable, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
+import { alterIndex, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
 import { comment } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
@@ -123,7 +123,7 @@ export const SCHEMA_ROWS = {
           .join(', '),
     },
     uses: alterTableUses,
-    run: alterTable,
+    run: alterTableKeepingOwner,
   },
   'drop table': {
     role: ['dba', 'DROP TABLE'],

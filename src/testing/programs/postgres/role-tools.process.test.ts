@@ -17,7 +17,8 @@ const AS_ROOT = `CREATE ROLE readers NOINHERIT; GRANT readers TO clerk;
   \\du (shop|clerk|readers)
   \\drds
 `
-const AS_OWNER = `CREATE TABLE orders (id serial PRIMARY KEY, seller text); CREATE VIEW totals AS SELECT count(*) FROM orders;
+const AS_OWNER = `CREATE TABLE orders (id serial PRIMARY KEY, seller text);
+  CREATE VIEW totals AS SELECT count(*) FROM orders;
   GRANT SELECT ON orders, totals TO readers; GRANT INSERT, UPDATE ON orders TO clerk WITH GRANT OPTION;
   GRANT USAGE ON orders_id_seq TO PUBLIC; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO readers;
   CREATE POLICY own ON orders AS RESTRICTIVE FOR UPDATE TO clerk USING (seller = current_user) WITH CHECK (id > 0);
