@@ -8,6 +8,7 @@
  * applications on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
  * [--fault FAULT]` measures the pause of clients in Sentinel mode. FAULT is kill, stop, transfer or freeze.
  */
+
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -21,8 +22,9 @@ import {
   runApplication,
 } from './programs/applications.ts'
 import { runFailover } from './programs/failover.ts'
-import { APPS, runApp, runAppOnKvorum } from './programs/postgres/apps.ts'
+import { APPS, GUIDES, runApp, runAppOnKvorum } from './programs/postgres/apps.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
+import { checkIsolation } from './programs/postgres/isolation.ts'
 import { ORMS, runOrm } from './programs/postgres/orms.ts'
 import { withKvorum, withPostgres } from './programs/postgres/servers.ts'
 import type { StepResults } from './programs/postgres/step-runner.ts'
@@ -111,6 +113,12 @@ async function runPrograms(programs: readonly Application[]): Promise<boolean> {
           : runAppOnKvorum(program, follower, cluster, control))
         rows.push(`| ${program.name} | ${cell(control)} | ${cell(result)} |`)
       }
+      const tenants = programs.flatMap(({ name }) => GUIDES[name] ?? [])
+      if (tenants.length < 2 || !haveAllPassed) return
+      for (const own of tenants)
+        for (const other of tenants.filter((one) => one !== own))
+          await checkIsolation(await endpoint(1), cluster.node(0), own, other)
+      rows.push(`| isolation of ${tenants.map(({ role }) => role).join(' and ')} | | passed |`)
     }),
   )
   console.log(rows.join('\n'))

@@ -10,7 +10,7 @@ import { freePorts } from '../../free-ports.ts'
 import type { TestCluster } from '../../processes/cluster.ts'
 import { until } from '../../processes/wait.ts'
 import { type Application, ROOT, runApplication } from '../applications.ts'
-import type { TestEndpoint } from './servers.ts'
+import { type GuideSetup, PASSWORD, type TestEndpoint } from './servers.ts'
 import { runSteps, type StepResults } from './step-runner.ts'
 
 const MODULES = `${ROOT}.tmp/programs/apps/node_modules/`
@@ -34,6 +34,28 @@ export const APPS: readonly Application[] = [
 ]
 /** These count connections, list accounts, or disable foreign keys for fixtures. */
 const ADMINISTRATORS = ['postgres-exporter', 'pgcli', 'active-record']
+/** The statements are those of each application's installation guide, with our password. */
+export const GUIDES: Readonly<Record<string, GuideSetup>> = {
+  redmine: {
+    role: 'redmine',
+    database: 'redmine',
+    table: 'issues',
+    statements: [
+      `CREATE ROLE redmine LOGIN ENCRYPTED PASSWORD '${PASSWORD}' NOINHERIT VALID UNTIL 'infinity'`,
+      "CREATE DATABASE redmine WITH ENCODING='UTF8' OWNER=redmine",
+    ],
+  },
+  gitea: {
+    role: 'gitea',
+    database: 'giteadb',
+    table: 'issue',
+    statements: [
+      `CREATE ROLE gitea WITH LOGIN PASSWORD '${PASSWORD}'`,
+      `CREATE DATABASE giteadb WITH OWNER gitea TEMPLATE template0 ENCODING UTF8
+        LC_COLLATE 'en_US.UTF-8' LC_CTYPE 'en_US.UTF-8'`,
+    ],
+  },
+}
 /** How often the leader is killed, if more than once. */
 const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5 }
 
@@ -44,7 +66,7 @@ export function runApp(
 ): Promise<StepResults> {
   return runSteps('apps', server, async ({ cwd, newEnvironment, print }) => {
     const own = { HOME: cwd, PORT: `${await freePorts(2)}`, INSTALLED: program.needs }
-    const environment = await newEnvironment(ADMINISTRATORS.includes(program.name))
+    const environment = await newEnvironment(ADMINISTRATORS.includes(program.name), GUIDES[program.name])
     const ended = runApplication({ ...program, cwd }, { ...environment, ...own }, print)
     // A program that ends without a failover has failed.
     while (!existsSync(`${cwd}/serving`)) if (await Promise.race([ended, sleep(50)])) return false

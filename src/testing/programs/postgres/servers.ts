@@ -6,7 +6,7 @@ import { WireClient } from '../../postgres/wire-client.ts'
 import { type TestCluster, withCluster } from '../../processes/cluster.ts'
 
 const HOST = '127.0.0.1'
-const PASSWORD = 'a-password-for-tests'
+export const PASSWORD = 'a-password-for-tests'
 
 export interface TestEndpoint {
   readonly port: number
@@ -56,6 +56,27 @@ export async function createOwnedDatabase(server: TestEndpoint): Promise<string>
   await runOnce(server, 'postgres', `CREATE ROLE ${name} LOGIN CREATEDB PASSWORD '${PASSWORD}'`)
   await runOnce(server, 'postgres', `CREATE DATABASE ${name} OWNER ${name}`)
   return name
+}
+
+/** How the installation guide of an application creates its role and its database. */
+export interface GuideSetup {
+  readonly role: string
+  readonly database: string
+  readonly statements: readonly string[]
+  /** One of its tables, whose column `id` has a sequence. */
+  readonly table: string
+}
+
+export async function followGuide(
+  server: TestEndpoint,
+  { role, database, statements }: GuideSetup,
+): Promise<void> {
+  // PostgreSQL needs the locale from the operating system, which may have only C.
+  const isControl = server.admin === 'postgres'
+  for (const text of statements)
+    await runOnce(server, 'postgres', isControl ? text.replaceAll('en_US.UTF-8', 'C.UTF-8') : text)
+  // In PostgreSQL 15, an owner with NOINHERIT lacks the privileges of pg_database_owner.
+  if (isControl) await runOnce(server, database, `GRANT CREATE ON SCHEMA public TO ${role}`)
 }
 
 export function databaseUrl(port: number, database: string, user = 'app'): string {

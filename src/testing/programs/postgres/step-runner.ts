@@ -8,7 +8,13 @@
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { PROGRAMS, ROOT } from '../applications.ts'
-import { createOwnedDatabase, databaseUrl, type TestEndpoint } from './servers.ts'
+import {
+  createOwnedDatabase,
+  databaseUrl,
+  followGuide,
+  type GuideSetup,
+  type TestEndpoint,
+} from './servers.ts'
 import { withStatementProxy } from './statement-proxy.ts'
 
 /** No tool may use the network. Prisma's CLI would download its native schema engine unless it is given a path. */
@@ -35,7 +41,7 @@ export interface StepResults {
 interface Workspace {
   readonly cwd: string
   /** Creates a database, and returns the variables for a program that uses it. */
-  newEnvironment(isAdministrator?: boolean): Promise<Record<string, string>>
+  newEnvironment(isAdministrator?: boolean, guide?: GuideSetup): Promise<Record<string, string>>
   print(text: string): void
 }
 
@@ -61,9 +67,11 @@ export async function runSteps(
     cpSync(`${PROGRAMS}${folder}`, cwd, { recursive: true })
     cpSync(`${PROGRAMS}orms/steps.mjs`, `${cwd}/steps.mjs`)
     const hasPassed = await withStatementProxy(server.port, { failed }, (port) => {
-      const newEnvironment = async (isAdministrator = false) => {
-        const name = await createOwnedDatabase(server)
-        return { ...ENVIRONMENT, DATABASE_URL: databaseUrl(port, name, isAdministrator ? undefined : name) }
+      const newEnvironment = async (isAdministrator = false, guide?: GuideSetup) => {
+        if (guide !== undefined) await followGuide(server, guide)
+        const name = guide?.database ?? (await createOwnedDatabase(server))
+        const user = isAdministrator ? undefined : (guide?.role ?? name)
+        return { ...ENVIRONMENT, DATABASE_URL: databaseUrl(port, name, user) }
       }
       return run({ cwd, newEnvironment, print })
     })
