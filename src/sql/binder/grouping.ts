@@ -92,6 +92,8 @@ class KeyList {
    */
   readonly #plain = new Map<number | Expression, number>()
   #calls: ExpressionIndex<number> | null = null
+  /** The number of keys whose literals the plan already depends on. */
+  #assumedKeys = 0
 
   constructor(statement: StatementBinding) {
     this.#relation = statement.newRelation()
@@ -126,7 +128,8 @@ class KeyList {
   /** In GROUPING(…), a literal means the one key that equals it. */
   indexOfEqual(literal: Expression): number | undefined {
     // With other literals, another key could be equal too.
-    for (const { expression } of this.all) assumeValues(expression, this.#inputs)
+    for (const { expression } of this.all.slice(this.#assumedKeys)) assumeValues(expression, this.#inputs)
+    this.#assumedKeys = this.all.length
     const equal = this.all.filter(({ expression }) => matchByValue([expression], [literal], this.#inputs))
     return equal.length === 1 ? this.all.indexOf(equal[0] as NamedExpression) : undefined
   }
