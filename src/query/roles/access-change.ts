@@ -112,9 +112,11 @@ export class AccessChange {
     const outcome = messageResult(message, notice)
     if (Object.values(change).every(({ length }) => length === 0))
       return confirmSchema(host, call, (definitions) => definitions, outcome, done)
-    const grows = ['grant', 'grant role', 'default privileges', 'set default'].includes(
-      call.parsed.statement.kind,
-    )
+    const { statement } = call.parsed
+    const grows =
+      statement.kind === 'set default'
+        ? statement.setting.values !== null
+        : ['grant', 'grant role', 'default privileges'].includes(statement.kind)
     const overQuota = grows ? schemaQuotaFailure(call.actor, call.definitions) : null
     if (overQuota !== null) throw overQuota
     changeSchema(host, call, { ...change, isAuthorized: true }, done, () => done(outcome))

@@ -1,6 +1,7 @@
 /** Tests of roles, owners and grants on one node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { limits } from '../../protocol/limits.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 
@@ -215,4 +216,13 @@ test("F24: an administrator's privilege inquiry counts the account role of anoth
     await roles.ask('root', asked),
     'a_dba|t|t|t|t, a_service|t|f|t|f, a_user|f|t|t|f, app|f|f|f|t',
   )
+})
+
+test('R20: a role can remove its stored settings when its share of the schema is full', async () => {
+  const roles = await new RoleNode().run('root', 'CREATE ROLE app LOGIN', 'ALTER ROLE app SET app.a = 1')
+  await roles.node.rows(
+    `CREATE TABLE wide (id INT PRIMARY KEY, a TEXT DEFAULT REPEAT('x', ${limits.sqlSchemaBytes / 2}))`,
+  )
+  assert.match(await roles.ask('app', 'ALTER ROLE app SET app.b = 1'), /^ERROR 54000 .*half/)
+  assert.equal(await roles.ask('app', 'ALTER ROLE app RESET ALL'), 'ALTER ROLE')
 })
