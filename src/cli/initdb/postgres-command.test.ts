@@ -26,6 +26,7 @@ test('a setting that protects or changes data is refused, without showing its va
     ...guarded,
     '-c ssl=off -c ssl=on',
     '-c timezone=secret',
+    '-c default_text_search_config=secret',
     '-c primary_conninfo=secret',
   ])
     assert.throws(() => read(`postgres ${words}`), /: Cannot ignore PostgreSQL's setting (?!.*secret)/)

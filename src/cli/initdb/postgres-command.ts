@@ -34,6 +34,7 @@ const GUARDED: readonly (readonly [names: RegExp, harmless: RegExp, remedy: stri
   ],
   [/^default_transaction_read_only$/, OFF, PER_SESSION],
   [/^default_transaction_isolation$/, /^read committed$/i, PER_SESSION],
+  [/^default_text_search_config$/, /^(?:pg_catalog\.)?english$/i, PER_SESSION],
   [/^timezone$/, /^(?:Etc\/)?(?:UTC|GMT)$/i, PER_SESSION],
   [/^datestyle$/, /^ISO(?:, *MDY)?$/i, PER_SESSION],
   [/^search_path$/, /^(?:"\$user", *)?public$/, PER_SESSION],
