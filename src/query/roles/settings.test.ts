@@ -90,3 +90,16 @@ test('F27: a role changes only its own settings, and only to what a session can 
     assert.match(await roles.ask(who, text), new RegExp(`^ERROR ${state}`), `${who}: ${text}`)
   assert.equal(await roles.ask('root', 'TABLE pg_db_role_setting'), '')
 })
+
+test('F27: the stored settings of a database and a role leave room for those of the client', async () => {
+  const roles = await withShop()
+  const set = (target: string, name: string, length: number) =>
+    roles.ask('app', `ALTER ${target} SET ${name} = '${'x'.repeat(length)}'`)
+  const refusal = /^ERROR 54000 .*sqlStoredSettingsLength/
+  assert.match(await set('DATABASE shop', 'app.a', 65_450), refusal)
+  assert.equal(await set('DATABASE shop', 'app.a', 16_000), 'ALTER DATABASE')
+  assert.equal(await set('ROLE app', 'app.b', 16_000), 'ALTER ROLE')
+  for (const target of ['DATABASE shop', 'ROLE app', 'ROLE app IN DATABASE shop'])
+    assert.match(await set(target, 'app.c', 400), refusal)
+  assert.equal(await onNewConnection(roles, 'shop', 'SHOW app.d', { 'app.d': 'own' }), 'own')
+})

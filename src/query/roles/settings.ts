@@ -1,6 +1,7 @@
 /** ALTER ROLE and ALTER DATABASE with SET or RESET, and the settings that a connection starts with (F27). */
 
 import { actorOf } from '../../api/actor.ts'
+import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -14,7 +15,7 @@ import { checkRank } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
-import type { SessionState } from '../session/session-state.ts'
+import { lengthOfSettings, type SessionState } from '../session/session-state.ts'
 import { LOG_MIN_DURATION } from '../session/setting-table.ts'
 import { AccessChange } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
@@ -27,6 +28,7 @@ const NOT_STORED = new RegExp(`^(?:role|session_authorization|transaction_\\w+|$
 export const setDefault: RunnerOf<'set default'> = (host, call, { role, database, setting }, done) => {
   const { actor, definitions, options } = call
   const propose = (changed: RoleDefinition | DatabaseDefinition): void => {
+    checkLength(changed)
     const change = new AccessChange(call)
     change.put(changed)
     change.propose(host, `The settings of ${changed.kind} '${changed.name}' have changed`, undefined, done)
@@ -56,6 +58,14 @@ export const setDefault: RunnerOf<'set default'> = (host, call, { role, database
     const others = liveSettings(definitions, old).filter((one) => one.database !== scope)
     propose({ ...old, settings: [...others, ...own] })
   })
+}
+
+/** The settings of a database and a role must leave room for the client's own, or nobody could connect. */
+function checkLength({ kind, name, settings = [] }: RoleDefinition | DatabaseDefinition): void {
+  const limit = limits.sqlStoredSettingsLength
+  if (lengthOfSettings(settings.map((one) => [one.name, one.value])) <= limit) return
+  const what = `characters in the stored settings of ${kind} '${name}'`
+  throw new SqlFailure('SCHEMA_LIMIT', [what, `${limit}`, 'sqlStoredSettingsLength'])
 }
 
 function changedDatabase(call: StatementCall, written: Name, setting: SettingClause): DatabaseDefinition {

@@ -368,7 +368,7 @@ export class SessionState implements GatewaySession {
     // A substring would keep its whole message in memory. The maps share one copy, because it is counted once.
     canonical = structuredClone(canonical)
     const values = withValue(this.#values, key, canonical)
-    this.connection.holdSettings(lengthOf(values))
+    this.connection.holdSettings(lengthOfSettings(values))
     if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
     // As in PostgreSQL, a custom setting exists from its first use on, and is empty when it has no value.
     else if (spec === undefined && !this.#afterCommit.has(key))
@@ -548,11 +548,11 @@ function withValue(values: SettingValues, key: string, value: string | undefined
   const changed = new Map(values)
   if (value === undefined) changed.delete(key)
   else changed.set(structuredClone(key), value)
-  checkLength(lengthOf(changed))
+  checkLength(lengthOfSettings(changed))
   return changed
 }
 
-function lengthOf(values: SettingValues): number {
+export function lengthOfSettings(values: Iterable<readonly [name: string, value: string]>): number {
   let length = 0
   for (const [name, text] of values) length += ENTRY_LENGTH + name.length + text.length
   return length

@@ -270,13 +270,13 @@ export interface RoutineParameter {
   readonly defaultNames?: StoredNames
 }
 
-/** A SET clause, with the value as set_config() takes it. */
 /** What the connections of a role start with. */
 export interface RoleSetting extends RoutineSetting {
   /** Its OID, or 0 for all databases. */
   readonly database: number
 }
 
+/** A SET clause, with the value as set_config() takes it. */
 export interface RoutineSetting {
   readonly name: string
   readonly value: string
