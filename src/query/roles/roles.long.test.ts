@@ -226,3 +226,20 @@ test('R20: a role can remove its stored settings when its share of the schema is
   assert.match(await roles.ask('app', 'ALTER ROLE app SET app.b = 1'), /^ERROR 54000 .*half/)
   assert.equal(await roles.ask('app', 'ALTER ROLE app RESET ALL'), 'ALTER ROLE')
 })
+
+test("F24: an administrator's privilege inquiry also knows an account that a constant names", async () => {
+  const roles = await new RoleNode().run(
+    'root',
+    "CREATE USER worker WITH PASSWORD 'tea-for-two' ROLE service",
+    'CREATE TABLE t (may boolean)',
+  )
+  const may = "has_table_privilege('worker', 't', 'INSERT')"
+  assert.equal(await roles.ask('root', `SELECT ${may}`), 't')
+  await roles.run(
+    'root',
+    'GRANT SELECT ON t TO worker',
+    `INSERT INTO t VALUES (${may})`,
+    `DO $$ BEGIN IF ${may} THEN INSERT INTO t VALUES (true); END IF; END $$`,
+  )
+  assert.equal(await roles.ask('root', `SELECT may FROM t WHERE may = ${may}`), 't, t')
+})

@@ -163,8 +163,10 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
-  if (asksAboutOtherRole(syntax)) inputs.uses.otherAccounts = true
-  return call.kind === 'call' ? adaptedToContext(name, call, inputs) : call
+  if (call.kind !== 'call') return call
+  if (!asksAboutOtherRole(syntax)) return adaptedToContext(name, call, inputs)
+  inputs.uses.otherAccounts = true
+  return inputs.environment.isAdministrator ? { ...call, readsAccounts: true } : call
 }
 
 /** Some calls depend on the statement or view that contains them. */

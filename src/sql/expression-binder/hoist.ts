@@ -115,7 +115,8 @@ class Hoist {
     if (known !== undefined) return known
     const { stability } = functionOf(expression.function)
     const isStable = stability === 'always' || (stability === 'statement' && this.#withStable)
-    const isFixed = isStable && expression.args.every((arg) => this.#isFixed(arg))
+    const isFixed =
+      isStable && !expression.readsAccounts && expression.args.every((arg) => this.#isFixed(arg))
     this.#fixed.set(expression, isFixed)
     return isFixed
   }

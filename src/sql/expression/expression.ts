@@ -52,6 +52,8 @@ export interface CallExpression {
   readonly elements?: number
   /** With grouping sets: it is implied, like x IS NULL by x IS NOT NULL, and differs from a written one. */
   readonly isImplied?: boolean
+  /** It needs the accounts, which a query reads only after its constants are computed, so it is never hoisted. */
+  readonly readsAccounts?: boolean
 }
 
 /** The routine of a call. It is cached with its plan, so it must reach the statement through the waiter's frame. */
