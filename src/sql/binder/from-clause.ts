@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Dialect } from '../environment.ts'
+import { type Dialect, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
 import { bindCondition } from '../expression-binder/bind.ts'
@@ -355,7 +355,9 @@ function commonNames(left: SourceNames, right: SourceNames, at: number, dialect:
 }
 
 /** The one column that USING makes of two. It takes the value of a side that is not filled with NULLs. */
-function mergedColumn(pair: ColumnPair, { join, at }: Of<'join'>, inputs: StatementInputs): NamedColumn {
+function mergedColumn(pair: ColumnPair, syntax: Of<'join'>, inputs: StatementInputs): NamedColumn {
+  const { join, at, showsLeft } = syntax
+  const { dialect, clusterVersion } = inputs.environment
   const args = unifyColumn(
     pair.map(({ expression }) => expression),
     'JOIN/USING',
@@ -364,8 +366,8 @@ function mergedColumn(pair: ColumnPair, { join, at }: Of<'join'>, inputs: Statem
   )
   // Equal values can differ, as 1 and 1.0 do. In an inner join, PostgreSQL prefers the side that needs no cast.
   const [isLeftCast, isRightCast] = pair.map(({ expression }, side) => expression !== args[side])
-  const prefersRight =
-    join === 'inner' && isLeftCast && !isRightCast && inputs.environment.dialect === 'postgres'
+  const mayChoose = dialect === 'postgres' && clusterVersion >= VIEW_ROWS_LEVEL && !showsLeft
+  const prefersRight = mayChoose && join === 'inner' && isLeftCast && !isRightCast
   const preserved = args[join === 'right' || prefersRight ? 1 : 0] as Expression
   const { type } = preserved
   const expression: Expression =
