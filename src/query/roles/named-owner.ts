@@ -1,7 +1,6 @@
 /** The owner that CREATE DATABASE, CREATE SCHEMA or one of several actions of ALTER TABLE names (F25). */
 
 import { ROLES_LEVEL } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { securableOf } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
@@ -46,7 +45,7 @@ export function withNamedOwner(
   )
 }
 
-/** ALTER TABLE cannot change the owner together with other actions, so it refuses an OWNER TO that would have to. */
+/** ALTER TABLE cannot change the owner together with other actions, so it warns of an OWNER TO that would have to. */
 export const alterTableKeepingOwner: RunnerOf<'alter table', ReadDeps> = (
   host,
   call,
@@ -85,16 +84,17 @@ function withUnchangedOwner(
         : call.definitions.role(name)?.oid
     if (oid === current) return alter(done)
     if (oid === undefined && account === undefined) return alter(ignoring(call, owner, done))
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['OWNER TO among other actions', 'use an ALTER TABLE of its own'],
-      owner.at,
-    )
+    alter(ignoring(call, owner, done, 'OWNER TO takes effect only in an ALTER TABLE of its own'))
   })
 }
 
-function ignoring(call: StatementCall, owner: RoleName, done: StatementCallback): StatementCallback {
-  const notice = warning(`the owner is ignored: role "${roleText(call, owner)}" does not exist`)
+function ignoring(
+  call: StatementCall,
+  owner: RoleName,
+  done: StatementCallback,
+  reason = `role "${roleText(call, owner)}" does not exist`,
+): StatementCallback {
+  const notice = warning(`the owner is ignored: ${reason}`)
   return (outcome) =>
     done(
       outcome.kind === 'result' && outcome.result.kind === 'done'

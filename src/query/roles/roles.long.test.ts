@@ -184,20 +184,23 @@ test('F25: DROP OWNED revokes the grants on a table that its CASCADE changes', a
   assert.equal(await roles.ask('root@shop', 'INSERT INTO u VALUES (9)'), 'INSERT 0 1')
 })
 
-test('F25: OWNER TO among other actions is refused if it would change the owner', async () => {
+test('F25: OWNER TO among other actions warns if it would change the owner', async () => {
   const roles = await new RoleNode().run('root', 'CREATE ROLE app', "CREATE USER ann PASSWORD 'tea-for-two'")
   await roles.run('root', 'CREATE TABLE t (id int PRIMARY KEY)')
-  for (const text of ['ADD a int, OWNER TO app', 'OWNER TO ann, ADD a int', 'OWNER TO app, SET LOGGED'])
-    assert.match(await roles.ask('root', `ALTER TABLE t ${text}`), /^ERROR 0A000/, text)
+  const warningsOf = async (actions: string) =>
+    (await roles.run('root', `ALTER TABLE t ${actions}`)).noticesOf('root').join()
+  for (const text of ['ADD x int, OWNER TO app', 'OWNER TO ann, ADD y int', 'OWNER TO app, SET LOGGED'])
+    assert.match(await warningsOf(text), /of its own/, text)
   await roles.run(
     'root',
     'ALTER TABLE t ADD a int, OWNER TO nobody',
     'ALTER TABLE t ADD b int, OWNER TO CURRENT_USER',
     'ALTER TABLE t OWNER TO app',
     'ALTER TABLE t ADD c int, OWNER TO app',
-    'SELECT a, b, c FROM t',
+    'SELECT a, b, c, x, y FROM t',
   )
-  assert.match(await roles.ask('root', 'ALTER TABLE t ADD d int, OWNER TO root'), /^ERROR 0A000/)
+  assert.equal(await warningsOf('ADD e int, OWNER TO app'), '')
+  assert.match(await warningsOf('ADD d int, OWNER TO root'), /of its own/)
 })
 
 test("F24: an administrator's privilege inquiry counts the account role of another account", async () => {

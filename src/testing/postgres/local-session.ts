@@ -82,6 +82,8 @@ export function connectionOptions(session: Session, principal: Principal): SqlCo
 
 export class LocalSession {
   readonly node: SqlNode
+  /** Those of the last query. */
+  notices: readonly ErrorReport[] = []
   readonly #options: Partial<SqlConnectionOptions>
   #connection: Promise<SqlConnection> | null = null
 
@@ -111,6 +113,7 @@ export class LocalSession {
     const output = new RecordedOutput(connection)
     connection.query(text, output)
     const error = await output.ended
+    this.notices = output.notices
     if (error !== null) return { error: fieldsOf(error) }
     const columns = output.columns?.map(({ name, type }) => ({
       name,

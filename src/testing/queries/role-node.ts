@@ -8,6 +8,11 @@ export class RoleNode {
   readonly node = new SqlNode().withBackfill()
   readonly #sessions = new Map<string, LocalSession>()
 
+  /** The messages of the notices for a session's last query. */
+  noticesOf(who: string): string[] {
+    return (this.#sessions.get(who)?.notices ?? []).map(({ message }) => message)
+  }
+
   /** `who` is `account` or `account@database`. Returns the rows (`1|a, 2|b`), the tag, or the SQLSTATE and message. */
   async ask(who: string, text: string): Promise<string> {
     const [name = '', database = 'kvorum'] = who.split('@')
