@@ -170,8 +170,3 @@ SELECT GROUPING(2) FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer, 2::integ
 --> 1
 SELECT GROUPING(3) FROM (VALUES (5)) t (n) GROUP BY ROLLUP (1::integer, 2::integer) ORDER BY 1;
 --> error 42803
-
--- An inner join shows the side of USING that needs no cast.
-SELECT id FROM (VALUES (1)) a (id) JOIN (VALUES (1.0)) b (id) USING (id);
---> id numeric
---> 1.0

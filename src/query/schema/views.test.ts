@@ -191,13 +191,3 @@ test('concurrent changes of objects all succeed', async () => {
   await Promise.all(Array.from({ length: 50 }, (_, n) => node.rows(`CREATE VIEW v${n} AS SELECT 1 AS n`)))
   assert.equal(new Set(node.executor.engine.tables.definitions.objects.map(({ oid }) => oid)).size, 50)
 })
-
-test('a view of an earlier cluster version keeps the left side of USING', async () => {
-  const node = new SqlNode({ engineLevel: VIEW_ROWS_LEVEL - 1 })
-  const session = new LocalSession(node)
-  const query = `SELECT id::text FROM (VALUES (1)) a (id) JOIN (VALUES (1.0)) b (id) USING (id) GROUP BY a.id`
-  await session.query(`CREATE VIEW kept AS ${query}`)
-  assert.deepEqual(await node.rows('SELECT * FROM kept'), [['1']])
-  node.executor.engine.raiseLevel(VIEW_ROWS_LEVEL)
-  assert.deepEqual(await node.rows('SELECT * FROM kept'), [['1']])
-})

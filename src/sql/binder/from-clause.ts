@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { type Dialect, VIEW_ROWS_LEVEL } from '../environment.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
 import { bindCondition } from '../expression-binder/bind.ts'
@@ -355,20 +355,14 @@ function commonNames(left: SourceNames, right: SourceNames, at: number, dialect:
 }
 
 /** The one column that USING makes of two. It takes the value of a side that is not filled with NULLs. */
-function mergedColumn(pair: ColumnPair, syntax: Of<'join'>, inputs: StatementInputs): NamedColumn {
-  const { join, at, showsLeft } = syntax
-  const { dialect, clusterVersion } = inputs.environment
+function mergedColumn(pair: ColumnPair, { join, at }: Of<'join'>, inputs: StatementInputs): NamedColumn {
   const args = unifyColumn(
     pair.map(({ expression }) => expression),
     'JOIN/USING',
     at,
     inputs,
   )
-  // Equal values can differ, as 1 and 1.0 do. In an inner join, PostgreSQL prefers the side that needs no cast.
-  const [isLeftCast, isRightCast] = pair.map(({ expression }, side) => expression !== args[side])
-  const mayChoose = dialect === 'postgres' && clusterVersion >= VIEW_ROWS_LEVEL && !showsLeft
-  const prefersRight = mayChoose && join === 'inner' && isLeftCast && !isRightCast
-  const preserved = args[join === 'right' || prefersRight ? 1 : 0] as Expression
+  const preserved = args[join === 'right' ? 1 : 0] as Expression
   const { type } = preserved
   const expression: Expression =
     join === 'full' ? { kind: 'call', type, function: FUNCTION.coalesce, args } : preserved

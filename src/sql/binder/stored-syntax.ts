@@ -81,8 +81,6 @@ class Meanings {
         return this.#parameter(node) ?? this.#wholeRow(node)
       case 'field':
         return this.#attributeCall(node.operand, node.name, at) ?? this.#field(node.operand, node.name, at)
-      case 'join':
-        return this.#names.references === undefined ? { ...node, showsLeft: true } : node
       case 'parameter':
         return { ...node, isArgument: true }
       case 'row':

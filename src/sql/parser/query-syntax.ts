@@ -295,8 +295,6 @@ export type SourceSyntax = Positioned &
         readonly on: ExpressionSyntax | null
         readonly using: readonly Name[]
         readonly isNatural: boolean
-        /** In a view from before cluster version 17, USING in an inner join always shows the left side. */
-        readonly showsLeft?: boolean
         readonly alias: string
         readonly columns: readonly Name[]
       }

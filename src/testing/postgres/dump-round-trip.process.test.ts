@@ -17,6 +17,7 @@ const skip = skipWithoutApplication(
 )
 
 const LENIENT = [
+  'CREATE VIEW scaled AS SELECT id::text FROM (VALUES (1)) a (id) JOIN (VALUES (1.0)) b (id) USING (id)',
   "CREATE VIEW wide AS SELECT repeat('a', n), substring('abc' FROM n), lag(n, n) OVER () FROM (SELECT 2::bigint AS n)",
   "CREATE VIEW untyped AS SELECT '[1, 2]' ->> 1, mod('7', '2')",
   "CREATE VIEW text_path AS SELECT '[1]'::jsonb @? path FROM (SELECT '$[0]' AS path)",

@@ -52,7 +52,7 @@ const NO_USING: UsingNames = { required: new Map(), reserved: [] }
 const NAME_COST = 300
 
 export class FromNames {
-  /** USING cannot name the schema of an operator. If one join needs that, all are printed with ON and merge nothing. */
+  /** If USING would mean something else to PostgreSQL in one join, all are printed with ON and merge nothing. */
   readonly avoidsUsing: boolean
   readonly #definitions: Definitions
   readonly #text: BoundText
@@ -91,7 +91,10 @@ export class FromNames {
     this.#rowNames = text.rowNames()
     this.avoidsUsing = [...bound.keys()].some(
       (source) =>
-        source.kind === 'join' && this.pairsOf(source).some(({ sides }) => build.hidesEquality(sides)),
+        source.kind === 'join' &&
+        this.pairsOf(source).some(
+          ({ sides }) => build.hidesEquality(sides) || showsOtherScale(source, sides),
+        ),
     )
     const fixed = [...bound.keys()].filter(
       (source) => this.#rowNames.has(writtenName(source)) && !this.#storedOf(source)?.hasCurrentRow,
@@ -318,6 +321,11 @@ export class FromNames {
     taken.add(name)
     return name
   }
+}
+
+/** PostgreSQL shows the side that needs no cast, such as 1.0, where the left side has the integer 1. */
+function showsOtherScale({ join }: Join, [left, right]: UsingPair['sides']): boolean {
+  return join === 'inner' && right.type.kind === 'numeric' && left.type.kind !== 'numeric'
 }
 
 /** The sources that have a label. The alias of a join hides those within it. */
