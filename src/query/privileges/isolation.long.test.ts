@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 
 const DENIED = /^ERROR 42501/
+const OPEN_TABLE = "CREATE TABLE open (id int PRIMARY KEY) WITH (ACCESS_LEVEL = 'public')"
 
 /** `b` can also connect to the database of `a`, whose function keep() records its arguments. */
 async function withTenants(): Promise<RoleNode> {
@@ -114,10 +115,75 @@ test("F27: the account role user needs CONNECT to read or call the routines in a
   const roles = await withTenants()
   await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
   await roles.run('a@a', "CREATE FUNCTION token() RETURNS text LANGUAGE sql AS 'SELECT ''secret'''")
-  await roles.run('root@a', "CREATE FUNCTION of_root() RETURNS int LANGUAGE sql AS 'SELECT 1'")
+  await roles.run('root@a', OPEN_TABLE, "CREATE FUNCTION of_root() RETURNS int LANGUAGE sql AS 'SELECT 1'")
   assert.equal(await roles.ask('u@a', "SELECT prosrc FROM pg_proc WHERE proname = 'token'"), '')
   assert.match(await roles.ask('u@a', 'SELECT token()'), DENIED)
   assert.equal(await roles.ask('u@a', 'SELECT of_root()'), '1')
   await roles.run('a@a', 'GRANT CONNECT ON DATABASE a TO u')
   assert.equal(await roles.ask('u@a', 'SELECT token()'), 'secret')
+})
+
+test("F27: a role's code in its own database cannot use a sequence of one that it may not connect to", async () => {
+  const roles = await withTenants()
+  await roles.run('a@a', 'CREATE SEQUENCE s; GRANT ALL ON s TO b; GRANT CREATE ON SCHEMA public TO b')
+  const sequence = await roles.ask('a@a', "SELECT 's'::regclass::oid")
+  await roles.run('b@a', 'CREATE TABLE left_behind (id int)')
+  await roles.run('b@b', `CREATE FUNCTION f(s regclass) RETURNS int8 SECURITY DEFINER RETURN setval(s, 99)`)
+  await roles.run('a@a', 'REVOKE CONNECT ON DATABASE a FROM b')
+  assert.match(await roles.ask('b@b', `SELECT f(${sequence})`), DENIED)
+  assert.equal(await roles.ask('a@a', "SELECT nextval('s')"), '1')
+})
+
+test("F27: the account role user enters a role's database only for its public tables", async () => {
+  const roles = await withTenants()
+  await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
+  await roles.run('a@a', "CREATE SCHEMA n; CREATE TYPE n.e AS ENUM ('label'); CREATE VIEW n.v AS SELECT 1")
+  assert.equal(await roles.ask('u@a', 'SELECT 1'), 'ERROR 42501 permission denied for database a')
+  await roles.run('root@a', OPEN_TABLE)
+  await roles.run('u@a', 'TABLE open')
+  assert.equal(await roles.ask('u@a', 'SELECT enumlabel FROM pg_enum'), '')
+  assert.equal(await roles.ask('u@a', "SELECT nspname FROM pg_namespace WHERE nspname = 'n'"), '')
+  assert.match(await roles.ask('u@a', "SELECT 'label'::n.e"), /^ERROR 42704/)
+  assert.match(await roles.ask('u@a', 'TABLE n.v'), DENIED)
+  await roles.run('root@a', 'DROP TABLE open')
+  assert.match(await roles.ask('u@a', 'SELECT 1'), DENIED)
+  await roles.run('a@a', 'GRANT CONNECT ON DATABASE a TO u')
+  assert.equal(await roles.ask('u@a', 'SELECT enumlabel FROM pg_enum'), 'label')
+})
+
+test("F27: classic does not tell which schemas and indexes another role's database has", async () => {
+  const roles = await withTenants()
+  await roles.run('root', "CREATE USER u WITH PASSWORD 'tea-for-two'")
+  await roles.run('b@b', 'CREATE SCHEMA present; CREATE TABLE t (id int); CREATE INDEX present ON t (id)')
+  for (const account of ['a', 'u'])
+    for (const text of [
+      'USE "b.NAME"',
+      'DROP INDEX "b.public".NAME',
+      'DROP INDEX IF EXISTS "b.public".NAME',
+    ]) {
+      const principal = await roles.node.principalOf(account)
+      const answer = async (name: string): Promise<string> =>
+        (await roles.node.message(text.replace('NAME', name), principal)).replace(name, '')
+      assert.equal(await answer('present'), await answer('absent'), `${account}: ${text}`)
+    }
+})
+
+test('F29: a data error in a cascade shows values only to a role that can read the table', async () => {
+  for (const check of ['secret::int > parent', 'number(secret) > parent']) {
+    const roles = await withTenants()
+    await roles.run(
+      'a@a',
+      "CREATE FUNCTION number(text) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1::int'",
+      `CREATE TABLE p (id int PRIMARY KEY); GRANT UPDATE ON p TO b; INSERT INTO p VALUES (1);
+       CREATE TABLE c (parent int REFERENCES p ON UPDATE CASCADE, secret text, CHECK (parent = 1 OR ${check}));
+       INSERT INTO c VALUES (1, 'tea')`,
+    )
+    for (const text of ['UPDATE p SET id = 2', 'UPDATE p SET id = (SELECT max(id) + 1 FROM p)']) {
+      await roles.run('a@a', 'REVOKE SELECT ON c FROM b')
+      assert.match(await roles.ask('b@a', text), /^ERROR 22P02 (?!.*tea)/, `${check}: ${text}`)
+      await roles.run('a@a', 'GRANT SELECT ON c TO b')
+      for (const who of ['a@a', 'b@a', 'root@a'])
+        assert.match(await roles.ask(who, text), /^ERROR 22P02 .*"tea"/)
+    }
+  }
 })

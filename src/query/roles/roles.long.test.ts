@@ -1,6 +1,7 @@
 /** Tests of roles, owners and grants on one node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { limits } from '../../protocol/limits.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 
@@ -181,4 +182,67 @@ test('F25: DROP OWNED revokes the grants on a table that its CASCADE changes', a
     'DROP ROLE app',
   )
   assert.equal(await roles.ask('root@shop', 'INSERT INTO u VALUES (9)'), 'INSERT 0 1')
+})
+
+test('F25: OWNER TO among other actions warns if it would change the owner', async () => {
+  const roles = await new RoleNode().run('root', 'CREATE ROLE app', "CREATE USER ann PASSWORD 'tea-for-two'")
+  await roles.run('root', 'CREATE TABLE t (id int PRIMARY KEY)')
+  const warningsOf = async (actions: string) =>
+    (await roles.run('root', `ALTER TABLE t ${actions}`)).noticesOf('root').join()
+  for (const text of ['ADD x int, OWNER TO app', 'OWNER TO ann, ADD y int', 'OWNER TO app, SET LOGGED'])
+    assert.match(await warningsOf(text), /of its own/, text)
+  await roles.run(
+    'root',
+    'ALTER TABLE t ADD a int, OWNER TO nobody',
+    'ALTER TABLE t ADD b int, OWNER TO CURRENT_USER',
+    'ALTER TABLE t OWNER TO app',
+    'ALTER TABLE t ADD c int, OWNER TO app',
+    'SELECT a, b, c, x, y FROM t',
+  )
+  assert.equal(await warningsOf('ADD e int, OWNER TO app'), '')
+  assert.match(await warningsOf('ADD d int, OWNER TO root'), /of its own/)
+})
+
+test("F24: an administrator's privilege inquiry counts the account role of another account", async () => {
+  const roles = await new RoleNode().run(
+    'root',
+    'CREATE ROLE app LOGIN',
+    'CREATE TABLE t (id int PRIMARY KEY)',
+  )
+  for (const role of ['user', 'service', 'dba'])
+    await roles.run('root', `CREATE USER a_${role} WITH PASSWORD 'tea-for-two' ROLE ${role}`)
+  await roles.run('root', 'GRANT TRUNCATE ON t TO a_user')
+  const asked = `SELECT rolname, has_table_privilege(rolname, 't', 'INSERT'), has_table_privilege(oid, 't', 'TRUNCATE'),
+    has_database_privilege(rolname, 'kvorum', 'CONNECT'), pg_has_role(rolname, 'app', 'MEMBER')
+    FROM pg_roles WHERE rolname LIKE 'a%' ORDER BY 1`
+  assert.equal(
+    await roles.ask('root', asked),
+    'a_dba|t|t|t|t, a_service|t|f|t|f, a_user|f|t|t|f, app|f|f|f|t',
+  )
+})
+
+test('R20: a role can remove its stored settings when its share of the schema is full', async () => {
+  const roles = await new RoleNode().run('root', 'CREATE ROLE app LOGIN', 'ALTER ROLE app SET app.a = 1')
+  await roles.node.rows(
+    `CREATE TABLE wide (id INT PRIMARY KEY, a TEXT DEFAULT REPEAT('x', ${limits.sqlSchemaBytes / 2}))`,
+  )
+  assert.match(await roles.ask('app', 'ALTER ROLE app SET app.b = 1'), /^ERROR 54000 .*half/)
+  assert.equal(await roles.ask('app', 'ALTER ROLE app RESET ALL'), 'ALTER ROLE')
+})
+
+test("F24: an administrator's privilege inquiry also knows an account that a constant names", async () => {
+  const roles = await new RoleNode().run(
+    'root',
+    "CREATE USER worker WITH PASSWORD 'tea-for-two' ROLE service",
+    'CREATE TABLE t (may boolean)',
+  )
+  const may = "has_table_privilege('worker', 't', 'INSERT')"
+  assert.equal(await roles.ask('root', `SELECT ${may}`), 't')
+  await roles.run(
+    'root',
+    'GRANT SELECT ON t TO worker',
+    `INSERT INTO t VALUES (${may})`,
+    `DO $$ BEGIN IF ${may} THEN INSERT INTO t VALUES (true); END IF; END $$`,
+  )
+  assert.equal(await roles.ask('root', `SELECT may FROM t WHERE may = ${may}`), 't, t')
 })

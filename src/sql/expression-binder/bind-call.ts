@@ -163,7 +163,10 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
-  return call.kind === 'call' ? adaptedToContext(name, call, inputs) : call
+  if (call.kind !== 'call') return call
+  if (!asksAboutOtherRole(syntax)) return adaptedToContext(name, call, inputs)
+  inputs.uses.otherAccounts = true
+  return inputs.environment.isAdministrator ? { ...call, readsAccounts: true } : call
 }
 
 /** Some calls depend on the statement or view that contains them. */
@@ -198,6 +201,13 @@ function bindNullIf(bound: readonly Expression[], at: number, inputs: StatementI
   }
   const result = withoutDomain(nullIfType(must(bound[0], 'argument').type, type))
   return coerce(call, result, 'explicit', at, inputs)
+}
+
+function asksAboutOtherRole({ name, args }: CallSyntax): boolean {
+  if (name !== 'pg_has_role' && !/^has_\w+_privilege$/.test(name)) return false
+  const [role] = args
+  const isOwn = role?.kind === 'call' && role.name === 'current_user'
+  return !isOwn && args.length > (name === 'has_column_privilege' ? 3 : 2)
 }
 
 function readsCatalogs(name: string): boolean {

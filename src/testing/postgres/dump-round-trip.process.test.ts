@@ -17,6 +17,7 @@ const skip = skipWithoutApplication(
 )
 
 const LENIENT = [
+  'CREATE VIEW scaled AS SELECT id::text FROM (VALUES (1)) a (id) JOIN (VALUES (1.0)) b (id) USING (id)',
   "CREATE VIEW wide AS SELECT repeat('a', n), substring('abc' FROM n), lag(n, n) OVER () FROM (SELECT 2::bigint AS n)",
   "CREATE VIEW untyped AS SELECT '[1, 2]' ->> 1, mod('7', '2')",
   "CREATE VIEW text_path AS SELECT '[1]'::jsonb @? path FROM (SELECT '$[0]' AS path)",
@@ -36,6 +37,7 @@ const HARD_TO_PRINT = [
   'CREATE VIEW joined AS SELECT mail, s.id FROM senders s JOIN readers USING (mail)',
   'CREATE VIEW merged AS SELECT j.* FROM (senders NATURAL FULL JOIN readers) j (a) LEFT JOIN readers USING (mail)',
   "CREATE VIEW compared AS SELECT (mail, id) < ('ANN', 1) a, (mail, id) IS DISTINCT FROM ('BOB', 2) b FROM senders",
+  'CREATE VIEW whole AS SELECT to_jsonb(j) FROM (senders NATURAL FULL JOIN readers) j',
   'CREATE VIEW listed AS SELECT id FROM senders WHERE (mail, id) IN (SELECT mail, id FROM readers)',
   "CREATE VIEW untyped_item AS SELECT 'all' a, 'all'::text b FROM senders GROUP BY ROLLUP ('all'::text)",
   "CREATE VIEW second_item AS SELECT 'all'::text a, 'all' b FROM senders GROUP BY ROLLUP (b)",

@@ -52,7 +52,7 @@ const NO_USING: UsingNames = { required: new Map(), reserved: [] }
 const NAME_COST = 300
 
 export class FromNames {
-  /** USING cannot name the schema of an operator. If one join needs that, all are printed with ON and merge nothing. */
+  /** If USING would mean something else to PostgreSQL in one join, all are printed with ON and merge nothing. */
   readonly avoidsUsing: boolean
   readonly #definitions: Definitions
   readonly #text: BoundText
@@ -91,7 +91,10 @@ export class FromNames {
     this.#rowNames = text.rowNames()
     this.avoidsUsing = [...bound.keys()].some(
       (source) =>
-        source.kind === 'join' && this.pairsOf(source).some(({ sides }) => build.hidesEquality(sides)),
+        source.kind === 'join' &&
+        this.pairsOf(source).some(
+          ({ sides }) => build.hidesEquality(sides) || showsOtherScale(source, sides),
+        ),
     )
     const fixed = [...bound.keys()].filter(
       (source) => this.#rowNames.has(writtenName(source)) && !this.#storedOf(source)?.hasCurrentRow,
@@ -137,6 +140,11 @@ export class FromNames {
         )
       : using.map(({ text }) => text)
     return written.map((name) => ({ name, sides: [column(left, name), column(right, name)] }))
+  }
+
+  /** Whether the printed source has both columns of a pair that USING would merge. */
+  hasExtraColumns(source: SourceSyntax): boolean {
+    return this.avoidsUsing && source.kind === 'join'
   }
 
   /** The binder reports each row of a written table as a source. */
@@ -229,7 +237,8 @@ export class FromNames {
     const own = source.kind === 'join' ? this.#join(source, NO_USING) : this.#ownColumns(source)
     // Aliases would rename the fields of a subquery that stands for a table, unless a join has the row.
     const isFormer = this.formerRowOf(source) !== null && this.#rowNames.has(writtenName(source))
-    const mayRepeat = this.#fixedRows.has(source) && this.inputOf(source) === null
+    const mayRepeat =
+      this.#fixedRows.has(source) && this.inputOf(source) === null && !this.hasExtraColumns(source)
     const written = new Map<Expression | null, string | undefined>(
       this.starOf(source).map(({ expression }, at) => [
         expression,
@@ -312,6 +321,11 @@ export class FromNames {
     taken.add(name)
     return name
   }
+}
+
+/** PostgreSQL shows the side that needs no cast, such as 1.0, where the left side has the integer 1. */
+function showsOtherScale({ join }: Join, [left, right]: UsingPair['sides']): boolean {
+  return join === 'inner' && right.type.kind === 'numeric' && left.type.kind !== 'numeric'
 }
 
 /** The sources that have a label. The alias of a join hides those within it. */
