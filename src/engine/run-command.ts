@@ -52,7 +52,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
 
 export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
   if (!hasArity(row, args.length)) return wrongArity(row)
-  checkOwnKeys(context.sharding, row, args)
+  checkOwnKeys(context, row, args)
   if (context.growthRefused && grows(row, args)) return DISK_FULL
   if (context.isMetered) context.mayGrow ||= addsData(row)
   else if (context.rows.legacyEntryIsFull && writesRecords(row)) return ENTRY_FULL

@@ -162,7 +162,7 @@ function execute(run: ScriptRun, words: readonly ByteString[]): Buffer | string 
   if (denial !== null) return denial
   if (spec.flags.includes('noscript')) return NOT_ALLOWED
   if (spec.kind === 'write' && run.isReadOnly) return READ_ONLY
-  if (foreignShard(run.context.sharding, spec, args) !== undefined) return NOT_LOCAL
+  if (foreignShard(run.context, spec, args) !== undefined) return NOT_LOCAL
   const refusal = checkCommand({ spec, database: run.database, args })
   return refusal ?? reportCall(run, words, run.execute({ code: spec.code, database: run.database, args }))
 }

@@ -2,10 +2,18 @@
 
 import { commandKeys } from '../../protocol/command-keys.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import { type GroupIdentity, groupOfOwner, keySlot, META_GROUP, shardOfSlot } from '../../protocol/shards.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { CommandAborted } from '../state/abort.ts'
+
+const SLOT_BYTE_COST = 5
+
+interface KeyContext {
+  readonly sharding: GroupIdentity
+  readonly meter: Pick<CostMeter, 'charge'>
+}
 
 /** Aborts the command unless this group holds the rows that `owner` sees in the table. */
 export function checkOwnRows({ group, count }: GroupIdentity, table: TableDefinition, owner: string): void {
@@ -15,19 +23,22 @@ export function checkOwnRows({ group, count }: GroupIdentity, table: TableDefini
 
 /** M18: another shard that has a key or shard channel of the command. The keys of the meta group have no slots. */
 export function foreignShard(
-  { group, count }: GroupIdentity,
+  { sharding: { group, count }, meter }: KeyContext,
   spec: CommandSpec,
   args: readonly Buffer[],
 ): number | undefined {
   if (group === META_GROUP) return undefined
-  return commandKeys(spec, args)
-    .map((key) => shardOfSlot(keySlot(key), count))
-    .find((shard) => shard !== group)
+  for (const key of commandKeys(spec, args)) {
+    meter.charge(key.length * SLOT_BYTE_COST)
+    const shard = shardOfSlot(keySlot(key), count)
+    if (shard !== group) return shard
+  }
+  return undefined
 }
 
-export function checkOwnKeys(identity: GroupIdentity, spec: CommandSpec, args: readonly Buffer[]): void {
-  const home = foreignShard(identity, spec, args)
-  if (home !== undefined) throw crossGroup('these keys', home, identity.group)
+export function checkOwnKeys(context: KeyContext, spec: CommandSpec, args: readonly Buffer[]): void {
+  const home = foreignShard(context, spec, args)
+  if (home !== undefined) throw crossGroup('these keys', home, context.sharding.group)
 }
 
 /** M17: Redis Cluster's error for what would need a database other than 0. */
