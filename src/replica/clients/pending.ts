@@ -18,12 +18,12 @@ export interface OrderedSession extends Session {
   newestWrite: PendingWrite | null
   /** Reads that are not answered, oldest first. */
   readonly reads: PendingRead[]
-  /** Its counterparts in the shards that it has used, by group. */
-  inShards?: OrderedSession[]
+  /** Its counterparts in the other groups that it has used, by group. */
+  inGroups?: OrderedSession[]
 }
 
-/** A session's ordering state in a shard. Commands are not ordered between groups. */
-class ShardSession implements OrderedSession {
+/** A session's ordering state in a group other than that of its keys. Commands are not ordered between groups. */
+class GuestSession implements OrderedSession {
   readonly #session: Session
   lastWrite = 0
   newestWrite: PendingWrite | null = null
@@ -42,13 +42,13 @@ class ShardSession implements OrderedSession {
   }
 }
 
-/** The state that orders the commands of `session` in a group. */
+/** The state that orders the commands of `session` in a group. Effects name it as their author. */
 export function sessionIn(group: number, session: Session): OrderedSession {
   const ordered = session as OrderedSession
-  if (group === META_GROUP) return ordered
-  ordered.inShards ??= []
-  ordered.inShards[group] ??= new ShardSession(session)
-  return ordered.inShards[group]
+  if (group === (session.shard ?? META_GROUP)) return ordered
+  ordered.inGroups ??= []
+  ordered.inGroups[group] ??= new GuestSession(session)
+  return ordered.inGroups[group]
 }
 
 export function newSession(id: number, shard?: number): OrderedSession {
