@@ -6,13 +6,14 @@ import type { Group } from '../../api/group.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
-import { BlockedClients } from './blocked-clients.ts'
+import { BlockedClients, BlockedMemory } from './blocked-clients.ts'
 import { blockingHost } from './host.ts'
 
 export class BlockedByGroup implements BlockingApi {
   readonly #clock: Clock
   /** Indexed by group. */
   readonly #groups: BlockedClients[] = []
+  readonly #memory = new BlockedMemory()
   #held: Parameters<BlockingApi['hold']>[0] = null
 
   constructor(clock: Clock) {
@@ -21,7 +22,7 @@ export class BlockedByGroup implements BlockingApi {
 
   /** Groups must be added in their order. */
   add(group: Group): void {
-    const clients = new BlockedClients(blockingHost(group, this.#clock))
+    const clients = new BlockedClients(blockingHost(group, this.#clock), this.#memory)
     clients.hold(this.#held)
     this.#groups.push(clients)
     group.listen(clients)

@@ -9,7 +9,7 @@
 
 import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
 import type { BlockedCommand, BlockedDone, BlockingApi } from '../../api/blocking.ts'
-import type { EffectsListener, ExecuteResult, Session } from '../../api/execute.ts'
+import type { EffectsListener, ExecuteResult, Principal, Session } from '../../api/execute.ts'
 import type { KeyState } from '../../engine/blocking/key-states.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import { assert, must } from '../../lib/assert.ts'
@@ -67,6 +67,17 @@ export interface BlockingHost {
 /** The key's last known expiry time; 0 means none. */
 export type ExpiryOf = (key: ByteString) => number
 
+/** The memory of the blocked clients of all groups of a node. */
+export class BlockedMemory {
+  readonly waiters = new AccountPool({ node: limits.waitingBytes })
+  readonly queues: KeyQueues[] = []
+
+  /** The queues are shared, so they take room from every account. */
+  roomFor(principal: Principal): number {
+    return this.queues.reduce((room, { bytes }) => room - bytes, this.waiters.roomFor(principal))
+  }
+}
+
 export class BlockedClients implements BlockingApi, EffectsListener {
   readonly #host: BlockingHost
   readonly #queues = new KeyQueues()
@@ -81,14 +92,15 @@ export class BlockedClients implements BlockingApi, EffectsListener {
   #paused: 'all' | 'write' | null = null
   #isBackingOff = false
   #returning = 0
-  /** The memory of all waiters. */
-  readonly #memory = new AccountPool({ node: limits.waitingBytes })
+  readonly #memory: BlockedMemory
   readonly #claims = new Map<BlockedClient, PoolClaim>()
   /** The callbacks of close(); null unless the node is shutting down. */
   #closing: (() => void)[] | null = null
 
-  constructor(host: BlockingHost) {
+  constructor(host: BlockingHost, memory = new BlockedMemory()) {
     this.#host = host
+    this.#memory = memory
+    memory.queues.push(this.#queues)
     this.#timeouts = new BlockingTimeouts(host.clock)
     this.#confirmation = new TimeoutBarrier(host.clock, (done) => host.confirm(null, done))
   }
@@ -108,10 +120,8 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     const { session, blocking } = request
     const waiter = new BlockedClient(request, done, nowMs)
     if (waiter.bytes > CLIENT_BYTES_MAX) return done(TOO_LARGE, nowMs)
-    // The queues are shared, so they take room from every account.
-    if (waiter.bytes + this.#queues.bytes > this.#memory.roomFor(request.principal))
-      return done(OVERLOADED, nowMs)
-    const claim = this.#memory.open(request.principal)
+    if (waiter.bytes > this.#memory.roomFor(request.principal)) return done(OVERLOADED, nowMs)
+    const claim = this.#memory.waiters.open(request.principal)
     claim.add(waiter.bytes)
     this.#claims.set(waiter, claim)
     this.#waiters.set(session, waiter)
