@@ -6,7 +6,7 @@ import { globMatches } from '../../protocol/glob.ts'
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
 import { type LocalCommand, localCommand, type RedisClient, type RemotePart } from '../local-command.ts'
-import type { Audience, Audiences } from '../push/pubsub/subscriptions.ts'
+import { type Audiences, receiversIn } from '../push/pubsub/subscriptions.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
 import { metered } from './metered.ts'
 
@@ -78,7 +78,7 @@ function listing(name: string, kind: 'channel' | 'shard', since: string, summary
     summary,
     run: (client, args, frontend) => {
       if (args.length > 1) return wrongSubcommand('pubsub', name)
-      return channelsLike(client, kind, frontend.pushes.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
+      return channelsLike(client, frontend.pushes.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
     },
   })
 }
@@ -91,7 +91,8 @@ function counting(name: string, kind: 'channel' | 'shard', since: string, summar
     summary,
     run: (client, args, frontend) => {
       const audiences = frontend.pushes.pubsub.subscriptions[kind]
-      const count = (channel: Buffer): number => countFor(client, kind, audiences.get(toByteString(channel)))
+      const count = (channel: Buffer): number =>
+        receiversIn(audiences.get(toByteString(channel)), client.session.shard)
       return arrayReply(args.flatMap((channel) => [bulkReply(channel), integerReply(count(channel))]))
     },
   })
@@ -135,24 +136,9 @@ export const pubsub = localCommand('pubsub', {
   ],
 })
 
-/** M17: a shard channel belongs to the keyspace of its subscribers. */
-function countFor(
-  { session }: RedisClient,
-  kind: 'channel' | 'shard',
-  audience: Audience | undefined,
-): number {
-  if (audience === undefined || kind === 'channel') return audience?.clients.size ?? 0
-  return [...audience.clients].filter((other) => other.session.shard === session.shard).length
-}
-
-function channelsLike(
-  client: RedisClient,
-  kind: 'channel' | 'shard',
-  audiences: Audiences,
-  pattern: Buffer,
-): Buffer {
+function channelsLike(client: RedisClient, audiences: Audiences, pattern: Buffer): Buffer {
   const names = [...audiences.values()]
-    .filter((audience) => countFor(client, kind, audience) > 0)
+    .filter((audience) => receiversIn(audience, client.session.shard) > 0)
     .map(({ name }) => name)
   return metered((meter) =>
     arrayReply(names.filter((name) => globMatches(pattern, name, meter)).map(bulkReply)),

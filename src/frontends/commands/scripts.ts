@@ -47,7 +47,7 @@ export function askTransaction(
   then: (reply: Buffer) => void,
 ): void {
   if (!needsReceivers(frontend, commands)) client.ask(transactionCommand(watched, commands), then)
-  else askWithReceivers(client, frontend.pushes.pubsub.countAll(), frontend, watched, commands, then)
+  else askWithReceivers(client, frontend.pushes.pubsub.countAll(client), frontend, watched, commands, then)
 }
 
 /** `all` has the counts of all subscribed channels, if they are few. If it is null, later commands must wait. */
@@ -69,7 +69,10 @@ function askWithReceivers(
       if (channels === null || client.session.closed) return then(reply)
       for (const key of channels) {
         const { channel, isSharded } = parseChannelKey(key)
-        counts.set(key, frontend.pushes.pubsub.countReceivers(channel, isSharded, channels.length))
+        counts.set(
+          key,
+          frontend.pushes.pubsub.countReceivers(channel, isSharded, channels.length, client.session.shard),
+        )
       }
       attempt(left - 1)
     })
@@ -93,7 +96,7 @@ function running(name: string): LocalCommand {
         return null
       }
       const answer = client.deferReply()
-      const all = needsCounts ? frontend.pushes.pubsub.countAll() : null
+      const all = needsCounts ? frontend.pushes.pubsub.countAll(client) : null
       const mustWait = all === null || frontend.pushes.monitors.size > 0
       if (mustWait) client.block()
       const done = (reply: Buffer): void => {

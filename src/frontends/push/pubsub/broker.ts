@@ -10,7 +10,7 @@ import { limits } from '../../../protocol/limits.ts'
 import type { RedisClient } from '../../connection/client.ts'
 import type { LogFunction } from '../../settings/config.ts'
 import { confirmation, messageFrame, type PushFrame, patternFrame } from './frames.ts'
-import { type Audience, type SubscriptionKind, SubscriptionRegistry } from './subscriptions.ts'
+import { type Audience, receiversIn, type SubscriptionKind, SubscriptionRegistry } from './subscriptions.ts'
 
 /** The names in subscribe and unsubscribe confirmations. */
 const COMMAND_NAMES = {
@@ -59,10 +59,10 @@ export class Broker {
   }
 
   /** Counts the local subscriptions that a message would reach. `channels` such calls share one cost budget. */
-  countReceivers(channel: Buffer, isSharded: boolean, channels: number): number {
+  countReceivers(channel: Buffer, isSharded: boolean, channels: number, shard?: number): number {
     const { subscriptions } = this
     const audience = subscriptions[isSharded ? 'shard' : 'channel'].get(toByteString(channel))
-    let count = audience?.clients.size ?? 0
+    let count = receiversIn(audience, shard)
     if (isSharded) return count
     this.#matcher.begin(channels, subscriptions.pattern.size)
     for (const { name, clients } of subscriptions.pattern.values()) {

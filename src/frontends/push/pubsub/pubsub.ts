@@ -11,7 +11,7 @@ import type { RedisClient } from '../../connection/client.ts'
 import type { LogFunction } from '../../settings/config.ts'
 import { KeyspaceListeners } from '../keyspace-listeners.ts'
 import { Broker, type ReceiverTest } from './broker.ts'
-import type { SubscriptionKind, SubscriptionRegistry } from './subscriptions.ts'
+import { receiversIn, type SubscriptionKind, type SubscriptionRegistry } from './subscriptions.ts'
 
 /** The most bytes of channel names that are logged with each publishing script. */
 const FEW_BYTES = 1024
@@ -76,21 +76,21 @@ export class PubSub {
     this.#listen()
   }
 
-  countReceivers(channel: Buffer, isSharded: boolean, channels: number): number {
-    return this.#broker.countReceivers(channel, isSharded, channels)
+  countReceivers(channel: Buffer, isSharded: boolean, channels: number, shard?: number): number {
+    return this.#broker.countReceivers(channel, isSharded, channels, shard)
   }
 
   /** The counts of all subscribed channels, by channelKey(). Null if there are many, or any patterns. */
-  countAll(): Map<string, number> | null {
+  countAll({ session }: RedisClient): Map<string, number> | null {
     const { channel, pattern, shard } = this.subscriptions
     if (pattern.size > 0) return null
     const counts = new Map<string, number>()
     let bytes = 0
     for (const audiences of [channel, shard]) {
-      for (const { name, clients } of audiences.values()) {
-        bytes += name.length + 1
+      for (const audience of audiences.values()) {
+        bytes += audience.name.length + 1
         if (bytes > FEW_BYTES) return null
-        counts.set(channelKey(name, audiences === shard), clients.size)
+        counts.set(channelKey(audience.name, audiences === shard), receiversIn(audience, session.shard))
       }
     }
     return counts

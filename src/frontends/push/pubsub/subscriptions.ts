@@ -3,8 +3,10 @@
  * connection has at most limits.subscriptions, and all together use at most limits.subscriptionBytes (R20).
  */
 import { AccountPool, type PoolClaim } from '../../../api/account-pool.ts'
+import { must } from '../../../lib/assert.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { META_GROUP } from '../../../protocol/shards.ts'
 import type { RedisClient } from '../../connection/client.ts'
 
 /** Each kind of subscription has its own namespace. */
@@ -38,6 +40,18 @@ export class ClientSubscriptions {
 export interface Audience {
   readonly name: Buffer
   readonly clients: Set<RedisClient>
+  /** Only for a shard channel: the number of clients in each keyspace (M17), indexed by group. */
+  readonly sizes: number[] | null
+}
+
+/** How many of them a message from the keyspace of `shard` reaches. */
+export function receiversIn(audience: Audience | undefined, shard = META_GROUP): number {
+  if (audience === undefined) return 0
+  return audience.sizes === null ? audience.clients.size : (audience.sizes[shard] ?? 0)
+}
+
+function count({ sizes }: Audience, { session: { shard = META_GROUP } }: RedisClient, change: number): void {
+  if (sizes !== null) sizes[shard] = (sizes[shard] ?? 0) + change
 }
 
 export type Audiences = Map<ByteString, Audience>
@@ -96,9 +110,14 @@ export class SubscriptionRegistry {
       own[kind].add(text)
       this.#totals[kind]++
       own.memory.add(text.length + OVERHEAD_BYTES)
-      const audience = this[kind].get(text)
-      if (audience !== undefined) audience.clients.add(client)
-      else this[kind].set(text, { name: Buffer.from(name), clients: new Set([client]) })
+      const audience = this[kind].get(text) ?? {
+        name: Buffer.from(name),
+        clients: new Set(),
+        sizes: kind === 'shard' ? [] : null,
+      }
+      this[kind].set(text, audience)
+      audience.clients.add(client)
+      count(audience, client, 1)
     }
     return own.countFor(kind)
   }
@@ -136,8 +155,9 @@ export class SubscriptionRegistry {
   #forget(client: RedisClient, kind: SubscriptionKind, text: ByteString): void {
     this.#totals[kind]--
     this.of(client)?.memory.add(-text.length - OVERHEAD_BYTES)
-    const clients = this[kind].get(text)?.clients
-    clients?.delete(client)
-    if (clients?.size === 0) this[kind].delete(text)
+    const audience = must(this[kind].get(text), 'audience')
+    audience.clients.delete(client)
+    count(audience, client, -1)
+    if (audience.clients.size === 0) this[kind].delete(text)
   }
 }
