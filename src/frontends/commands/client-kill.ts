@@ -6,7 +6,7 @@ import { errorReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import type { ConnectedClient } from '../connection/client.ts'
 import type { FrontendContext } from '../context.ts'
 import type { RedisClient } from '../local-command.ts'
-import { parseClientType, typeOf } from './client-list.ts'
+import { parseClientType, typeOf, visibleClients } from './client-list.ts'
 
 type Test = (client: ConnectedClient, frontend: FrontendContext) => boolean
 
@@ -20,7 +20,7 @@ export function killClients(self: RedisClient, args: readonly Buffer[], frontend
   if (args.length === 1) return killOne(self, (args[0] as Buffer).toString('latin1'), frontend)
   const filters = parseFilters(args, frontend)
   if (Buffer.isBuffer(filters)) return filters
-  const chosen = [...frontend.clients.all.values()].filter((client) => {
+  const chosen = visibleClients(self, frontend).filter((client) => {
     return (
       !(filters.skipsSelf && client.id === self.id) && filters.tests.every((test) => test(client, frontend))
     )
@@ -30,7 +30,7 @@ export function killClients(self: RedisClient, args: readonly Buffer[], frontend
 }
 
 function killOne(self: RedisClient, address: string, frontend: FrontendContext): Buffer {
-  const client = [...frontend.clients.all.values()].find((one) => one.peer === address)
+  const client = visibleClients(self, frontend).find((one) => one.peer === address)
   if (client === undefined) return errorReply('ERR No such client')
   kill(self, client)
   return OK_REPLY

@@ -29,12 +29,22 @@ export function typeOf({ id }: ConnectedClient, frontend: FrontendContext): Clie
   return client?.isListening === true && !frontend.pushes.monitors.has(client) ? 'pubsub' : 'normal'
 }
 
+/** M17: a Redis Cluster port stands for a node of its own. The other ports show all connections. */
+export function visibleClients(
+  { session: { shard } }: RedisClient,
+  { clients }: FrontendContext,
+): ConnectedClient[] {
+  if (shard === undefined) return [...clients.all.values()]
+  return [...clients.resp.values()].filter(({ session }) => session.shard === shard)
+}
+
 /** The clients that the arguments of CLIENT LIST name, or the error reply. */
 export function chooseClients(
+  self: RedisClient,
   args: readonly Buffer[],
   frontend: FrontendContext,
 ): ConnectedClient[] | Buffer {
-  const all = [...frontend.clients.all.values()]
+  const all = visibleClients(self, frontend)
   if (args.length === 0) return all
   const option = (args[0] as Buffer).toString('latin1').toLowerCase()
   if (option === 'type' && args.length === 2) {

@@ -94,7 +94,7 @@ const list = localCommand('client|list', {
   summary: 'Lists the client connections of this node.',
   note: 'Fields that describe Redis buffers are 0. Adds the fields `consistency` and `speaks` (resp, json, plain, http or postgres).',
   run: (client, args, frontend) => {
-    const clients = chooseClients(args, frontend)
+    const clients = chooseClients(client, args, frontend)
     if (Buffer.isBuffer(clients)) return clients
     const lines = clients.map((one) => {
       return `${describeClient(one, frontend, one.id === client.id ? wordsOf('list', args) : [])}\n`

@@ -160,6 +160,55 @@ test('M17: channels are common to all ports, but shard channels and notification
   }
 })
 
+test("M17: tracking's NOLOOP and a transaction's subscriptions know the client's own writes", async (t) => {
+  const [own, other] = [await connect(t, 0, 1), await connect(t, 1, 1)]
+  await own.ask('CLIENT TRACKING ON BCAST NOLOOP')
+  await own.ask(`SET ${B} mine`)
+  await other.ask(`SET ${F} theirs`)
+  await own.hears(`invalidate ${F}`)
+  assert.deepEqual(own.pushed(), [`invalidate ${F}`])
+  for (const line of ['MULTI', 'SSUBSCRIBE {b}own', 'SPUBLISH {b}own hello']) await other.ask(line)
+  assert.match(await other.ask('EXEC'), /:1\r\n:1\r\n$/)
+})
+
+test('M17: a script counts only the subscribers of its own shard channel', async (t) => {
+  const [own, plain] = [await connect(t, 0, 1), await connect(t, 0, 0)]
+  for (const { subscribe } of [own, plain]) await subscribe('ssubscribe', F)
+  const count = () => own.client.text('EVAL', "return redis.call('SPUBLISH', 'f', 'x')", 0)
+  assert.equal(await count(), ':1\r\n')
+  // With a pattern, the counts are looked up on demand.
+  await plain.subscribe('psubscribe', 'any')
+  assert.equal(await count(), ':1\r\n')
+})
+
+test("M17: the blocked clients of all shards share the node's memory limit", async (t) => {
+  /** Each counts as about 1 MiB of the 64. */
+  const block = async (shard: number, key: string): Promise<string> =>
+    (await connect(t, 0, shard)).client.text('BLPOP', ...new Array(16).fill(`{${key}}`.padEnd(64_000)), 0)
+  const waits = Array.from({ length: 70 }, (_, n) => (n % 2 === 0 ? block(1, B) : block(2, C)))
+  let refusal = ''
+  void Promise.any(waits).then(
+    (reply) => {
+      refusal = reply
+    },
+    () => {},
+  )
+  const { ask } = await connect(t, 0, 1)
+  await until(
+    'all requests',
+    async () => refusal !== '' || (await ask('INFO')).includes('blocked_clients:70'),
+  )
+  assert.match(refusal, /blocked clients have reached their memory limit/)
+})
+
+test("M17: a shard's port lists and kills only its own clients, and the Redis port all", async (t) => {
+  const [one, two, plain] = [await connect(t, 2, 1), await connect(t, 2, 2), await connect(t, 2, 0)]
+  for (const { ask } of [one, two]) await ask('CLIENT SETNAME worker')
+  assert.equal((await one.ask('CLIENT LIST')).match(/name=worker/g)?.length, 1)
+  await one.ask('CLIENT KILL TYPE normal')
+  assert.equal((await plain.ask('CLIENT LIST')).match(/name=worker/g)?.length, 2)
+})
+
 test("M17: accounts and their rules apply, and a revocation holds on a shard's port", async (t) => {
   const [root, ann] = [await connect(t, 0, 2), await connect(t, 1, 1)]
   assert.equal(await root.ask('ACL SETUSER ann on >tea-for-two ~b +@all -cluster|failover'), '+OK\r\n')
