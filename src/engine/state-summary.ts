@@ -41,7 +41,8 @@ export function summarize(
   }
 }
 
-/** The summary of the meta group, which comes first, with the rows of all groups. */
+/** The summary of the meta group, which comes first, with the keys and rows of all groups. */
 export function summarizeGroups(groups: readonly StateSummary[]): StateSummary {
-  return { ...must(groups[0], 'meta group'), rows: groups.reduce((sum, { rows }) => sum + rows, 0) }
+  const total = (field: 'keys' | 'rows'): number => groups.reduce((sum, group) => sum + group[field], 0)
+  return { ...must(groups[0], 'meta group'), keys: total('keys'), rows: total('rows') }
 }
