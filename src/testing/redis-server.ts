@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { RespTestClient } from './clients/resp-client.ts'
 import { freePorts } from './free-ports.ts'
+import type { NodeHost } from './processes/cluster.ts'
 import { until } from './processes/wait.ts'
 
 const SYSTEM_DIRECTORIES = ['/usr/bin', '/usr/local/bin', '/opt/homebrew/bin']
@@ -41,13 +42,15 @@ function isOfVersion(path: string, version: string): boolean {
 export async function startRedisServer(
   path: string | null,
   extra: readonly string[] = [],
+  at?: NodeHost & { readonly port: number },
 ): Promise<RedisServer> {
   if (path === null) throw new Error('redis-server is not installed; in CI no test goes without it')
-  const port = await freePorts(1)
-  const options = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...extra]
-  const child = spawn(path, options, { stdio: 'ignore' })
+  const { host, port, prefix } = at ?? { host: '127.0.0.1', port: await freePorts(1), prefix: [] }
+  const options = ['--port', String(port), '--bind', host, '--save', '', ...extra]
+  const [executable = path, ...words] = [...prefix, path, ...options]
+  const child = spawn(executable, words, { stdio: 'ignore' })
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
-  const client = await connectTo(port, child)
+  const client = await connectTo(host, port, child)
   return {
     client,
     port,
@@ -60,11 +63,11 @@ export async function startRedisServer(
   }
 }
 
-async function connectTo(port: number, child: ChildProcess): Promise<RespTestClient> {
+async function connectTo(host: string, port: number, child: ChildProcess): Promise<RespTestClient> {
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null
   try {
     const client = await until<RespTestClient | 'ended'>('redis-server to answer', () =>
-      hasEnded() ? 'ended' : RespTestClient.connect(port),
+      hasEnded() ? 'ended' : RespTestClient.connect(port, host),
     )
     if (client === 'ended') throw new Error('redis-server ended while it was starting')
     return client
