@@ -7,12 +7,14 @@
  * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers, ORMs and
  * applications on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
  * [--fault FAULT]` measures the pause of clients in Sentinel mode. FAULT is kill, stop, transfer or freeze.
+ * `-- redis-cluster [NAME…]` runs the clients of Redis Cluster on a real one and on Kvorum.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { RULE_TIMES, withCluster } from './processes/cluster.ts'
+import { clusterEnvironment, withKvorumSlots, withRedisSlots } from './processes/slot-clusters.ts'
 import {
   APPLICATIONS,
   type Application,
@@ -20,6 +22,7 @@ import {
   LARGE_APPLICATIONS,
   runApplication,
 } from './programs/applications.ts'
+import { CLUSTER_PROGRAMS } from './programs/cluster-programs.ts'
 import { runFailover } from './programs/failover.ts'
 import { APPS, runApp, runAppOnKvorum } from './programs/postgres/apps.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
@@ -53,9 +56,27 @@ const { values, positionals } = parseArgs({
 const see = (text: string): boolean => process.stdout.write(text)
 if (positionals[0] === POSTGRES) process.exitCode = await runPostgresClients(positionals.slice(1))
 else if (positionals[0] === 'sentinel') process.exitCode = await runSentinelClients(positionals.slice(1))
+else if (positionals[0] === 'redis-cluster') process.exitCode = await runClusterClients(positionals.slice(1))
 else
   process.exitCode =
     (await main()) || (positionals.length === 0 && !values.redis ? await runPostgresClients([]) : 0)
+
+async function runClusterClients(names: readonly string[]): Promise<number> {
+  const programs = CLUSTER_PROGRAMS.filter(({ name }) => names.length === 0 || names.includes(name))
+  if (programs.length < names.length)
+    throw new Error(`The programs are ${CLUSTER_PROGRAMS.map(({ name }) => name)}`)
+  if (!areInstalled(programs)) return 2
+  let status = 0
+  for (const withSlots of [withRedisSlots, withKvorumSlots])
+    await withSlots({}, async (cluster) => {
+      for (const program of programs) {
+        const { hasPassed, output } = await runApplication(program, clusterEnvironment(cluster))
+        console.log(`${hasPassed ? 'Passed' : `${output}FAILED`} on ${cluster.name}: ${program.name}`)
+        if (!hasPassed) status = 1
+      }
+    })
+  return status
+}
 
 async function runSentinelClients(names: readonly string[]): Promise<number> {
   const clients = SENTINEL_CLIENTS.filter(({ name }) => names.length === 0 || names.includes(name))

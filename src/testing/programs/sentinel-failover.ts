@@ -1,11 +1,8 @@
 /**
- * Sentinel failover test: unmodified clients that know only the Sentinel ports write while the leader is killed, frozen
- * or replaced. Each adds the numbers 1, 2, 3… to a set with its name, one at a time and 10 ms apart; a queue library
- * adds a job that does so. It prints a line for each: the number once it is acknowledged, or the error. Any input stops
- * the writing, and the end of the input ends the process.
+ * Sentinel failover test: unmodified clients that know only the Sentinel ports write while the leader is killed,
+ * frozen or replaced. Each adds its numbers (client-writer.ts) to a set with its name; a queue library adds a job that
+ * does so.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
 import { replyText } from '../../client/reply.ts'
 import { freePorts } from '../free-ports.ts'
 import { Violation } from '../node-sim/violation.ts'
@@ -13,9 +10,9 @@ import { type ClusterOptions, type TestCluster, withCluster } from '../processes
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { type Application, findApplication, nodeScript, PROGRAMS, ROOT } from './applications.ts'
+import { ClientWriter } from './client-writer.ts'
 
-/** A client has recovered when this many writes were acknowledged after the new leader was known. */
-const RECOVERED_WRITES = 10
+type Writer = ClientWriter<SentinelClient>
 
 export interface SentinelClient extends Application {
   /** The jobs that one fault may lose, because their workers had popped them and got no reply. */
@@ -79,7 +76,7 @@ export async function runSentinelFailover(
   return withCluster(
     { flags, nodeFlags: ports.map((port) => ({ 'sentinel-port': port })) },
     async (cluster) => {
-      const writers = clients.map((client) => new Writer(client, ports))
+      const writers = clients.map((client) => new ClientWriter(client, { SENTINELS: ports.join(',') }))
       try {
         for (let round = 1; round <= rounds; round++) {
           await runRound(cluster, writers, LEADER_FAULTS[fault])
@@ -87,7 +84,7 @@ export async function runSentinelFailover(
         }
         for (const writer of writers) writer.stopWriting()
         const leader = await cluster.leader()
-        return await Promise.all(writers.map((writer) => writer.verify(leader, rounds)))
+        return await Promise.all(writers.map((writer) => verify(writer, leader, rounds)))
       } finally {
         for (const writer of writers) writer.end()
       }
@@ -109,83 +106,22 @@ async function runRound(cluster: TestCluster, writers: readonly Writer[], fault:
   await cluster.ready()
 }
 
-class Writer {
-  readonly #client: SentinelClient
-  readonly #child: ChildProcess
-  readonly #acknowledged: string[] = []
-  readonly #errors: string[] = []
-  readonly #pausesMs: number[] = []
-  /** The end of its standard error, where ioredis reports every Sentinel that is down. */
-  #diagnostics = ''
-  #lastMs = 0
-  #longestMs = 0
-
-  constructor(client: SentinelClient, ports: readonly number[]) {
-    const env = { ...process.env, SENTINELS: ports.join(','), PYTHONDONTWRITEBYTECODE: '1' }
-    const child = spawn(client.command, client.args, { env })
-    this.#client = client
-    this.#child = child
-    child.stdin.on('error', () => {})
-    child.stderr.on('data', (chunk) => {
-      this.#diagnostics = `${this.#diagnostics}${chunk}`.slice(-1_000)
-    })
-    createInterface(child.stdout).on('line', (line) => this.#take(line))
+/** Waits, because queued jobs run later. The last one shows that the workers have recovered too. */
+async function verify(writer: Writer, node: NodeProcess, rounds: number): Promise<SentinelFailoverResult> {
+  const { name, mayLose = 0 } = writer.client
+  let missing: string[] = []
+  const areStored = async (): Promise<boolean> => {
+    const acknowledged = [...writer.acknowledged]
+    const members = await node.command('SMEMBERS', name)
+    const stored = new Set('items' in members ? members.items.map(replyText) : [])
+    missing = acknowledged.filter((number) => !stored.has(number))
+    return missing.length <= mayLose * rounds && stored.has(acknowledged.at(-1) ?? '')
   }
-
-  get lastPause(): string {
-    return `${this.#client.name} ${this.#pausesMs.at(-1)?.toFixed(0)} ms`
-  }
-
-  progress(): Promise<boolean> {
-    const count = this.#acknowledged.length + RECOVERED_WRITES
-    return until(`${this.#client.name} to write`, (saw) => {
-      saw({ exitCode: this.#child.exitCode, errors: this.#errors.slice(-3), stderr: this.#diagnostics })
-      return this.#acknowledged.length >= count
-    })
-  }
-
-  beginRound(): void {
-    this.#longestMs = 0
-  }
-
-  endRound(): void {
-    this.#pausesMs.push(this.#longestMs)
-  }
-
-  stopWriting(): void {
-    this.#child.stdin?.write('\n')
-  }
-
-  /** A client that is stuck does not notice the end of its input. */
-  end(): void {
-    this.#child.kill('SIGTERM')
-  }
-
-  /** Waits, because queued jobs run later. The last one shows that the workers have recovered too. */
-  async verify(node: NodeProcess, rounds: number): Promise<SentinelFailoverResult> {
-    const { name, mayLose = 0 } = this.#client
-    let missing: string[] = []
-    const areStored = async (): Promise<boolean> => {
-      const acknowledged = [...this.#acknowledged]
-      const members = await node.command('SMEMBERS', name)
-      const stored = new Set('items' in members ? members.items.map(replyText) : [])
-      missing = acknowledged.filter((number) => !stored.has(number))
-      return missing.length <= mayLose * rounds && stored.has(acknowledged.at(-1) ?? '')
-    }
-    await until(`the writes of ${name}`, areStored).catch((cause: unknown) => {
-      throw new Violation(`Acknowledged writes of ${name} are missing: ${missing.join(', ')} (${cause})`)
-    })
-    const acknowledged = this.#acknowledged.length
-    return { name, pausesMs: this.#pausesMs, acknowledged, errors: this.#errors, lost: missing.length }
-  }
-
-  #take(line: string): void {
-    if (!/^\d+$/.test(line)) return void this.#errors.push(line)
-    const nowMs = performance.now()
-    this.#acknowledged.push(line)
-    this.#longestMs = Math.max(this.#longestMs, nowMs - this.#lastMs)
-    this.#lastMs = nowMs
-  }
+  await until(`the writes of ${name}`, areStored).catch((cause: unknown) => {
+    throw new Violation(`Acknowledged writes of ${name} are missing: ${missing.join(', ')} (${cause})`)
+  })
+  const { pausesMs, acknowledged, errors } = writer
+  return { name, pausesMs, acknowledged: acknowledged.length, errors, lost: missing.length }
 }
 
 /** A Markdown table of the results, followed by the distinct errors. */

@@ -1,6 +1,6 @@
 /**
  * A Node.js client in Sentinel mode, configured as docs/guides/sentinel.md shows: `sentinel-writer.mjs CLIENT`. SENTINELS
- * lists the ports. It follows the protocol of sentinel-failover.ts, and ends when its input does.
+ * lists the ports. It follows the protocol of client-writer.ts, and ends when its input does.
  */
 import { createRequire } from 'node:module'
 import { setTimeout as pause } from 'node:timers/promises'

@@ -1,5 +1,5 @@
 """redis-py in Sentinel mode, configured as docs/guides/sentinel.md shows. It follows the protocol of
-sentinel-failover.ts. SENTINELS lists the ports."""
+client-writer.ts. SENTINELS lists the ports."""
 import itertools
 import os
 import select

@@ -12,6 +12,10 @@ if (process.env.REDIS_URL === undefined) throw new Error('REDIS_URL must name th
 export const url = process.env.REDIS_URL
 export const host = new URL(url).hostname
 export const port = Number(new URL(url).port)
+/** Some nodes of a Redis Cluster, or undefined for a single server. */
+export const clusterNodes = process.env.CLUSTER_NODES?.split(',')
+  .map((address) => address.split(':'))
+  .map(([host, port]) => ({ host, port: Number(port) }))
 
 /** What `require` gives for a package. */
 export const library = createRequire(new URL('../../../.tmp/programs/package.json', import.meta.url))
