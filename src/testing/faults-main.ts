@@ -31,6 +31,7 @@ import { members } from './scenarios/members.ts'
 import { BOTH_WAYS, ONE_WAY, partition } from './scenarios/partition.ts'
 import { powerLoss } from './scenarios/power-loss.ts'
 import { pubSubThroughKills } from './scenarios/pubsub.ts'
+import { clusterClientPauses, clusterHistories } from './scenarios/redis-cluster.ts'
 import { shardFaults } from './scenarios/shards.ts'
 import { leaving } from './scenarios/shutdown.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
@@ -91,6 +92,9 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
     withNamespaces(() =>
       shardFaults({ accounts: 200, kills: Math.ceil(rounds / 2), outageMs: 6_000, seed: Date.now() % 1e6 }),
     ),
+  'redis-cluster': ({ rounds, clients }) =>
+    withNamespaces(() => clusterHistories({ kills: Math.ceil(rounds / 2), clients, seed: Date.now() % 1e6 })),
+  'redis-cluster-clients': ({ rounds }) => withNamespaces(() => clusterClientPauses(Math.ceil(rounds / 2))),
   leaving: ({ rounds }) => leaving({ rounds, pipeline: 1_000, connections: 16 }),
   watches: ({ rounds }) => withCluster({}, (cluster) => watches(cluster, { rounds, writesPerRound: 1_000 })),
   'greedy-clients': () => greedyClients(),

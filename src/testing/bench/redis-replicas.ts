@@ -11,7 +11,7 @@ import { findRedisServer, type RedisServer, startRedisServer } from '../redis-se
 import type { ServerProcesses } from './costs.ts'
 
 const REPLICAS = 2
-const SYNC_ALWAYS = ['--appendonly', 'yes', '--appendfsync', 'always']
+export const SYNC_ALWAYS = ['--appendonly', 'yes', '--appendfsync', 'always']
 /** Sent after each write. It returns once a replica has the write, or after one second. */
 export const WAIT_REQUEST = '*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$4\r\n1000\r\n'
 

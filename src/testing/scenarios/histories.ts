@@ -47,11 +47,12 @@ type Fault = (typeof FAULTS)[number]
 export function histories(options: HistoriesOptions): Promise<HistoriesReport> {
   return withCluster({}, async (cluster) => {
     const random = new SeededRandom(options.seed)
+    const connect = () => cluster.node(random.below(cluster.nodes.length)).connect()
     let operations = 0
     let unknown = 0
     for (let round = 0; round < options.rounds; round++) {
       const fault = FAULTS[round % FAULTS.length] as Fault
-      const record = new Recorder(cluster, `history:${round}`, random)
+      const record = new Recorder(connect, `history:${round}`, random)
       try {
         record.start(options.clients)
         await record.more(OPERATIONS_BEFORE)
@@ -60,17 +61,9 @@ export function histories(options: HistoriesOptions): Promise<HistoriesReport> {
       } finally {
         record.halt()
       }
-      await record.ended()
-      const all = record.history.operations()
-      operations += all.length
-      unknown += all.filter((operation) => operation.output === null).length
-      const verdict = checkLinearizability(all, keyModel)
-      const what = `seed ${options.seed}, round ${round}, ${fault}`
-      assert.equal(
-        verdict.kind,
-        'linearizable',
-        verdict.kind === 'illegal' ? `${what}: ${verdict.explanation}` : what,
-      )
+      const counts = await record.check(`seed ${options.seed}, round ${round}, ${fault}`)
+      operations += counts.operations
+      unknown += counts.unknown
     }
     return { ...options, operations, unknown }
   })
@@ -102,9 +95,10 @@ async function injectFault(cluster: TestCluster, fault: Fault, record: Recorder)
   await cluster.ready()
 }
 
-class Recorder {
+/** Clients that record a history of the keys with one prefix. `connect` chooses a node. */
+export class Recorder {
   readonly history = new History<KeyInput, KeyOutput>()
-  readonly #cluster: TestCluster
+  readonly #connect: () => Promise<Connection>
   readonly #prefix: string
   readonly #random: SeededRandom
   #answered = 0
@@ -112,8 +106,8 @@ class Recorder {
   #isStopped = false
   #clients: Promise<void>[] = []
 
-  constructor(cluster: TestCluster, prefix: string, random: SeededRandom) {
-    this.#cluster = cluster
+  constructor(connect: () => Promise<Connection>, prefix: string, random: SeededRandom) {
+    this.#connect = connect
     this.#prefix = prefix
     this.#random = random
   }
@@ -137,15 +131,19 @@ class Recorder {
     this.#isStopped = true
   }
 
-  /** After halt(), waits until every operation is answered or abandoned. */
-  async ended(): Promise<void> {
+  /** After halt(), waits until every operation is answered or abandoned. Then checks the history. */
+  async check(what: string): Promise<Pick<HistoriesReport, 'operations' | 'unknown'>> {
     await Promise.all(this.#clients)
+    const all = this.history.operations()
+    const verdict = checkLinearizability(all, keyModel)
+    const explanation = verdict.kind === 'illegal' ? `${what}: ${verdict.explanation}` : what
+    assert.equal(verdict.kind, 'linearizable', explanation)
+    return { operations: all.length, unknown: all.filter(({ output }) => output === null).length }
   }
 
   async #run(client: number): Promise<void> {
     while (!this.#isStopped) {
-      const node = this.#cluster.node(this.#random.below(this.#cluster.nodes.length))
-      const connection = await node.connect().catch(() => null)
+      const connection = await this.#connect().catch(() => null)
       if (connection === null) await pause(RETRY_MS)
       else await this.#use(connection, client)
     }
@@ -217,7 +215,7 @@ class Recorder {
       this.#answered++
       return true
     } catch (error) {
-      if (error instanceof ReplyError && /^(MASTERDOWN|LOADING|TRYAGAIN) /.test(error.message)) {
+      if (error instanceof ReplyError && /^(MASTERDOWN|CLUSTERDOWN|LOADING|TRYAGAIN) /.test(error.message)) {
         this.history.refused(id)
         return false
       }
