@@ -25,6 +25,7 @@
  *   npm run bench -- --search           GIN indexes on 200,000 documents, against PostgreSQL (search/search-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --shards           a USER table with and without shards, failover, idle shards (shards-bench.ts)
+ *   npm run bench -- --redis-cluster    SET on three shards, against Redis Cluster with WAIT 1 (redis-cluster-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
@@ -37,6 +38,7 @@
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
+ * --redis-cluster takes --rounds N.
  * --grants takes --rounds N. It and --routines split each round into three of one second.
  */
 
@@ -60,6 +62,7 @@ import { httpBench } from './bench/http-bench.ts'
 import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
 import { pgbenchBench } from './bench/pgbench-bench.ts'
+import { redisClusterBench } from './bench/redis-cluster-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { routinesBench } from './bench/routines-bench.ts'
 import { searchBench } from './bench/search/search-bench.ts'
@@ -109,6 +112,7 @@ const { values } = parseArgs({
     queries: { type: 'string' },
     live: { type: 'boolean', default: false },
     shards: { type: 'boolean', default: false },
+    'redis-cluster': { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
   },
@@ -128,6 +132,7 @@ function bench(): Promise<readonly object[]> {
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
+  if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
   if (values.grants) return grantsBench({ rounds: rounds * seconds, seconds: 1 }, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
