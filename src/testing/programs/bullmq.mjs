@@ -40,7 +40,8 @@ function recorder() {
   return { seen, record: async (job) => seen.push(job.data) }
 }
 
-describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
+// On a cluster, each worker connects to every node. So many at once would exceed ioredis' timeouts on a busy machine.
+describe('BullMQ', { concurrency: !cluster, timeout: 200_000 }, () => {
   test('a job goes to a worker; its result, progress, log and events come back', async (t) => {
     const { queue, events, work } = await open(t, 'paint')
     const heard = []
