@@ -53,7 +53,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
 
 export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
   if (!hasArity(row, args.length)) return wrongArity(row)
-  if (context.sharding.isShard) checkOwnKeys(context.sharding, commandKeys(row, args))
+  if (context.sharding.isShard) checkOwnKeys(context, commandKeys(row, args))
   if (context.growthRefused && grows(row, args)) return DISK_FULL
   if (context.isMetered) context.mayGrow ||= addsData(row)
   else if (context.rows.legacyEntryIsFull && writesRecords(row)) return ENTRY_FULL

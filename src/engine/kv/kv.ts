@@ -39,7 +39,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   const { compares, then, otherwise, idempotency } = decodeKv(args)
   if (context.sharding.isShard)
     checkOwnKeys(
-      context.sharding,
+      context,
       [...compares, ...then, ...otherwise].map(({ key }) => key),
     )
   const isRead = context.spec.kind === 'read'
