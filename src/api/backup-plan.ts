@@ -2,8 +2,6 @@
 import type { BackupTarget } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 
-export const NO_ARCHIVE_WITH_SHARDS = 'Log archiving (--backup-log) is not supported in a cluster with shards'
-
 /** Each change of the configuration produces a new object. */
 export interface BackupPlan {
   /** The backup destination without secrets, for messages. */

@@ -13,7 +13,7 @@ import type { Random } from '../lib/random.ts'
 import { checkedListing } from '../storage/backup/checked-listing.ts'
 import { backupName, parseBackupId } from '../storage/backup/names.ts'
 import { applyRetention } from '../storage/backup/retention.ts'
-import { backupParts } from '../storage/backup/sharded-manifest.ts'
+import { backupParts, lastEntries } from '../storage/backup/sharded-manifest.ts'
 import { takeBackup } from '../storage/backup/take-backup.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
@@ -193,10 +193,10 @@ export class BackupJob {
     const begunMs = clock.monotonicMs()
     openSource((error, source) => {
       if (error !== null) return done(error)
-      const { index } = source.head
+      const contents = { index: source.head.index, lastEntries: lastEntries(source), logMs: atMs }
       const wallMs = this.#newWallMs(atMs)
       this.#source = source
-      this.#inProgress = { id: '', index, logMs: atMs, wallMs }
+      this.#inProgress = { id: '', ...contents, wallMs }
       const end = (failure: Error | null): void => {
         this.#source = null
         this.#inProgress = null
@@ -222,7 +222,7 @@ export class BackupJob {
           return end(failure)
         }
         const madeMs = parseBackupId(taken.id)?.timeMs ?? 0
-        this.#setBackups([...(this.#backups ?? []), { id: taken.id, index, logMs: atMs, wallMs: madeMs }])
+        this.#setBackups([...(this.#backups ?? []), { id: taken.id, ...contents, wallMs: madeMs }])
         if (this.hasGap) this.#gapMs = clock.monotonicMs() + GAP_PAUSE_MS
         this.hasGap = false
         this.durationMs = clock.monotonicMs() - begunMs

@@ -6,7 +6,8 @@ import type { Logger } from '../lib/logger.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { BackupJob } from './backup-job.ts'
 import type { LeaderDestination } from './leader-destination.ts'
-import type { ArchiveOutcome, LogArchiver } from './log-archiver.ts'
+import type { ArchiveOutcome } from './log-archiver.ts'
+import type { NodeArchiver } from './node-archiver.ts'
 import type { OwnBackup } from './own-backups.ts'
 import { RetryState } from './retry-state.ts'
 
@@ -18,7 +19,7 @@ export interface LogArchiveJobOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly leads: () => boolean
-  readonly archiver: LogArchiver
+  readonly archiver: NodeArchiver
   readonly backups: BackupJob
   readonly destination: (done: Callback<LeaderDestination>) => void
 }

@@ -5,13 +5,15 @@
  */
 import { assert, must } from '../lib/assert.ts'
 import { codedError, errorCode } from '../lib/coded-error.ts'
-import { entryChecksum } from '../protocol/entry.ts'
+import { type Entry, entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
+import { META_GROUP } from '../protocol/shards.ts'
+import { recordsIn } from '../replica/shards/catalog-order.ts'
 import { type ArchiveSummary, archiveSegmentName } from '../storage/backup/archive-format.ts'
 import {
   type ArchiveSegment,
   endOfLog,
-  listArchiveSegments,
+  listSegmentsOfLog,
   readSummary,
 } from '../storage/backup/archive-segments.ts'
 import { writeArchiveSegment } from '../storage/backup/archive-writer.ts'
@@ -28,6 +30,7 @@ const SMALL_BYTES = 1024 * 1024
 export interface LogArchiverOptions {
   readonly clusterId: string
   readonly group: number
+  readonly hasShards?: boolean
   readonly log: Pick<Log, 'group' | 'bytesSince' | 'engineLevel'>
   /** The last applied entry: it and all before it are committed. */
   readonly appliedIndex: () => number
@@ -36,8 +39,11 @@ export interface LogArchiverOptions {
   readonly wallMs: () => number
 }
 
-/** gap: unarchived entries are gone, and only a new backup helps. unknown: the next call checks again. */
-export type ArchiveOutcome = 'archived' | 'gap' | 'unknown'
+/**
+ * gap: unarchived entries are gone, and only a new backup helps. unknown: the next call checks again. behind: this
+ * node's replica of a shard has not applied what another node has archived.
+ */
+export type ArchiveOutcome = 'archived' | 'gap' | 'unknown' | 'behind'
 
 export class LogArchiver {
   readonly #options: LogArchiverOptions
@@ -47,7 +53,7 @@ export class LogArchiver {
   #small: SmallSegment | null = null
   /** The destination may no longer hold what this node has put there. */
   #needsRecheck = false
-  /** The archive has every write before this wall-clock time. */
+  /** The archive has every write before this wall-clock time. In a shard, only restore points advance it. */
   untilMs = 0
 
   constructor(options: LogArchiverOptions) {
@@ -83,13 +89,18 @@ export class LogArchiver {
    * Fails with OTHER_LOG if the destination has log from a divergent history. That may be its only copy, so nothing is
    * written next to it.
    */
-  archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
-    const until: ArchiveGoal = { index: this.#options.appliedIndex(), wallMs: this.#options.wallMs() }
+  archive(
+    target: BackupTarget,
+    backups: readonly OwnBackup[],
+    done: Callback<ArchiveOutcome>,
+    until = this.goal(),
+  ): void {
     if (this.#index !== null && !this.#needsRecheck) return this.#next(target, until, done)
     const newest = backups.at(-1)
     if (newest === undefined) return done(null, 'unknown')
     this.#ownSegments(target, (error, segments) => {
       if (error !== null) return done(error, 'unknown')
+      if (segments === null) return done(null, 'behind')
       const ends = this.#endsAfter(segments, backups)
       if (ends.length === 0) return this.#gap(done)
       this.#follow(target, [...ends, { backup: newest, segment: null }], (failure) => {
@@ -97,6 +108,25 @@ export class LogArchiver {
         else done(failure, 'unknown')
       })
     })
+  }
+
+  goal(): ArchiveGoal {
+    return { index: this.#options.appliedIndex(), wallMs: this.#options.wallMs() }
+  }
+
+  get #isShard(): boolean {
+    return this.#options.hasShards === true && this.#options.group !== META_GROUP
+  }
+
+  /** Which log this is at the destination. */
+  get #identity(): { readonly clusterId: string; readonly group: number | undefined } {
+    const { clusterId, group, hasShards } = this.#options
+    return { clusterId, group: hasShards === true ? group : undefined }
+  }
+
+  /** This node need not lead a shard, so only the entries that it has applied can be compared with the archive. */
+  #isBehind(segments: readonly ArchiveSegment[]): boolean {
+    return this.#isShard && segments.some(({ last }) => last > this.#options.appliedIndex())
   }
 
   /** Resumes at the first of `ends` that belongs to this cluster's history. */
@@ -130,11 +160,12 @@ export class LogArchiver {
     this.untilMs = untilMs
   }
 
-  /** Fails if the newest segment is from another history. */
-  #ownSegments(target: BackupTarget, done: Callback<readonly ArchiveSegment[]>): void {
-    listArchiveSegments(target, this.#options.clusterId, (error, segments) => {
+  /** Fails if the newest segment is from another history. Gives null if that cannot be determined yet. */
+  #ownSegments(target: BackupTarget, done: Callback<readonly ArchiveSegment[] | null>): void {
+    listSegmentsOfLog(target, this.#identity, (error, segments) => {
       const newest = segments.toSorted((a, b) => a.last - b.last).at(-1)
       if (error !== null || newest === undefined) return done(error, segments)
+      if (this.#isBehind(segments)) return done(null, null)
       readSummary(target, newest, (failure, summary) => {
         if (failure !== null) return done(failure, [])
         this.#isOurs(summary, (isOurs) => done(isOurs ? null : otherLog(target, newest), segments))
@@ -165,7 +196,7 @@ export class LogArchiver {
     if (index === null) return done(null, 'unknown')
     if (index + 1 < groupLog.firstIndex()) return this.#gap(done)
     if (index >= until.index) {
-      this.untilMs = until.wallMs
+      if (!this.#isShard) this.untilMs = until.wallMs
       return done(null, 'archived')
     }
     const last = this.#lastOfSegment(index + 1, until.index)
@@ -176,8 +207,9 @@ export class LogArchiver {
     const bytes = log.bytesSince(group, first) - log.bytesSince(group, last + 1)
     const range = { first, last, sinceMs: small?.fromMs ?? this.untilMs }
     const read = groupLog.read.bind(groupLog)
-    const engineLevel = log.engineLevel
-    writeArchiveSegment({ target, clusterId, engineLevel, toWall, read, ...range }, (error, summary) => {
+    const source = { ...this.#identity, engineLevel: log.engineLevel, read }
+    const timeOf = this.#isShard ? restorePointMs : undefined
+    writeArchiveSegment({ target, toWall, timeOf, ...source, ...range }, (error, summary) => {
       if (errorCode(error) === 'COMPACTED') {
         // The log was compacted according to what was archived before. The next call checks what is left.
         this.forget()
@@ -185,7 +217,7 @@ export class LogArchiver {
       }
       if (error !== null) return done(error, 'unknown')
       if (this.#index === index) {
-        const name = archiveSegmentName(clusterId, first, last)
+        const name = archiveSegmentName(clusterId, first, last, source.group)
         const { fromMs, toMs } = summary
         this.#resumeAt(last, toMs, bytes < SMALL_BYTES ? { name, first, fromMs } : null)
       }
@@ -232,7 +264,7 @@ export class LogArchiver {
 }
 
 /** The last entry to archive, and the wall-clock time at which it was chosen. */
-interface ArchiveGoal {
+export interface ArchiveGoal {
   readonly index: number
   readonly wallMs: number
 }
@@ -249,6 +281,10 @@ interface ArchiveEnd {
   readonly backup: OwnBackup
   /** The last segment; null if none follows the backup. */
   readonly segment: ArchiveSegment | null
+}
+
+function restorePointMs(entry: Entry): number {
+  return recordsIn(entry).at(-1)?.wallMs ?? 0
 }
 
 function otherLog(target: BackupTarget, segment: ArchiveSegment): Error {

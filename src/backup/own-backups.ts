@@ -10,6 +10,8 @@ export interface OwnBackup {
   readonly id: string
   /** The last entry in it. */
   readonly index: number
+  /** Each group's last entry, if the descriptor need not be read for that. */
+  readonly lastEntries?: readonly number[]
   /** Its start, in log time. */
   readonly logMs: number
   /** Its start in wall-clock time, as in its id. */

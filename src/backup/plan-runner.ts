@@ -8,7 +8,8 @@ import type { Callback } from '../storage/disk.ts'
 import { BackupJob, type BackupJobOptions } from './backup-job.ts'
 import { LeaderDestination } from './leader-destination.ts'
 import { LogArchiveJob } from './log-archive-job.ts'
-import { LogArchiver, type LogArchiverOptions } from './log-archiver.ts'
+import type { LogArchiverOptions } from './log-archiver.ts'
+import { NodeArchiver } from './node-archiver.ts'
 import { BackupScrubber } from './scrub.ts'
 
 /** A slower call to the destination is reported as a failure. No other call starts until it ends. */
@@ -16,9 +17,16 @@ const RESPONSE_TIMEOUT_MS = 60_000
 /** How long a shutdown waits for the last entries to be archived. */
 export const FLUSH_MS = 4_000
 
-export interface BackupPlanRunnerOptions
-  extends Omit<BackupJobOptions, 'destination' | 'scrubber'>,
-    Pick<LogArchiverOptions, 'group' | 'log' | 'toWall' | 'wallMs'> {
+const FLUSH_PROBLEMS = {
+  archived: null,
+  gap: 'the archive has a gap',
+  unknown: 'the archive has a gap',
+  behind: "this node's replica of a shard is behind",
+} as const
+
+export interface BackupPlanRunnerOptions extends Omit<BackupJobOptions, 'destination' | 'scrubber'> {
+  /** Indexed by group. */
+  readonly logs: readonly LogArchiverOptions[]
   readonly clock: Clock
   /** Fails if the destinations of earlier plans hang: each blocks one of this process's four I/O threads. */
   readonly mayOpen: () => Error | null
@@ -30,7 +38,7 @@ export class BackupPlanRunner {
   readonly #options: BackupPlanRunnerOptions
   readonly #backups: BackupJob
   readonly #log: LogArchiveJob
-  readonly #archiver: LogArchiver
+  readonly #archiver: NodeArchiver
   readonly #scrubber: BackupScrubber
   #destination: LeaderDestination | null = null
   /** This node's key can decrypt what is at the destination. */
@@ -48,7 +56,7 @@ export class BackupPlanRunner {
     const { logMs } = options
     const destination = (done: Callback<LeaderDestination>): void => this.#open(done)
     this.#options = options
-    this.#archiver = new LogArchiver(options)
+    this.#archiver = new NodeArchiver(options.logs)
     const leads = (): boolean => logMs() !== null
     this.#scrubber = new BackupScrubber({ ...options, destination, leads })
     this.#backups = new BackupJob({ ...options, destination, scrubber: this.#scrubber })
@@ -99,9 +107,7 @@ export class BackupPlanRunner {
       done()
     }
     const timer = clock.setTimer(FLUSH_MS, () => end('late', `not finished within ${FLUSH_MS / 1000} s`))
-    this.#log.flush((error, outcome) =>
-      end('none', error?.message ?? (outcome === 'archived' ? null : 'the archive has a gap')),
-    )
+    this.#log.flush((error, outcome) => end('none', error?.message ?? FLUSH_PROBLEMS[outcome]))
   }
 
   /** Releases the local files that work in progress holds, whether or not the destination responds. */
@@ -119,9 +125,11 @@ export class BackupPlanRunner {
     return this.holdsThread && (this.#flush !== 'none' || this.#silentMs() > RESPONSE_TIMEOUT_MS)
   }
 
-  /** The log may be compacted up to here. */
-  get freeIndex(): number {
-    return this.#options.plan.log && this.#isLeading ? this.#archiver.freeIndex : Number.POSITIVE_INFINITY
+  /** The group's log may be compacted up to here. */
+  freeIndex(group: number): number {
+    return this.#options.plan.log && this.#isLeading
+      ? this.#archiver.freeIndex(group)
+      : Number.POSITIVE_INFINITY
   }
 
   get metrics(): BackupMetrics {

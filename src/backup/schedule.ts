@@ -4,9 +4,10 @@
  */
 
 import { type BackupMetrics, NO_BACKUPS } from '../api/backup-metrics.ts'
-import { type BackupPlan, NO_ARCHIVE_WITH_SHARDS } from '../api/backup-plan.ts'
+import type { BackupPlan } from '../api/backup-plan.ts'
 import type { BackupApi } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
+import type { Groups } from '../api/groups.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -16,6 +17,7 @@ import type { Callback } from '../storage/disk.ts'
 import type { Log } from '../storage/wal/types.ts'
 import { checkRoom, type DataDisk } from './free-space.ts'
 import { BackupPlanRunner } from './plan-runner.ts'
+import { RestorePointMarker } from './restore-point-marker.ts'
 
 const POLL_MS = 250
 /** The polling interval while there is no plan. */
@@ -27,6 +29,7 @@ export interface BackupScheduleOptions extends DataDisk {
   readonly plan: () => BackupPlan | null
   readonly clusterId: string
   readonly group: Group
+  readonly groups: Groups
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -36,6 +39,7 @@ export interface BackupScheduleOptions extends DataDisk {
 
 export class BackupSchedule {
   readonly #options: BackupScheduleOptions
+  readonly #marker: RestorePointMarker
   #plan: BackupPlan | null = null
   #runner: BackupPlanRunner | null = null
   /** The runners of earlier plans whose destinations have not responded yet. */
@@ -50,6 +54,7 @@ export class BackupSchedule {
 
   constructor(options: BackupScheduleOptions) {
     this.#options = options
+    this.#marker = new RestorePointMarker(options.groups, options.clock)
   }
 
   start(): void {
@@ -70,6 +75,7 @@ export class BackupSchedule {
     }
     this.#noteLeader()
     this.#runner?.tick()
+    if (present?.log === true) this.#marker.tick()
     this.#timer = clock.setTimer(present === null ? IDLE_MS : POLL_MS, this.#poll)
   }
 
@@ -80,9 +86,11 @@ export class BackupSchedule {
   }
 
   /** The shutdown begins. A leader still archives its log in stop(), because its successor may be stopping too. */
-  leave(): void {
+  leave(done: () => void): void {
     this.#noteLeader()
     this.#isLeaving = true
+    if (this.#plan?.log === true) this.#marker.markLast(done)
+    else done()
   }
 
   stop(done: () => void): void {
@@ -94,9 +102,9 @@ export class BackupSchedule {
     else done()
   }
 
-  /** R9: the archive allows the log to be compacted up to here. */
-  get freeIndex(): number {
-    return this.#runner?.freeIndex ?? Number.POSITIVE_INFINITY
+  /** R9: the archive allows the group's log to be compacted up to here. */
+  freeIndex(group: number): number {
+    return this.#runner?.freeIndex(group) ?? Number.POSITIVE_INFINITY
   }
 
   /** A normal exit of the process would wait for a destination, possibly forever. */
@@ -106,32 +114,31 @@ export class BackupSchedule {
 
   get metrics(): BackupMetrics {
     const metrics = this.#runner?.metrics ?? NO_BACKUPS
-    // An archive that is configured but refused must look empty, so that its alert fires.
-    const logMs = metrics.logMs ?? (this.#plan?.log ? 0 : null)
-    return { ...metrics, logMs, failures: this.#failures + metrics.failures }
+    return { ...metrics, failures: this.#failures + metrics.failures }
   }
 
   #makeRunner(plan: BackupPlan): BackupPlanRunner {
-    const { group, clusterId, clock, random, logger, log, sources } = this.#options
+    const { group, groups, clusterId, clock, random, logger, log, sources } = this.#options
     const { wallTime, sharding } = group.state
-    // A node may learn of its shards only when it joins. Backups without the log are better than none.
-    const refusesLog = plan.log && sharding.hasShards
-    if (refusesLog)
-      logger.error(`${NO_ARCHIVE_WITH_SHARDS}. Backups continue without it`, {
-        event: 'log_archive_unsupported',
-      })
+    const logs = groups.all.map((each) => ({
+      clusterId,
+      log,
+      group: each.id,
+      hasShards: sharding.hasShards,
+      wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),
+      // Backups are dated in the meta group's log time, and a shard's segments by their catalog records.
+      toWall: (logMs: number) => wallTime.pastToWall(logMs),
+      appliedIndex: () => each.cluster.appliedIndex,
+    }))
     return new BackupPlanRunner({
       clusterId,
       clock,
       random,
       logger,
-      log,
-      group: group.id,
-      plan: refusesLog ? { ...plan, log: false } : plan,
+      logs,
+      plan,
       wallTime,
       logMs: () => (plan === this.#plan && !this.#isStopped ? group.leaderTimeMs() : null),
-      wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),
-      toWall: (logMs) => wallTime.pastToWall(logMs),
       appliedIndex: () => group.cluster.appliedIndex,
       openSource: (done) => sources.open(group.ownReadOptions('linearizable'), done),
       confirm: (done) => this.#confirm(done),

@@ -318,9 +318,8 @@ test('M4, M21: the checkpoint of an idle shard continues after another group has
   assert.ok(isTaken)
 })
 
-test('M21: the schedule backs up all shards, and reports that it does not archive the log', () => {
+test('M21: the schedule backs up all shards', () => {
   const fixture = new BackupScheduleFixture({
-    log: true,
     keep: 1,
     everyMs: 3_000,
     params: { shards: SHARDS },
@@ -328,5 +327,4 @@ test('M21: the schedule backs up all shards, and reports that it does not archiv
   fixture.pass(8_000)
   assert.ok(fixture.times.length >= 2)
   assert.equal(fixture.names().filter(isLogTail).length, SHARDS + 1)
-  assert.ok(fixture.cluster.notes.some((line) => line.includes('(--backup-log) is not supported')))
 })

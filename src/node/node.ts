@@ -349,9 +349,10 @@ export class Node implements Executor {
 
   /** R17, first step: transfers leadership if another node can take it within `waitMs`. */
   leave(waitMs: number, done: () => void): void {
-    this.#schedule?.leave()
+    const transfer = (): void => this.#replicas.leave(waitMs, done)
     this.#services.leave()
-    this.#replicas.leave(waitMs, done)
+    if (this.#schedule === null) transfer()
+    else this.#schedule.leave(transfer)
   }
 
   /** R17, last step: answers pending commands, archives the rest of the log, and closes every connection and file. */
@@ -453,8 +454,7 @@ export class Node implements Executor {
           : discovery.problem === ''
             ? `If its address has changed, ${discovery.name} must resolve to the new address`
             : `DNS discovery reports: ${discovery.problem}`,
-      archivedIndex: (group) =>
-        (group === META_GROUP ? this.#schedule?.freeIndex : null) ?? Number.POSITIVE_INFINITY,
+      archivedIndex: (group) => this.#schedule?.freeIndex(group) ?? Number.POSITIVE_INFINITY,
       onLowSpace: () => this.backups.releaseAll(),
       onPeers: (peers, present) => {
         this.#transport.setPeers(peers)
@@ -501,6 +501,7 @@ export class Node implements Executor {
     if (settings.backups === undefined) return
     this.#schedule = new BackupSchedule({
       ...backups,
+      groups: this.#replicas.groups,
       plan: settings.backups,
       random: seams.random.fork('backups'),
       log: this.storage.log,

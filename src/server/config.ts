@@ -5,7 +5,6 @@
  */
 
 import { relative, resolve, sep } from 'node:path'
-import { NO_ARCHIVE_WITH_SHARDS } from '../api/backup-plan.ts'
 import { isLoopbackHost } from '../lib/host-port.ts'
 import { limits } from '../protocol/limits.ts'
 import { applyCompatSettings, type CompatOutput, isRemote } from './config-compat.ts'
@@ -209,7 +208,6 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
     )
   }
   checkExportPrefix(config, problems)
-  if (config.backupLog && config.shards > 0) problems.push(`${NO_ARCHIVE_WITH_SHARDS}: remove it or --shards`)
   if (!isS3Url(config.backupTo)) checkBackupDirectory('--backup-to', config.backupTo, config, problems)
   checkBackupDirectory('--backup-root', config.backupRoot, config, problems)
   const { minPasswordLength: min, maxPasswordLength: max } = config

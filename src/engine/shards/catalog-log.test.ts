@@ -15,7 +15,8 @@ import { Databases } from '../keyspace/databases.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { RESERVED_IDS } from '../write-plans/reserve-ids.ts'
 import { recordKey } from './catalog-log.ts'
-import { deleteRecordsCommand, emptyRecordCommand, recordNumberOf } from './commands.ts'
+import { deleteRecordsCommand, emptyRecordCommand } from './commands.ts'
+import { decodeItem } from './numbered-log.ts'
 
 const NOTES = 'CREATE USER TABLE notes (id BIGINT PRIMARY KEY, body TEXT)'
 const CROSS_GROUP = /needs data of another Raft group/
@@ -94,7 +95,10 @@ test('M7: a record applies only at the version before it, and an outdated report
   const shard = groups.shardOf('root')
   await groups.gateway.rows(`${NOTES}; DROP TABLE notes`)
   const records = groups.commandsOf('records', shard)
-  assert.deepEqual(records.map(recordNumberOf), [2, 3])
+  assert.deepEqual(
+    records.map(({ args }) => decodeItem(args[0] as Buffer).number),
+    [2, 3],
+  )
   const versionAfter = (at: number): number => {
     send(shard, must(records[at], 'record'))
     return shard.engine.sharding.version

@@ -11,7 +11,6 @@ import { type CommandRow, type Execute, internalCommand } from '../commands/comm
 import { FIRST_LEVEL, SHARDS_LEVEL } from '../level.ts'
 import { applyRecord, deleteRecords } from './catalog-log.ts'
 import { deliverItems } from './delivery.ts'
-import { decodeItem } from './numbered-log.ts'
 import { trimOutbox } from './outbox.ts'
 import { readShardStatus, type ShardStatus, writeShardStatus } from './sharding.ts'
 
@@ -106,11 +105,6 @@ export function emptyRecordCommand(): RelayedCommand {
 /** `record` is the value of a row of the catalog log. */
 export function applyRecordCommand(record: Buffer): RelayedCommand {
   return commandOf(shardCommands.applyRecord, record)
-}
-
-/** The number of the record that a shard's command carries; 0 if it carries none. */
-export function recordNumberOf({ code, args }: RelayedCommand): number {
-  return code === shardCommands.applyRecord.code ? decodeItem(args[0] as Buffer).number : 0
 }
 
 export function deleteRecordsCommand(until: number): RelayedCommand {

@@ -5,7 +5,8 @@
  * Only a restart puts a shard ahead, because each group resumes from its own manifest. The replica then neither applies
  * nor serves anything until the meta replica has replayed that far.
  */
-import { recordNumberOf, shardCommands } from '../../engine/shards/commands.ts'
+import { shardCommands } from '../../engine/shards/commands.ts'
+import { decodeItem, type NumberedItem } from '../../engine/shards/numbered-log.ts'
 import type { ShardingView } from '../../engine/shards/sharding.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -87,10 +88,15 @@ export class CatalogOrder {
 }
 
 function highestRecordIn(entry: Entry): number {
-  if (entry.kind !== EntryKind.commands) return 0
-  let highest = 0
+  return recordsIn(entry).reduce((highest, { number }) => Math.max(highest, number), 0)
+}
+
+/** The catalog records that a shard's entry carries, including repeated ones. */
+export function recordsIn(entry: Entry): NumberedItem[] {
+  const records: NumberedItem[] = []
+  if (entry.kind !== EntryKind.commands) return records
   for (const cursor = new CommandCursor(entry); cursor.hasCommand(); cursor.next())
     if (cursor.code === shardCommands.applyRecord.code)
-      highest = Math.max(highest, recordNumberOf(cursor.decode()))
-  return highest
+      records.push(decodeItem(cursor.decode().args[0] as Buffer))
+  return records
 }

@@ -34,7 +34,7 @@ export interface ArchiveSummary {
   readonly lastTerm: number
   /** The last entry's frame checksum. Together with index and term, it distinguishes histories. */
   readonly lastChecksum: number
-  /** The wall-clock times of the first and the last entry. */
+  /** The wall-clock times of the first and the last entry. In a shard, those of the last catalog record by then. */
   readonly fromMs: number
   readonly toMs: number
   /**
@@ -104,24 +104,35 @@ export function shortClusterId(clusterId: string): string {
   return clusterId.slice(0, CLUSTER_DIGITS)
 }
 
+/**
+ * The prefix of the names of one log's segments. With shards each group has a directory (M21), whose contents match no
+ * name that a binary without this feature reads or deletes.
+ */
+export function archivePrefix(clusterId: string, group?: number): string {
+  return `log/${shortClusterId(clusterId)}/${group === undefined ? '' : `${group}/`}`
+}
+
 /** Names sort in log order. */
-export function archiveSegmentName(clusterId: string, first: number, last: number): string {
+export function archiveSegmentName(clusterId: string, first: number, last: number, group?: number): string {
   const [from, to] = [first, last].map((index) => String(index).padStart(INDEX_DIGITS, '0'))
-  return `log/${shortClusterId(clusterId)}/${from}-${to}.log`
+  return `${archivePrefix(clusterId, group)}${from}-${to}.log`
 }
 
 export interface ArchiveSegmentName {
   /** shortClusterId() of its cluster. */
   readonly cluster: string
+  /** Absent without shards. */
+  readonly group?: number
   readonly first: number
   readonly last: number
 }
 
 /** Returns null if `name` is not that of an archive segment. */
 export function parseArchiveSegmentName(name: string): ArchiveSegmentName | null {
-  const match = /^log\/([0-9a-f]{16})\/(\d{16})-(\d{16})\.log$/.exec(name)
+  const match = /^log\/([0-9a-f]{16})\/(?:(0|[1-9]\d?)\/)?(\d{16})-(\d{16})\.log$/.exec(name)
   if (match === null) return null
-  const [, cluster = '', from, to] = match
+  const [, cluster = '', group, from, to] = match
   const [first, last] = [Number(from), Number(to)]
-  return first >= 1 && first <= last && Number.isSafeInteger(last) ? { cluster, first, last } : null
+  if (first < 1 || first > last || !Number.isSafeInteger(last)) return null
+  return { cluster, first, last, ...(group === undefined ? {} : { group: Number(group) }) }
 }

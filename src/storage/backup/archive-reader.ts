@@ -3,7 +3,7 @@ import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Entry, entryChecksum } from '../../protocol/entry.ts'
 import type { Callback } from '../disk.ts'
 import { ArchiveSegmentReader } from './archive-segment-reader.ts'
-import { type ArchiveSegment, endOfLog, listArchiveSegments } from './archive-segments.ts'
+import { type ArchiveSegment, endOfLog, listSegmentsOfLog } from './archive-segments.ts'
 import { DestinationError } from './destination-error.ts'
 import { type BackupHeader, type BackupTarget, pathIn } from './types.ts'
 
@@ -23,6 +23,8 @@ export interface ArchiveReadOptions {
   readonly target: BackupTarget
   /** The header of the backup. Reading starts after its last entry. */
   readonly head: Pick<BackupHeader, 'clusterId' | 'index' | 'term' | 'lastChecksum'>
+  /** With shards, the group to read. `head` then describes that group's entry. */
+  readonly group?: number
   /** The last entry according to an earlier listing. */
   readonly lastListed?: number
 }
@@ -51,9 +53,9 @@ class ArchiveReader implements ArchivedEntries {
   }
 
   next(done: Callback<readonly Entry[]>): void {
-    const { target, head } = this.#options
+    const { target, head, group } = this.#options
     if (this.#segments !== null) return this.#continue(this.#segments, done)
-    listArchiveSegments(target, head.clusterId, (error, segments) => {
+    listSegmentsOfLog(target, { clusterId: head.clusterId, group }, (error, segments) => {
       if (error !== null) return done(error, [])
       const last = endOfLog(segments, this.#last.index)?.last ?? this.#last.index
       if (last < this.#lastListed) return done(this.#shortened(last), [])

@@ -4,6 +4,7 @@ import { CorruptError } from '../lsm/errors.ts'
 import {
   type ArchiveSegmentName,
   type ArchiveSummary,
+  archivePrefix,
   decodeArchiveSummary,
   parseArchiveSegmentName,
   SUMMARY_SIZE,
@@ -14,13 +15,25 @@ import { type BackupTarget, pathIn, type ReadableTarget, type StoredObject } fro
 
 export interface ArchiveSegment extends StoredObject, ArchiveSegmentName {}
 
-/** Lists the segments of one cluster, or of all (null), in log order. They may overlap. */
+/** Lists the segments of one cluster, or of all (null), by group and in log order. They may overlap. */
 export function listArchiveSegments(
   target: BackupTarget,
   clusterId: string | null,
   done: Callback<readonly ArchiveSegment[]>,
 ): void {
-  const prefix = clusterId === null ? 'log/' : `log/${shortClusterId(clusterId)}/`
+  listBelow(target, clusterId === null ? 'log/' : archivePrefix(clusterId), done)
+}
+
+/** Lists the segments of one log. `group` is undefined without shards. */
+export function listSegmentsOfLog(
+  target: BackupTarget,
+  { clusterId, group }: { readonly clusterId: string; readonly group?: number | undefined },
+  done: Callback<readonly ArchiveSegment[]>,
+): void {
+  listBelow(target, archivePrefix(clusterId, group), done)
+}
+
+function listBelow(target: BackupTarget, prefix: string, done: Callback<readonly ArchiveSegment[]>): void {
   checkedListing(target, prefix, [], (error, objects) => {
     if (error !== null) return done(error, [])
     const segments = objects.flatMap((object) => {

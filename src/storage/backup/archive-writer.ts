@@ -21,6 +21,8 @@ const CHUNK_BYTES = 1024 * 1024
 export interface ArchiveWriteOptions {
   readonly target: BackupTarget
   readonly clusterId: string
+  /** Undefined without shards. */
+  readonly group?: number | undefined
   readonly engineLevel: number
   /** The inclusive range of committed entries. */
   readonly first: number
@@ -29,14 +31,16 @@ export interface ArchiveWriteOptions {
   readonly read: (low: number, high: number, maxBytes: number, done: Callback<readonly Entry[]>) => void
   /** Converts a timestamp from log time to wall-clock time. */
   readonly toWall: (stampMs: number) => number
+  /** Replaces the entries' timestamps with other wall-clock times; 0 for an entry that has none. */
+  readonly timeOf?: ((entry: Entry) => number) | undefined
   /** The wall-clock time to use for entries that precede the first timestamp. */
   readonly sinceMs: number
 }
 
 /** `done` gets the summary once the segment is durable. After an error nothing is left behind. */
 export function writeArchiveSegment(options: ArchiveWriteOptions, done: Callback<ArchiveSummary>): void {
-  const { target, clusterId, first, last } = options
-  target.write(archiveSegmentName(clusterId, first, last), (error, writer) => {
+  const { target, clusterId, first, last, group } = options
+  target.write(archiveSegmentName(clusterId, first, last, group), (error, writer) => {
     if (error !== null) done(error, undefined as never)
     else new ArchiveSegmentWriter(options, writer).run(done)
   })
@@ -83,7 +87,9 @@ class ArchiveSegmentWriter {
     assert(entry.index === this.#next, () => `Entry ${entry.index} is archived instead of ${this.#next}`)
     this.#next++
     const isStamped = entry.kind === EntryKind.commands || entry.kind === EntryKind.tick
-    if (isStamped) this.#toMs = Math.max(this.#toMs, this.#options.toWall(decodeStamp(entryPayload(entry))))
+    const { timeOf, toWall } = this.#options
+    if (isStamped)
+      this.#toMs = Math.max(this.#toMs, timeOf?.(entry) ?? toWall(decodeStamp(entryPayload(entry))))
     this.#lastTerm = entry.term
     this.#lastChecksum = entryChecksum(entry)
     if (entry.index !== this.#options.first) return

@@ -13,9 +13,10 @@ import { assert } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import type { Callback } from '../disk.ts'
 import { type CallbackStep, eachInSeries, steps } from '../steps.ts'
-import { listArchiveSegments } from './archive-segments.ts'
+import { type ArchiveSegment, listArchiveSegments } from './archive-segments.ts'
 import { checkedListing } from './checked-listing.ts'
 import { checkKey } from './list-backups.ts'
 import {
@@ -31,6 +32,7 @@ import {
   sstableObjectName,
 } from './names.ts'
 import { readBackupFile } from './read-backup.ts'
+import { lastEntries } from './sharded-manifest.ts'
 import { CLEANUP_TTL_MS, IN_PROGRESS_TTL_MS } from './take-backup.ts'
 import type { BackupPart, BackupTarget } from './types.ts'
 import { writeObject } from './write-object.ts'
@@ -147,13 +149,13 @@ class Cleanup {
     const { target, clusterId, keep } = this.#options
     this.#list((error, names) => {
       if (error !== null) return done(error)
-      const indexes = names
-        .map((name) => parseBackupId(idOfBackup(name) ?? idOfInProgress(name) ?? ''))
-        .filter((parts) => parts?.cluster === clusterDigits(clusterId))
-        .map((parts) => parts?.index ?? 0)
+      const own = names.flatMap((name) => {
+        const parts = parseBackupId(idOfBackup(name) ?? idOfInProgress(name) ?? '')
+        return parts?.cluster === clusterDigits(clusterId) ? [{ name, index: parts.index }] : []
+      })
       // With fewer than `keep`, no backup has expired: either no log has, or the listing omits some.
-      if (indexes.length < keep) return done(null)
-      const oldest = Math.min(...indexes)
+      if (own.length < keep) return done(null)
+      const oldest = Math.min(...own.map(({ index }) => index))
       listArchiveSegments(target, clusterId, (failure, segments) => {
         if (failure !== null) return done(failure)
         const remove = (name: string, next: Callback): void =>
@@ -161,10 +163,26 @@ class Cleanup {
             if (refusal === null) this.#logPieces++
             next(refusal)
           })
-        const old = segments.filter(({ last }) => last <= oldest).map(({ name }) => name)
-        eachInSeries(old, remove, done)
+        const hasShards = segments.some(({ group }) => group !== undefined)
+        const bases = own.filter(({ index }) => hasShards && index === oldest).map(({ name }) => name)
+        this.#readLastEntries(bases, (ends) => {
+          const isOld = ({ group = META_GROUP, last }: ArchiveSegment): boolean =>
+            group === META_GROUP ? last <= oldest : ends.every((end) => last <= (end[group] ?? 0))
+          eachInSeries(segments.filter(isOld), ({ name }, next) => remove(name, next), done)
+        })
       })
     })
+  }
+
+  /** M21: an id has only the meta group's index. An unreadable descriptor gives no entries, which keeps the log. */
+  #readLastEntries(names: readonly string[], done: (ends: readonly (readonly number[])[]) => void): void {
+    const ends: (readonly number[])[] = []
+    const read = (name: string, next: Callback): void =>
+      readBackupFile(this.#options.target, name, (error, contents) => {
+        ends.push(error === null ? lastEntries(contents) : [])
+        next(null)
+      })
+    eachInSeries(names, read, () => done(ends))
   }
 
   /** The slow reads are done before the marker is written. */

@@ -14,6 +14,8 @@ import { logTailName } from './names.ts'
 import type { BackupPart, BackupSource } from './types.ts'
 
 const MAGIC = Buffer.from('KVORUMSH', 'latin1')
+/** How often a cluster that archives its logs marks a restore point. */
+export const RESTORE_POINT_INTERVAL_MS = 10_000
 
 /** The frames of a group's entries after its manifest, back to back, up to the one with the restore point. */
 export interface LogTail extends BackupPart {
@@ -70,6 +72,11 @@ export function shardedManifestOf(
 /** The manifest of each group's store. */
 export function storeManifests(backup: Described, file = 'manifest'): readonly Buffer[] {
   return shardedManifestOf(backup, file)?.groups.map(({ manifest }) => manifest) ?? [backup.manifest]
+}
+
+/** Each group's last entry in the backup, after which its archived log continues. */
+export function lastEntries(backup: Described): readonly number[] {
+  return shardedManifestOf(backup)?.groups.map(({ tail }) => tail.lastIndex) ?? [backup.head.index]
 }
 
 /** Everything that a backup needs. Log tails come first, because the node retains its log until they are copied. */
