@@ -46,8 +46,9 @@ export function summarize(
   }
 }
 
-/** The summary of the meta group, which comes first, with the keys and rows of all groups. */
+/** The summary of the meta group, which comes first, with the keys and rows of all groups and the latest time. */
 export function summarizeGroups(groups: readonly StateSummary[]): StateSummary {
   const total = (name: 'keys' | 'rows'): number => groups.reduce((sum, group) => sum + group[name], 0)
-  return { ...must(groups[0], 'meta group'), keys: total('keys'), rows: total('rows') }
+  const timeMs = Math.max(...groups.map((group) => group.timeMs))
+  return { ...must(groups[0], 'meta group'), timeMs, keys: total('keys'), rows: total('rows') }
 }

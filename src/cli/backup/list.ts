@@ -1,12 +1,6 @@
 /** Implementation of `kvorum backup list`. Text read from files is escaped before it is printed. */
 
-import { type ArchiveSummary, shortClusterId } from '../../storage/backup/archive-format.ts'
-import {
-  type ArchiveSegment,
-  endOfLog,
-  listArchiveSegments,
-  readSummary,
-} from '../../storage/backup/archive-segments.ts'
+import { type ArchiveSegment, listArchiveSegments } from '../../storage/backup/archive-segments.ts'
 import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 import { backupName } from '../../storage/backup/names.ts'
 import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
@@ -16,6 +10,7 @@ import { bytesText } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { formatTable } from '../table.ts'
 import { exactTime } from '../timestamp.ts'
+import { logEnds, readSummaries } from './log-ends.ts'
 import { type BackupReadOptions, openForReading } from './open-destination.ts'
 
 /** Contiguous archived log after a backup. A point-in-time recovery can end anywhere in it. */
@@ -25,6 +20,8 @@ interface LogRange {
   readonly lastEntry: number
   readonly fromMs: number
   readonly toMs: number
+  /** With shards, the entries are the meta group's, and a recovery ends at a restore point (M20). */
+  readonly shards?: number
 }
 
 /** The latest restorable state of a cluster. The entry index shows which of several destinations is ahead. */
@@ -60,11 +57,12 @@ export async function runList(text: string, options: BackupReadOptions): Promise
   } else {
     if (list.backups.length > 0) print(tableOf(list.backups))
     else note(`There are no backups in ${visibleText(target.location)}`)
-    for (const { clusterId, fromMs, toMs } of log) {
+    for (const { clusterId, fromMs, toMs, shards } of log) {
+      const where = shards === undefined ? 'time' : 'restore point'
       const range = `${exactTime(fromMs)} to ${exactTime(toMs)}`
       print(
         visibleText(
-          `archived log of cluster ${clusterId}: ${range}; you can restore to any time in this range`,
+          `archived log of cluster ${clusterId}: ${range}; you can restore to any ${where} in this range`,
         ),
       )
     }
@@ -94,19 +92,22 @@ async function logRanges(target: BackupTarget, backups: readonly StoredBackup[])
   const segments = await fromCallback<readonly ArchiveSegment[]>((done) =>
     listArchiveSegments(target, null, done),
   )
-  const known = new Set<ArchiveSegment>()
+  const known = new Set<string>()
   const ranges: LogRange[] = []
-  for (const { head } of backups.toSorted((a, b) => a.head.index - b.head.index)) {
-    const { clusterId, index, timeMs } = head
-    const own = segments.filter(({ cluster }) => cluster === shortClusterId(clusterId))
-    const last = endOfLog(own, index)
-    if (last === null || known.has(last)) continue
-    known.add(last)
+  for (const backup of backups.toSorted((a, b) => a.head.index - b.head.index)) {
+    const { clusterId, index, timeMs, shards } = backup.head
     try {
-      const { toMs } = await fromCallback<ArchiveSummary>((done) => readSummary(target, last, done))
-      // This log belongs to a history that ended when the machines were rolled back.
-      if (toMs < timeMs) continue
-      ranges.push({ clusterId, firstEntry: index + 1, lastEntry: last.last, fromMs: timeMs, toMs })
+      const ends = await logEnds(target, backup, segments)
+      const names = ends.map(({ segment }) => segment?.name).join()
+      if (known.has(names)) continue
+      known.add(names)
+      const summaries = await readSummaries(target, ends)
+      const [meta] = summaries
+      const toMs = Math.min(...summaries.map((summary) => summary.toMs))
+      // An earlier end belongs to a history that ended when the machines were rolled back.
+      if (meta === undefined || toMs < timeMs) continue
+      const range = { clusterId, firstEntry: index + 1, lastEntry: meta.last, fromMs: timeMs, toMs }
+      ranges.push(shards === undefined ? range : { ...range, shards })
     } catch {
       // The segment is corrupt, which `verify` reports, or has just been removed.
     }

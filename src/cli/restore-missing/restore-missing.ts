@@ -40,7 +40,7 @@ export async function restoreMissing(
       const atMs = isPointInTime ? Math.min(chosen.untilMs, Date.now()) : chosen.source.head.timeMs
       const ownClock = withWallTime(new RealClock(), atMs)
       const made = await restoreToDirectory(
-        isPointInTime ? chosen : { ...chosen, entries: null },
+        isPointInTime ? chosen : { ...chosen, entries: null, archive: null },
         folder,
         ownClock,
         selection.skips ?? [],
@@ -72,7 +72,7 @@ function requireSameCluster({ path, source }: ChosenBackup, clusterId: string): 
 }
 
 async function restoreToDirectory(
-  { source, entries, untilMs }: ChosenBackup,
+  { source, entries, archive, untilMs }: ChosenBackup,
   folder: string,
   clock: Clock,
   skips: readonly LogPosition[],
@@ -81,7 +81,9 @@ async function restoreToDirectory(
   const options = {
     backup: source,
     entries,
+    archive,
     untilMs,
+    onWarning: (text: string) => note(`warning: ${visibleText(text)}`),
     skips,
     nodes: [{ name: '', folder, peerAddress: '' }],
     onProgress: ({ done, total }: { readonly done: number; readonly total: number }) => bar.show(done, total),

@@ -5,7 +5,6 @@
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import { unsupportedWithShards } from '../../node/restore/restore.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { isS3Url } from '../../server/s3/s3-settings.ts'
@@ -13,18 +12,14 @@ import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
 import type { ArchiveSummary } from '../../storage/backup/archive-format.ts'
 import { type ArchivedEntries, readArchive } from '../../storage/backup/archive-reader.ts'
-import {
-  type ArchiveSegment,
-  endOfLog,
-  listArchiveSegments,
-  readSummary,
-} from '../../storage/backup/archive-segments.ts'
+import { type ArchiveSegment, listArchiveSegments } from '../../storage/backup/archive-segments.ts'
 import { type BackupHold, holdBackup } from '../../storage/backup/hold-backup.ts'
 import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 import { backupName, clusterDigits, compareIds, parseBackupId } from '../../storage/backup/names.ts'
 import { type OpenedBackup, readBackup } from '../../storage/backup/read-backup.ts'
 import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
+import { logEnds, readSummaries } from '../backup/log-ends.ts'
 import { openForReading } from '../backup/open-destination.ts'
 import { CliError, exitCodes, note, usageError } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
@@ -45,6 +40,8 @@ export interface ChosenBackup {
   readonly source: OpenedBackup
   /** Null if no log follows the backup, or if only the backup was requested. */
   readonly entries: ArchivedEntries | null
+  /** Takes the place of `entries` for a backup with shards. */
+  readonly archive: BackupTarget | null
   /** The recovery target time. Infinity means the whole log. */
   readonly untilMs: number
   /** The end of the contiguous archived log after the backup, even if it is not used. Null if there is none. */
@@ -123,17 +120,10 @@ async function chooseBackup({
 }: RestoreRequest): Promise<ChosenBackup> {
   const { target, id } = await openForReading(backup, keyFile)
   const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
-  // This comes first if it holds for every backup, because no other --until time would help.
-  if (
-    untilMs !== null &&
-    list.backups.length > 0 &&
-    list.backups.every(({ head }) => head.shards !== undefined)
-  )
-    throw untilWithShards(target)
   const chosen =
     id === null ? await newestOf(target, list, { untilMs, clusterId }) : namedOf(target, list, id)
   const { head } = chosen
-  if (untilMs !== null && head.shards !== undefined) throw untilWithShards(target)
+  const hasShards = head.shards !== undefined
   if (untilMs !== null && head.timeMs > untilMs)
     throw usageError(
       `${fileOf(target, chosen)} contains data as of ${exactTime(head.timeMs)}, which is after the --until time`,
@@ -144,7 +134,8 @@ async function chooseBackup({
   const logEnd = isBackupOnly
     ? await offeredLog(target, chosen)
     : await logAfter(target, chosen, untilMs === null)
-  if (untilMs !== null && untilMs > (logEnd?.toMs ?? head.timeMs))
+  // M21: with shards, the restore selects the last restore point, and warns if that is much earlier.
+  if (untilMs !== null && !hasShards && untilMs > (logEnd?.toMs ?? head.timeMs))
     throw tooLate(target, list, { chosen, last: logEnd, untilMs })
   if (logEnd === null && !isBackupOnly)
     note('No archived log follows the backup, so later writes are not restored')
@@ -153,17 +144,14 @@ async function chooseBackup({
     id: chosen.id,
     path: fileOf(target, chosen),
     source: stored,
-    entries: logEnd === null || isBackupOnly ? null : readArchive({ target, head, lastListed: logEnd.last }),
+    entries:
+      logEnd === null || isBackupOnly || hasShards
+        ? null
+        : readArchive({ target, head, lastListed: logEnd.last }),
+    archive: hasShards && !isBackupOnly ? target : null,
     untilMs: untilMs ?? Number.POSITIVE_INFINITY,
     logEnd,
   }
-}
-
-function untilWithShards({ location }: BackupTarget): Error {
-  return usageError(
-    unsupportedWithShards('--until'),
-    `restore one of the backups that kvorum backup list ${shellQuote(location)} shows, by its file`,
-  )
 }
 
 async function newestOf(
@@ -232,23 +220,25 @@ async function logAfter(
   backup: StoredBackup,
   needsWholeLog: boolean,
 ): Promise<ArchiveSummary | null> {
-  const { clusterId, index } = backup.head
   const segments = await fromCallback<readonly ArchiveSegment[]>((done) =>
-    listArchiveSegments(target, clusterId, done),
+    listArchiveSegments(target, backup.head.clusterId, done),
   )
-  const end = endOfLog(segments, index)
-  const lastIndex = end?.last ?? index
-  if (needsWholeLog && segments.some(({ first }) => first > lastIndex + 1))
-    note(`warning: the archived log has a gap after entry ${lastIndex}, so later entries cannot be restored`)
-  if (end === null) return null
-  let summary: ArchiveSummary
+  const ends = await logEnds(target, backup, segments)
+  for (const { group, lastIndex, hasGap } of needsWholeLog ? ends : []) {
+    const log = `the archived log${group === undefined ? '' : ` of group ${group}`}`
+    if (hasGap)
+      note(`warning: ${log} has a gap after entry ${lastIndex}, so later entries cannot be restored`)
+  }
+  let summaries: ArchiveSummary[]
   try {
-    summary = await fromCallback<ArchiveSummary>((done) => readSummary(target, end, done))
+    summaries = await readSummaries(target, ends)
   } catch (error) {
     throw error instanceof CorruptError ? damagedLog(error, fileOf(target, backup)) : error
   }
+  const [summary] = summaries
+  if (summary === undefined) return null
   if (!needsWholeLog || summary.engineLevel <= ENGINE_LEVEL)
-    return { ...summary, toMs: Math.max(summary.toMs, backup.head.timeMs) }
+    return { ...summary, toMs: Math.max(...summaries.map(({ toMs }) => toMs), backup.head.timeMs) }
   throw usageError(
     'The end of the archived log was written by a newer version of Kvorum. Use that version to restore it',
     `restore the backup without the log: ${shellQuote(fileOf(target, backup))}`,
@@ -340,7 +330,10 @@ async function hasData(
 }
 
 /** Whether the archived log after the backup contains a command. */
-async function hasWrites(target: BackupTarget, { head }: StoredBackup): Promise<boolean> {
+async function hasWrites(target: BackupTarget, backup: StoredBackup): Promise<boolean> {
+  const { head } = backup
+  // With shards, even an idle cluster's logs have commands.
+  if (head.shards !== undefined) return (await logAfter(target, backup, false)) !== null
   const log = readArchive({ target, head })
   for (;;) {
     const entries = await fromCallback<readonly Entry[]>((done) => log.next(done))

@@ -22,6 +22,7 @@ import { withOfflineSeams } from './offline-seams.ts'
 import { noteSkipped, skipError, skippedJson, warnOfFailure } from './skip-report.ts'
 
 const LABELS = {
+  points: 'Finding the restore point',
   tables: 'Copying',
   log: 'Replaying the log',
   shards: 'Filling the shards',
@@ -61,7 +62,7 @@ async function restoreChosen(
   nodes: readonly RestoredNode[],
   { skips = [], shards }: RestoreRequest,
 ): Promise<RestoreResult> {
-  const { path, source, entries, untilMs, logEnd } = chosen
+  const { path, source, entries, archive, untilMs, logEnd } = chosen
   const missing = nodes.filter(({ folder }) => !existsSync(folder))
   const bars = new Map<string, ProgressBar>()
   const clear = (): void => {
@@ -77,7 +78,7 @@ async function restoreChosen(
   process.once('SIGINT', stop)
   if (shards !== undefined) collectWithin(RESHARD_MEMORY_BYTES)
   note(`Restoring ${path}`)
-  if (entries === null && logEnd !== null)
+  if (entries === null && archive === null && logEnd !== null)
     note(
       `The archived log after this backup is not replayed. To include it, add --until ${exactTime(logEnd.toMs)}`,
     )
@@ -87,6 +88,7 @@ async function restoreChosen(
         {
           backup: source,
           entries,
+          archive,
           untilMs,
           nodes,
           seams,
@@ -170,7 +172,9 @@ function barOf(what: keyof typeof LABELS): ProgressBar {
   const label = LABELS[what]
   if (what === 'shards')
     return new ProgressBar(label, process.stderr, (count) => `${Math.round(count)} records`)
-  return what === 'log' ? new ProgressBar(label, process.stderr, entriesText) : new ProgressBar(label)
+  return what === 'log' || what === 'points'
+    ? new ProgressBar(label, process.stderr, entriesText)
+    : new ProgressBar(label)
 }
 
 /** A failed restore removes its files while it holds the lock, but leaves empty directories. */
@@ -182,9 +186,9 @@ function removeEmpty(folder: string): void {
   }
 }
 
-/** Checks only the last three path components, because the destination may have any name. */
+/** Checks only the last path components, because the destination may have any name. */
 function isLogSegment(file: string): boolean {
-  return parseArchiveSegmentName(file.split('/').slice(-3).join('/')) !== null
+  return parseArchiveSegmentName(file.slice(file.lastIndexOf('/log/') + 1)) !== null
 }
 
 /** Turns a restore error into a message that names the directory as typed. */

@@ -13,7 +13,7 @@ async function output(...words: string[]): Promise<string> {
   return stdout
 }
 
-test('M21: a cluster with shards is backed up, restored and inspected, and the rest is refused by name', () =>
+test('M21: a cluster with shards is backed up, restored and inspected', () =>
   withCluster({ size: 1, flags: { shards: 2 } }, async (cluster) => {
     const old = cluster.node(0)
     const backups = join(cluster.folder, 'backups')
@@ -29,14 +29,6 @@ test('M21: a cluster with shards is backed up, restored and inspected, and the r
     const node = await cluster.addProcess('new', '')
     const { data } = node.options
     const restore = ['restore', backups, '--data', data, '--node-id', 'new']
-    for (const [flag, words] of [
-      ['--until', [...restore, '--until', '2020-01-01 00:00']],
-      ['--backup-log', ['start', '--data', data, '--shards', '2', '--backup-to', backups, '--backup-log']],
-    ] as const) {
-      const { status, stderr } = await runKvorum(words)
-      assert.match(stderr, new RegExp(`${flag}\\)? is not supported`))
-      assert.deepEqual([status, existsSync(data)], [2, false])
-    }
     await old.kill()
     const uneven = await runKvorum([...restore, '--shards', '3'])
     assert.match(uneven.stderr, /Cannot restore to 3 shards: the backup has 2/)

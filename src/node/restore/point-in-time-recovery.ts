@@ -15,7 +15,7 @@ import type { OfflineState } from './offline-state.ts'
 import type { EntryReplay } from './replay.ts'
 
 /** These errors end the usable archive. They matter only if the target time has not been reached. */
-const END_OF_ARCHIVE = new Set(['GAP', 'OTHER_LOG'])
+export const END_OF_ARCHIVE = new Set(['GAP', 'OTHER_LOG'])
 
 /** The target time is later than every entry in the archive. */
 export class TooLateError extends Error implements CodedError {
@@ -83,7 +83,7 @@ export class PointInTimeRecovery implements Pick<LogGroup, 'entries' | 'read'> {
     if (this.#seen > from && last !== undefined) {
       this.term = last.term
       return replay.advance(last.index, (error) => {
-        if (error !== null || isOver) done(error)
+        if (error !== null || isOver || replay.hasEnded) done(error)
         else this.#replayBatch(replay, done)
       })
     }

@@ -59,6 +59,8 @@ export interface ReplayOptions {
   readonly skips: readonly LogPosition[]
   /** M20: no command after the one that applies this catalog record is executed, even within its entry. */
   readonly restorePoint?: number | undefined
+  /** The log goes on after the restore point, and the replay ends with the entry that reaches it. */
+  readonly endsAtPoint?: boolean
   readonly state: OfflineState
   readonly log: Pick<LogGroup, 'entries' | 'read'>
   readonly clock: Clock
@@ -106,7 +108,12 @@ export class EntryReplay {
     return this.#applier.index
   }
 
-  /** Applies everything up to `index`; one call at a time. */
+  get hasEnded(): boolean {
+    const { endsAtPoint, state, restorePoint } = this.#options
+    return endsAtPoint === true && state.engine.sharding.version === restorePoint
+  }
+
+  /** Applies everything up to `index`, unless the replay ends earlier; one call at a time. */
   advance(index: number, done: Callback): void {
     const { clock } = this.#options
     if (index <= this.index) return clock.defer(() => done(null))
@@ -153,7 +160,8 @@ export class EntryReplay {
     if (store.shouldSeal(0) && !store.stalled) store.seal(saveAppliedState(state))
     onApplied(index)
     const waiting = this.#waiting
-    if (waiting === null || index < waiting.index) return
+    if (waiting === null || (index < waiting.index && !this.hasEnded)) return
+    if (this.hasEnded) this.#applier.stop()
     this.#waiting = null
     this.#timer?.cancel()
     clock.defer(() => waiting.done(null))

@@ -8,7 +8,7 @@
 import { ENGINE_LEVEL, SHARDS_LEVEL } from '../../engine/level.ts'
 import { summarize, summarizeGroups, withoutStore } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
-import { codedError } from '../../lib/coded-error.ts'
+import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Member, NODE_NAME } from '../../protocol/members.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { tryLoadAppliedState } from '../../replica/applied-state.ts'
@@ -16,12 +16,8 @@ import { ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
-import {
-  type ShardedManifest,
-  shardedManifestOf,
-  storeManifests,
-} from '../../storage/backup/sharded-manifest.ts'
-import type { BackupSource } from '../../storage/backup/types.ts'
+import { shardedManifestOf, storeManifests } from '../../storage/backup/sharded-manifest.ts'
+import type { BackupSource, BackupTarget } from '../../storage/backup/types.ts'
 import {
   type DirectoryIdentity,
   finished,
@@ -45,7 +41,6 @@ import { selfMember } from '../node-storage.ts'
 import { AbortableSteps, attempted } from './abortable-steps.ts'
 import { copyState, type StateSource } from './copy-state.ts'
 import { finishInitialMembers, readInitialState } from './finish-members.ts'
-import { LogTailReader } from './log-tail-reader.ts'
 import { ADDRESS_UNKNOWN, beginLog, closeAll, writeBootstrapRecord } from './member-directory.ts'
 import { startNewCluster } from './new-cluster.ts'
 import {
@@ -58,6 +53,7 @@ import { PointInTimeRecovery } from './point-in-time-recovery.ts'
 import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
 import { reshard } from './reshard.ts'
 import { reshardRefusal, shardWarnings } from './reshard-checks.ts'
+import { EARLIER_POINT, ShardedRecovery } from './sharded-recovery.ts'
 import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
 import {
   clearDirectory,
@@ -83,8 +79,8 @@ export interface RestoredNode {
 }
 
 export interface RestoreProgress {
-  readonly what: 'tables' | 'log' | 'shards' | 'copies'
-  /** In bytes, or in entries for the log, or in stored rows for shards. `total` is 0 if unknown. */
+  readonly what: 'points' | 'tables' | 'log' | 'shards' | 'copies'
+  /** In bytes, or in entries for points and the log, or in stored rows for shards. `total` is 0 if unknown. */
   readonly done: number
   readonly total: number
 }
@@ -93,13 +89,15 @@ export interface RestoreOptions extends CollectionShapeOptions, SkipOptions {
   readonly backup: BackupSource & StateSource
   /** The archived log after the backup, for point-in-time recovery; null restores the backup alone. */
   readonly entries: ArchivedEntries | null
+  /** M21: for a backup with shards, the destination that has the archived logs. It takes the place of `entries`. */
+  readonly archive?: BackupTarget | null
   /** The target wall-clock time. Infinity replays everything up to the first gap. */
   readonly untilMs: number
   /** The initial members of the new cluster. Each directory must be empty or absent. */
   readonly nodes: readonly RestoredNode[]
   /** The number of shards of the new cluster. Default: that of the backup. */
   readonly shards?: number | undefined
-  /** Is told, as early as possible, what may stop working with these shards. */
+  /** Is told, as early as possible, what may stop working with these shards, or will not be restored. */
   readonly onWarning?: (text: string) => void
   readonly seams: RestoreSeams
   readonly storeSizes?: StoreSizes
@@ -128,13 +126,21 @@ export interface RestoreResult {
  */
 export function restoreInto(options: RestoreOptions, done: Callback<RestoreResult>): void {
   const { clock } = options.seams
+  let recovery: ShardedRecovery | null
   let restore: Restore
   try {
-    restore = new Restore(options)
+    const manifest = shardedManifestOf(options.backup)
+    recovery = manifest === null ? null : new ShardedRecovery(options, manifest)
+    restore = new Restore(options, recovery)
   } catch (error) {
     if (!(error instanceof CorruptError)) throw error
     return clock.defer(() => done(error, undefined as never))
   }
+  const run = (attempt: Restore): void =>
+    attempt.run((error) => {
+      if (errorCode(error) === EARLIER_POINT) run(new Restore(options, recovery))
+      else done(error, error === null ? attempt.result() : (undefined as never))
+    })
   const folders = options.nodes.map(({ folder }) => folder)
   finishInitialMembers(options.seams.disk, folders, (_error, isWhole) => {
     if (isWhole) {
@@ -143,13 +149,8 @@ export function restoreInto(options: RestoreOptions, done: Callback<RestoreResul
         done(error, { ...found, timeMs: Number.NaN, skipped: [] })
       })
     }
-    restore.run((error) => done(error, error === null ? restore.result() : (undefined as never)))
+    run(restore)
   })
-}
-
-/** The message that refuses a flag of `kvorum restore` for a backup with shards. */
-export function unsupportedWithShards(flag: string): string {
-  return `${flag} is not supported for a backup of a cluster with shards`
 }
 
 /** R7: the error for a backup of another draft, before anything is copied. */
@@ -179,7 +180,7 @@ class Restore {
   readonly #options: RestoreOptions
   readonly #attempt = new AbortableSteps()
   readonly #targets: readonly TargetDirectory[]
-  readonly #sharded: ShardedManifest | null
+  readonly #sharded: ShardedRecovery | null
   /** Indexed by group. */
   readonly #manifests: readonly Buffer[]
   readonly #bytes: number
@@ -193,13 +194,13 @@ class Restore {
   #timeMs: number
   #index: number
 
-  constructor(options: RestoreOptions) {
+  constructor(options: RestoreOptions, recovery: ShardedRecovery | null) {
     const { backup, nodes, seams } = options
     const { head } = backup
     this.#options = options
     this.#timeMs = head.timeMs
     this.#index = head.index
-    this.#sharded = shardedManifestOf(backup)
+    this.#sharded = recovery
     this.#manifests = storeManifests(backup)
     this.#shards = options.shards ?? this.#manifests.length - 1
     this.#resources = new StoreResources(seams.clock, options.storeSizes ?? {})
@@ -233,6 +234,8 @@ class Restore {
         ...each((target, next) => this.#lockAndClear(target, next)),
         // Only after all are cleared: they may share a disk that was full of an earlier attempt's files.
         ...each((target, next) => this.#markUnfinished(target, next)),
+        (next) =>
+          this.#sharded === null ? next(null) : this.#sharded.choosePoint(this.#counter('points', 0), next),
         ...each((target, next) => this.#open(target, next)),
         (next) => (this.#isResharding ? this.#reshard(filled, next) : this.#fill(filled, next)),
         ...each((target, next) => this.#copy(filled, target, next), others),
@@ -254,7 +257,7 @@ class Restore {
     return {
       clusterId: clusterIdOf(this.#initialMembers, states.length - 1),
       index: this.#index,
-      timeMs: this.#timeMs,
+      timeMs: this.#sharded?.point.timeMs ?? this.#timeMs,
       revision,
       keys,
       rows,
@@ -273,9 +276,9 @@ class Restore {
   }
 
   #refusal(): Error | null {
-    const { backup, entries, skips = [] } = this.#options
-    if (this.#sharded !== null && (entries !== null || skips.length > 0))
-      return codedError('UNSUPPORTED', unsupportedWithShards(entries === null ? '--skip' : '--until'))
+    const { backup, skips = [] } = this.#options
+    if (this.#sharded !== null && skips.length > 0)
+      return codedError('UNSUPPORTED', '--skip is not supported for a backup of a cluster with shards')
     const { engineLevel, version } = backup.head
     if (engineLevel <= ENGINE_LEVEL) {
       const unreadable = unreadableState(this.#manifests)
@@ -430,7 +433,11 @@ class Restore {
           (next) => this.#openTrace(target, next),
           (next) => this.#replayEntries({ ...target, states }, group, last, next),
           (next) =>
-            next(unmatchedError(skips, this.#replay?.skipped ?? []) ?? this.#catalogMismatch(states, group)),
+            next(
+              unmatchedError(skips, this.#replay?.skipped ?? []) ??
+                this.#sharded?.mismatch(states, group) ??
+                null,
+            ),
           (next) => {
             // Keys that have expired since, by this machine's clock, stay expired (docs/guides/ttl.md).
             engine.beginEntry(engine.wallTime.toLog(clock.wallMs()))
@@ -464,26 +471,27 @@ class Restore {
     else opened(new ApplyTrace(options, null, []))
   }
 
-  /** Replays the archived log or the group's log tail, and advances `last` to its end. */
+  /** Replays the group's log after its manifest, and advances `last` to its end. */
   #replayEntries(
     target: TargetDirectory,
     group: number,
     last: { index: number; term: number },
     done: Callback,
   ): void {
-    const { backup, entries, seams, onProgress, skips = [] } = this.#options
+    const { entries, seams, onProgress, skips = [] } = this.#options
     const state = must(target.states[group], 'state')
-    const tail = this.#sharded?.groups[group]?.tail
-    const archive = tail === undefined ? entries : new LogTailReader(backup, tail, last.index + 1)
+    const recovery = this.#sharded
+    const archive = recovery === null ? entries : recovery.beginReplay(group, state.engine.sharding)
     if (archive === null) return done(null)
-    const untilMs = tail === undefined ? this.#options.untilMs : Number.POSITIVE_INFINITY
+    const untilMs = recovery === null ? this.#options.untilMs : Number.POSITIVE_INFINITY
     const log = new PointInTimeRecovery({ state, archive, untilMs, timeMs: this.#timeMs })
     const replay = new EntryReplay({
       state,
       log,
       skips,
       trace: must(target.trace, 'trace'),
-      restorePoint: this.#sharded?.restorePoint,
+      restorePoint: recovery?.point.number,
+      endsAtPoint: recovery?.usesArchive === true,
       clock: seams.clock,
       fail: this.#attempt.fail,
       onApplied: (index) => onProgress?.({ what: 'log', done: index - last.index, total: 0 }),
@@ -499,16 +507,6 @@ class Restore {
       }
       done(error)
     })
-  }
-
-  /** M20: every group must have reached the same catalog record. */
-  #catalogMismatch(states: readonly OfflineState[], group: number): Error | null {
-    const { sharding } = must(states[group], 'state').engine
-    const { digest } = must(states[META_GROUP], 'state').engine.sharding.head
-    const point = this.#sharded?.restorePoint ?? 0
-    if (sharding.group === group && sharding.version === point && sharding.head.digest.equals(digest))
-      return null
-    return new CorruptError('backup', 0, `group ${group} does not reach restore point ${point}`)
   }
 
   /** Copies the state from the first directory to that of another initial member. */

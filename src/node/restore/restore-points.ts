@@ -1,0 +1,75 @@
+/**
+ * Restore point search (M20, M21). A replay cannot be undone, so its end must be known in advance. Shards' logs carry
+ * the catalog records with their numbers, times and digests, and are therefore searched without being applied.
+ */
+import { DIGEST_SIZE } from '../../engine/shards/sharding.ts'
+import { errorCode } from '../../lib/coded-error.ts'
+import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
+import { decodeStamp } from '../../protocol/runs.ts'
+import { decodeTick } from '../../protocol/tick.ts'
+import { recordsIn } from '../../replica/shards/catalog-order.ts'
+import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
+import type { Callback } from '../../storage/disk.ts'
+import { END_OF_ARCHIVE } from './point-in-time-recovery.ts'
+
+export interface RestorePoint {
+  /** The number of its catalog record. */
+  readonly number: number
+  /** When the last group applied the record. No write in the restore point is later. */
+  readonly timeMs: number
+  /** In base64. */
+  readonly digest: string
+}
+
+export interface PointSearch {
+  /** One shard's log. */
+  readonly log: ArchivedEntries
+  /** The shard's log time minus wall-clock time before the first entry (R12). */
+  readonly offsetMs: number
+  /** The backup's restore point. */
+  readonly after: number
+  readonly untilMs: number
+  readonly onEntries: (count: number) => void
+}
+
+/** Gives the consecutive restore points that the shard has reached by `untilMs`. */
+export function findRestorePoints(search: PointSearch, done: Callback<readonly RestorePoint[]>): void {
+  const { log, after, untilMs, onEntries } = search
+  const points: RestorePoint[] = []
+  let { offsetMs } = search
+  /** Returns false once no later entry can matter. */
+  const examine = (entry: Entry): boolean => {
+    if (entry.kind === EntryKind.tick) {
+      const { stampMs, wallMs } = decodeTick(entryPayload(entry))
+      offsetMs = stampMs - (wallMs ?? stampMs - offsetMs)
+    }
+    if (entry.kind !== EntryKind.commands) return true
+    const entryMs = decodeStamp(entryPayload(entry)) - offsetMs
+    for (const { number, wallMs, body } of recordsIn(entry)) {
+      if (number !== after + points.length + 1) continue
+      const timeMs = Math.max(wallMs, entryMs, points.at(-1)?.timeMs ?? 0)
+      if (timeMs > untilMs) return false
+      points.push({ number, timeMs, digest: body.toString('base64', 0, DIGEST_SIZE) })
+    }
+    return entryMs <= untilMs
+  }
+  const read = (): void =>
+    log.next((error, entries) => {
+      if (error !== null) return done(END_OF_ARCHIVE.has(errorCode(error)) ? null : error, points)
+      onEntries(entries.length)
+      if (entries.length > 0 && entries.every(examine)) read()
+      else done(null, points)
+    })
+  read()
+}
+
+/** The restore points that two shards both have, with equal digests. Both lists begin with the same number. */
+export function commonPoints(ours: readonly RestorePoint[], theirs: readonly RestorePoint[]): RestorePoint[] {
+  const common: RestorePoint[] = []
+  for (const [at, point] of ours.entries()) {
+    const other = theirs[at]
+    if (other?.digest !== point.digest) break
+    common.push(other.timeMs > point.timeMs ? other : point)
+  }
+  return common
+}
