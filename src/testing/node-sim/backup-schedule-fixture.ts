@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
-import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
+import { type ArchiveSegmentName, parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
 import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import { idOfBackup, idOfInProgress } from '../../storage/backup/names.ts'
 import { SimDisk } from '../sim/disk.ts'
@@ -24,6 +24,7 @@ export interface BackupScheduleFixtureOptions {
   readonly log?: boolean
   readonly keep?: number
   readonly everyMs?: number
+  readonly seed?: number
   readonly params?: Partial<NodeSimParams>
 }
 
@@ -53,6 +54,7 @@ export class BackupScheduleFixture {
     log = false,
     keep = 3,
     everyMs = EVERY_MS,
+    seed = 5,
     params = {},
   }: BackupScheduleFixtureOptions = {}) {
     this.#isOwn = isOwn
@@ -70,7 +72,7 @@ export class BackupScheduleFixture {
         })
       return { destination: FOLDER, folder: isOwn ? FOLDER : null, open, everyMs, keep, log }
     }
-    this.cluster = new SmallCluster({ backups, params, seed: 5 })
+    this.cluster = new SmallCluster({ backups, params, seed })
     for (const open of postponed) open()
     postponed = null
     this.random = this.cluster.world.random.fork('test')
@@ -143,7 +145,7 @@ export class BackupScheduleFixture {
   }
 
   /** The segments of archived log, in order. */
-  pieces(): { first: number; last: number }[] {
+  pieces(): ArchiveSegmentName[] {
     return this.names().flatMap((name) => parseArchiveSegmentName(name) ?? [])
   }
 

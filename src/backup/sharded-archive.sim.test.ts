@@ -1,0 +1,308 @@
+/** Tests of M20 and M21: log archiving with shards under faults, and restores to generated times. */
+import assert from 'node:assert/strict'
+import { describe, type TestContext, test } from 'node:test'
+import type { OwnCommand } from '../api/group.ts'
+import { emptyRecordCommand, shardCommands, trimCommand } from '../engine/shards/commands.ts'
+import { must } from '../lib/assert.ts'
+import { type RestoreResult, restoreInto } from '../node/restore/restore.ts'
+import { ShardedRecovery } from '../node/restore/sharded-recovery.ts'
+import { groupOfOwner } from '../protocol/shards.ts'
+import { RaftGroup } from '../replica/raft-group.ts'
+import { CatalogHold } from '../replica/shards/catalog-hold.ts'
+import { parseArchiveSegmentName } from '../storage/backup/archive-format.ts'
+import { directoryTarget } from '../storage/backup/directory-target.ts'
+import { readBackup } from '../storage/backup/read-backup.ts'
+import {
+  BackupScheduleFixture,
+  type BackupScheduleFixtureOptions,
+  FOLDER,
+  LITTLE_LOG,
+} from '../testing/node-sim/backup-schedule-fixture.ts'
+import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../testing/node-sim/machine.ts'
+import { runOn } from '../testing/node-sim/restore-helpers.ts'
+import { askSql, runSql } from '../testing/node-sim/sql-client.ts'
+import { WORLD_EPOCH_MS } from '../testing/sim/clock.ts'
+
+const SHARDS = 2
+const GROUPS = [0, 1, 2]
+/** One account of each shard. */
+const OWNERS = [1, 2].map((shard) =>
+  must(
+    ['ann', 'bob', 'eve', 'joe', 'kim', 'max'].find((name) => groupOfOwner(name, SHARDS) === shard),
+    'owner',
+  ),
+)
+/** Log time follows the wall clock only approximately after an election (R12). */
+const CLOCK_SLACK_MS = 1_000
+
+/** The statement for the table of one group, which is written as `$table`. */
+function inGroup(group: number, text: string): string {
+  if (group === 0) return text.replace('$table', 'app.shared')
+  return `EXECUTE AS USER '${OWNERS[group - 1]}' (${text.replace('$table', 'app.own')})`
+}
+
+interface TrackedWrite {
+  /** The write that its gateway had acknowledged just before, if any. */
+  readonly after: number | null
+  readonly sentMs: number
+  /** The newest catalog record when it was acknowledged. */
+  version: number
+}
+
+class ArchivedCluster extends BackupScheduleFixture {
+  /** Indexed by the id of the row. */
+  readonly writes: TrackedWrite[] = []
+  readonly warnings: string[] = []
+  #version = 0
+  #restores = 0
+
+  constructor({ params = {}, ...options }: BackupScheduleFixtureOptions = {}) {
+    super({ log: true, everyMs: 600_000, ...options, params: { ...params, shards: SHARDS } })
+    const setup = [
+      'CREATE NAMESPACE app',
+      ...OWNERS.map((name) => `CREATE USER ${name} WITH PASSWORD 'a long password' ROLE user`),
+      'CREATE SHARED TABLE app.shared (id INT PRIMARY KEY)',
+      'CREATE USER TABLE app.own (id INT PRIMARY KEY)',
+      'CREATE TOPIC app.changes',
+      'ALTER TOPIC app.changes ADD SOURCE app.own ON INSERT',
+    ]
+    for (const text of setup) runSql(this.cluster, this.cluster.leader, text)
+    this.pass(2_000)
+  }
+
+  get wallMs(): number {
+    return WORLD_EPOCH_MS + this.cluster.world.nowMs
+  }
+
+  /** Writes through every node for a moment, with a restore point in the middle. */
+  burst(): void {
+    const { machines } = this.cluster
+    for (const machine of machines) for (const group of GROUPS) this.#write(machine, group, 4, null)
+    const first = this.writes.length
+    this.cluster.until('some writes', () => this.writes.length > first + 2)
+    const { node, sim } = must(
+      machines.find((machine) => machine.node !== null),
+      'running node',
+    )
+    sim.process.schedule(0, 'record', () => node?.groups.meta.submit(emptyRecordCommand(), () => {}))
+    this.pass(1_000)
+  }
+
+  #write(machine: Machine, group: number, left: number, after: number | null): void {
+    if (left === 0 || machine.node === null) return
+    const write = { after, sentMs: this.wallMs, version: Number.POSITIVE_INFINITY }
+    const id = this.writes.push(write) - 1
+    askSql(machine, inGroup(group, `INSERT INTO $table VALUES (${id})`), ({ error }) => {
+      if (error != null) return
+      for (const { node } of this.cluster.machines)
+        this.#version = Math.max(this.#version, node?.engine.sharding.version ?? 0)
+      write.version = this.#version
+      this.#write(machine, (group + 1) % GROUPS.length, left - 1, id)
+    })
+  }
+
+  /** The leader archives the rest of the log. */
+  stop(): void {
+    const { cluster } = this
+    cluster.ask<boolean>(cluster.leader, (node, closed) => node.leave(1_000, () => node.close(() => closed(true))))
+    for (const machine of cluster.machines.splice(0)) machine.kill()
+  }
+
+  /** Restores a backup and the log after it, and checks M20. `count` is the number of restored writes. */
+  check(t: TestContext, untilMs: number, id = this.ids()[0]): { timeMs: number; count: number } {
+    const { cluster, writes } = this
+    const machine = cluster.machine(`new${++this.#restores}`, [])
+    const nodes = [{ name: machine.name, folder: DATA_DIRECTORY, peerAddress: addressOf(machine.name) }]
+    const onWarning = (text: string): number => this.warnings.push(text)
+    const options = { entries: null, untilMs, nodes, onWarning, collectionShape: SMALL_COLLECTIONS }
+    const spy = t.mock.method(ShardedRecovery.prototype, 'choosePoint')
+    const restored = runOn<RestoreResult>(machine, (seams, done) => {
+      const archive = directoryTarget({ ...seams, disk: this.shared.mount(seams.process), folder: FOLDER })
+      readBackup(archive, must(id, 'backup'), (error, backup) => {
+        assert.ifError(error)
+        restoreInto({ ...options, backup, archive, seams }, done)
+      })
+    })
+    const { point } = must(spy.mock.calls[0], 'call').this as ShardedRecovery
+    spy.mock.restore()
+    cluster.machines.splice(0, 1, machine)
+    cluster.startAll()
+    cluster.pass(1_000)
+    const query = (text: string): unknown[][] => {
+      const rows = runSql(cluster, machine, text)
+      return typeof rows === 'string' ? assert.fail(rows) : rows
+    }
+    const byGroup = GROUPS.map((group) => query(inGroup(group, 'SELECT id FROM $table')).flat().map(Number))
+    const messages = query('CONSUME FROM app.changes FROM EARLIEST LIMIT 10000')
+    machine.kill()
+    const { timeMs } = must(restored, 'result')
+    assert.ok(timeMs <= untilMs)
+    const ids = new Set(byGroup.flat())
+    for (const [row, { after, sentMs, version }] of writes.entries()) {
+      if (!ids.has(row)) assert.ok(version >= point.number, 'a restore point lacks an earlier write')
+      else assert.ok(sentMs <= timeMs + CLOCK_SLACK_MS, 'a restore point has a later write')
+      assert.ok(
+        !ids.has(row) || after === null || ids.has(after),
+        'a restore point has only the second of two writes',
+      )
+    }
+    assert.equal(
+      messages.length,
+      byGroup.slice(1).flat().length,
+      'a restore point lacks or repeats a message',
+    )
+    return { timeMs, count: ids.size }
+  }
+
+  /** Replaces one group's segments with those in `files`. */
+  revertLog(group: number, files: ReadonlyMap<string, Buffer | null>): void {
+    const isOwn = (name: string): boolean => parseArchiveSegmentName(name)?.group === group
+    for (const name of this.names().filter(isOwn)) this.shared.lose(`${FOLDER}/${name}`)
+    for (const [name, bytes] of files)
+      if (isOwn(name)) this.shared.store(`${FOLDER}/${name}`, must(bytes, name))
+  }
+}
+
+/** Delays the records on their way to the shards, which widens the races around a restore point. */
+function slowRelay(
+  t: TestContext,
+  it: ArchivedCluster,
+  change = (command: OwnCommand): OwnCommand => command,
+): void {
+  const { submit } = RaftGroup.prototype
+  t.mock.method(
+    RaftGroup.prototype,
+    'submit',
+    function (this: RaftGroup, ...[command, ...rest]: Parameters<typeof submit>) {
+      const run = (): void => submit.call(this, change(command), ...rest)
+      const machine = it.cluster.machines.find(({ node }) => node?.groups.all.includes(this))
+      if (machine === undefined || command.code !== shardCommands.applyRecord.code) run()
+      else machine.sim.process.schedule(200, 'slow relay', run)
+    },
+  )
+}
+
+/** Runs bursts between faults, and restores to a generated time after each burst. */
+function simulate(t: TestContext, it: ArchivedCluster, rounds: number): void {
+  const { cluster, random } = it
+  const times: number[] = []
+  for (let round = 0; round < rounds; round++) {
+    it.burst()
+    times.push(it.wallMs + random.below(2_000))
+    const victim = round % 2 === 0 ? cluster.leader : cluster.leaderOf(1 + random.below(SHARDS))
+    const crash = (): void => victim.crash()
+    cluster.world.schedule(random.below(20), 'crash', crash)
+    it.pass(2_000)
+    it.burst()
+    cluster.startAll()
+  }
+  it.pass(1_000)
+  it.stop()
+  const counts = [...times, Number.POSITIVE_INFINITY].map((untilMs) => it.check(t, untilMs).count)
+  assert.ok(
+    counts.every((count, at) => count > (counts[at - 1] ?? 0)),
+    counts.join(),
+  )
+  assert.deepEqual(it.warnings, [])
+}
+
+for (const seed of [1, 2]) {
+  test(`M20, M21: the archive restores to generated times through crashes of leaders (seed ${seed})`, (t) => {
+    const it = new ArchivedCluster({ seed, params: { trailingLogBytes: 2 ** 20 } })
+    if (seed % 2 === 1) slowRelay(t, it)
+    simulate(t, it, 3)
+  })
+}
+
+describe('M20: the simulation finds an injected bug', () => {
+  const run = (t: TestContext, change?: (command: OwnCommand) => OwnCommand): void => {
+    const it = new ArchivedCluster({ seed: 1, params: { trailingLogBytes: 2 ** 20 } })
+    slowRelay(t, it, change)
+    simulate(t, it, 1)
+  }
+
+  test('a trim does not name a catalog version', (t) => {
+    const change = (command: OwnCommand): OwnCommand =>
+      command.code === shardCommands.trimOutbox.code ? trimCommand(Number(`${command.args[0]}`), 0) : command
+    assert.throws(() => run(t, change), /lacks or repeats a message/)
+  })
+
+  test('a command is sent to a shard that is behind the meta replica', (t) => {
+    t.mock.method(CatalogHold.prototype, 'isOpen', () => true)
+    assert.throws(() => run(t), /only the second of two writes/)
+  })
+
+  test('the groups are restored without a common point', (t) => {
+    const { beginReplay } = ShardedRecovery.prototype
+    t.mock.method(ShardedRecovery.prototype, 'mismatch', () => null)
+    t.mock.method(
+      ShardedRecovery.prototype,
+      'beginReplay',
+      function (this: ShardedRecovery, ...args: Parameters<typeof beginReplay>) {
+        const { point } = this
+        if (args[0] === SHARDS) t.mock.getter(this, 'point', () => ({ ...point, number: point.number + 1 }))
+        return beginReplay.call(this, ...args)
+      },
+    )
+    assert.throws(() => run(t), /a restore point (has|lacks)/)
+  })
+})
+
+test('M21: a restore point is marked every 10 s, and a log that ends early limits the restore', (t) => {
+  const it = new ArchivedCluster({ params: LITTLE_LOG })
+  it.burst()
+  it.pass(22_000)
+  const quietMs = it.wallMs
+  it.pass(38_000)
+  const { logMs } = must(it.cluster.leader.node, 'leader').measurements().backups
+  assert.ok(it.wallMs - must(logMs, 'archive time') < 15_000)
+  const early = new Map(it.names().map((name) => [name, it.shared.peek(`${FOLDER}/${name}`)]))
+  const count = it.writes.length
+  it.burst()
+  it.stop()
+  assert.ok(quietMs - it.check(t, quietMs).timeMs <= 10_500)
+  assert.equal(it.check(t, it.wallMs).count, it.writes.length)
+  assert.equal(it.warnings.length, 0)
+  it.revertLog(0, early)
+  assert.equal(it.check(t, it.wallMs).count, count)
+  assert.match(`${it.warnings.splice(0)}`, /log of group 0 does not reach restore point/)
+  it.revertLog(2, early)
+  assert.equal(it.check(t, it.wallMs + 20_000).count, count)
+  assert.match(`${it.warnings}`, /^the last restore point that all groups have is \d+ s before --until[^,]*$/)
+})
+
+test('M21: a lagging replica holds the archive back, and a Raft snapshot leads to a new backup', (t) => {
+  const it = new ArchivedCluster({ params: LITTLE_LOG })
+  const { cluster } = it
+  const { leader } = cluster
+  const deafMs = it.wallMs
+  leader.deafGroups.add(2)
+  it.pass(3_000)
+  for (let id = 1; id <= 150; id++)
+    runSql(cluster, cluster.follower, inGroup(2, `DELETE FROM $table WHERE id IN (${Array(50).fill(-id)})`))
+  it.pass(58_000)
+  const archivedMs = (): number => must(leader.node?.measurements().backups.logMs, 'archive time')
+  assert.ok(archivedMs() <= deafMs)
+  leader.deafGroups.clear()
+  it.pass(62_000)
+  assert.equal(it.ids().length, 2)
+  assert.ok(it.wallMs - archivedMs() < 15_000)
+  it.burst()
+  it.stop()
+  assert.equal(it.check(t, it.wallMs, it.ids()[1]).count, it.writes.length)
+})
+
+test('M21: retention removes the log before the oldest backup in every group, and no other', (t) => {
+  const it = new ArchivedCluster({ keep: 2, everyMs: 3_000, params: LITTLE_LOG })
+  const firstOf = (group: number): number =>
+    must(
+      it.pieces().find((piece) => piece.group === group),
+      'segment',
+    ).first
+  const before = GROUPS.map(firstOf)
+  for (let i = 0; i < 9; i++) it.burst()
+  it.stop()
+  for (const group of GROUPS) assert.ok(firstOf(group) > must(before[group], 'index'), `group ${group}`)
+  assert.equal(it.check(t, it.wallMs).count, it.writes.length)
+  assert.deepEqual(it.warnings, [])
+})
