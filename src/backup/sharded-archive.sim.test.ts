@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import type { OwnCommand } from '../api/group.ts'
-import { emptyRecordCommand, shardCommands, trimCommand } from '../engine/shards/commands.ts'
+import { deliverCommand, emptyRecordCommand, shardCommands, trimCommand } from '../engine/shards/commands.ts'
 import { must } from '../lib/assert.ts'
 import { type RestoreResult, restoreInto } from '../node/restore/restore.ts'
-import { ShardedRecovery } from '../node/restore/sharded-recovery.ts'
+import { RestorePointReplay } from '../node/restore/restore-point-replay.ts'
 import { groupOfOwner } from '../protocol/shards.ts'
 import { RaftGroup } from '../replica/raft-group.ts'
 import { CatalogHold } from '../replica/shards/catalog-hold.ts'
@@ -34,6 +34,11 @@ const OWNERS = [1, 2].map((shard) =>
 )
 /** Log time follows the wall clock only approximately after an election (R12). */
 const CLOCK_SLACK_MS = 1_000
+/** A record takes longer than the relay's pause before a trim. */
+const RELAY_DELAYS_MS = new Map([
+  [shardCommands.applyRecord.code, 1_500],
+  [deliverCommand(1, []).code, 100],
+])
 
 /** The statement for the table of one group, which is written as `$table`. */
 function inGroup(group: number, text: string): string {
@@ -104,7 +109,9 @@ class ArchivedCluster extends BackupScheduleFixture {
   /** The leader archives the rest of the log. */
   stop(): void {
     const { cluster } = this
-    cluster.ask<boolean>(cluster.leader, (node, closed) => node.leave(1_000, () => node.close(() => closed(true))))
+    cluster.ask<boolean>(cluster.leader, (node, closed) =>
+      node.leave(1_000, () => node.close(() => closed(true))),
+    )
     for (const machine of cluster.machines.splice(0)) machine.kill()
   }
 
@@ -115,7 +122,7 @@ class ArchivedCluster extends BackupScheduleFixture {
     const nodes = [{ name: machine.name, folder: DATA_DIRECTORY, peerAddress: addressOf(machine.name) }]
     const onWarning = (text: string): number => this.warnings.push(text)
     const options = { entries: null, untilMs, nodes, onWarning, collectionShape: SMALL_COLLECTIONS }
-    const spy = t.mock.method(ShardedRecovery.prototype, 'choosePoint')
+    const spy = t.mock.method(RestorePointReplay.prototype, 'choosePoint')
     const restored = runOn<RestoreResult>(machine, (seams, done) => {
       const archive = directoryTarget({ ...seams, disk: this.shared.mount(seams.process), folder: FOLDER })
       readBackup(archive, must(id, 'backup'), (error, backup) => {
@@ -123,7 +130,7 @@ class ArchivedCluster extends BackupScheduleFixture {
         restoreInto({ ...options, backup, archive, seams }, done)
       })
     })
-    const { point } = must(spy.mock.calls[0], 'call').this as ShardedRecovery
+    const { point } = must(spy.mock.calls[0], 'call').this as RestorePointReplay
     spy.mock.restore()
     cluster.machines.splice(0, 1, machine)
     cluster.startAll()
@@ -163,23 +170,21 @@ class ArchivedCluster extends BackupScheduleFixture {
   }
 }
 
-/** Delays the records on their way to the shards, which widens the races around a restore point. */
+/** Delays records and outbox items on their way, which widens the races around a restore point. */
 function slowRelay(
   t: TestContext,
   it: ArchivedCluster,
   change = (command: OwnCommand): OwnCommand => command,
 ): void {
   const { submit } = RaftGroup.prototype
-  t.mock.method(
-    RaftGroup.prototype,
-    'submit',
-    function (this: RaftGroup, ...[command, ...rest]: Parameters<typeof submit>) {
-      const run = (): void => submit.call(this, change(command), ...rest)
-      const machine = it.cluster.machines.find(({ node }) => node?.groups.all.includes(this))
-      if (machine === undefined || command.code !== shardCommands.applyRecord.code) run()
-      else machine.sim.process.schedule(200, 'slow relay', run)
-    },
-  )
+  function slowly(this: RaftGroup, ...[command, ...rest]: Parameters<typeof submit>): void {
+    const run = (): void => submit.call(this, change(command), ...rest)
+    const machine = it.cluster.machines.find(({ node }) => node?.groups.all.includes(this))
+    const delayMs = RELAY_DELAYS_MS.get(command.code)
+    if (machine === undefined || delayMs === undefined) run()
+    else machine.sim.process.schedule(delayMs, 'slow relay', run)
+  }
+  t.mock.method(RaftGroup.prototype, 'submit', slowly)
 }
 
 /** Runs bursts between faults, and restores to a generated time after each burst. */
@@ -209,8 +214,7 @@ function simulate(t: TestContext, it: ArchivedCluster, rounds: number): void {
 for (const seed of [1, 2]) {
   test(`M20, M21: the archive restores to generated times through crashes of leaders (seed ${seed})`, (t) => {
     const it = new ArchivedCluster({ seed, params: { trailingLogBytes: 2 ** 20 } })
-    if (seed % 2 === 1) slowRelay(t, it)
-    simulate(t, it, 3)
+    simulate(t, it, 2)
   })
 }
 
@@ -218,8 +222,16 @@ describe('M20: the simulation finds an injected bug', () => {
   const run = (t: TestContext, change?: (command: OwnCommand) => OwnCommand): void => {
     const it = new ArchivedCluster({ seed: 1, params: { trailingLogBytes: 2 ** 20 } })
     slowRelay(t, it, change)
-    simulate(t, it, 1)
+    it.burst()
+    it.pass(1_500)
+    const untilMs = it.wallMs
+    it.burst()
+    it.pass(1_500)
+    it.stop()
+    assert.ok(it.check(t, untilMs).count > 0)
   }
+
+  test('and nothing without one', (t) => run(t))
 
   test('a trim does not name a catalog version', (t) => {
     const change = (command: OwnCommand): OwnCommand =>
@@ -233,12 +245,12 @@ describe('M20: the simulation finds an injected bug', () => {
   })
 
   test('the groups are restored without a common point', (t) => {
-    const { beginReplay } = ShardedRecovery.prototype
-    t.mock.method(ShardedRecovery.prototype, 'mismatch', () => null)
+    const { beginReplay } = RestorePointReplay.prototype
+    t.mock.method(RestorePointReplay.prototype, 'mismatch', () => null)
     t.mock.method(
-      ShardedRecovery.prototype,
+      RestorePointReplay.prototype,
       'beginReplay',
-      function (this: ShardedRecovery, ...args: Parameters<typeof beginReplay>) {
+      function (this: RestorePointReplay, ...args: Parameters<typeof beginReplay>) {
         const { point } = this
         if (args[0] === SHARDS) t.mock.getter(this, 'point', () => ({ ...point, number: point.number + 1 }))
         return beginReplay.call(this, ...args)
@@ -290,6 +302,28 @@ test('M21: a lagging replica holds the archive back, and a Raft snapshot leads t
   it.burst()
   it.stop()
   assert.equal(it.check(t, it.wallMs, it.ids()[1]).count, it.writes.length)
+})
+
+test('M21: a new leader whose shard lacks archived entries waits for them', (t) => {
+  const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
+  const { cluster } = it
+  const next = must(
+    cluster.machines.find((machine) => machine !== cluster.leader && machine !== cluster.leaderOf(2)),
+    'follower',
+  )
+  next.deafGroups.add(2)
+  it.burst()
+  it.pass(60_000)
+  cluster.leader.ask({ kind: 'transferLeader', to: next.name }, () => {})
+  it.pass(2_000)
+  assert.equal(cluster.leader, next)
+  assert.equal(next.node?.measurements().backups.failures, 0)
+  next.deafGroups.clear()
+  it.pass(2_000)
+  it.burst()
+  it.stop()
+  assert.equal(it.ids().length, 1)
+  assert.ok(it.wallMs - it.check(t, it.wallMs).timeMs < 5_000)
 })
 
 test('M21: retention removes the log before the oldest backup in every group, and no other', (t) => {

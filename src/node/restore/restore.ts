@@ -53,7 +53,7 @@ import { PointInTimeRecovery } from './point-in-time-recovery.ts'
 import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
 import { reshard } from './reshard.ts'
 import { reshardRefusal, shardWarnings } from './reshard-checks.ts'
-import { EARLIER_POINT, ShardedRecovery } from './sharded-recovery.ts'
+import { EARLIER_POINT, RestorePointReplay } from './restore-point-replay.ts'
 import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
 import {
   clearDirectory,
@@ -126,11 +126,11 @@ export interface RestoreResult {
  */
 export function restoreInto(options: RestoreOptions, done: Callback<RestoreResult>): void {
   const { clock } = options.seams
-  let recovery: ShardedRecovery | null
+  let recovery: RestorePointReplay | null
   let restore: Restore
   try {
     const manifest = shardedManifestOf(options.backup)
-    recovery = manifest === null ? null : new ShardedRecovery(options, manifest)
+    recovery = manifest === null ? null : new RestorePointReplay(options, manifest)
     restore = new Restore(options, recovery)
   } catch (error) {
     if (!(error instanceof CorruptError)) throw error
@@ -180,7 +180,7 @@ class Restore {
   readonly #options: RestoreOptions
   readonly #attempt = new AbortableSteps()
   readonly #targets: readonly TargetDirectory[]
-  readonly #sharded: ShardedRecovery | null
+  readonly #sharded: RestorePointReplay | null
   /** Indexed by group. */
   readonly #manifests: readonly Buffer[]
   readonly #bytes: number
@@ -194,7 +194,7 @@ class Restore {
   #timeMs: number
   #index: number
 
-  constructor(options: RestoreOptions, recovery: ShardedRecovery | null) {
+  constructor(options: RestoreOptions, recovery: RestorePointReplay | null) {
     const { backup, nodes, seams } = options
     const { head } = backup
     this.#options = options
