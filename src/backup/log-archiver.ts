@@ -3,12 +3,13 @@
  * for point-in-time recovery. Entries that are not archived yet are retained in the log (R9) to avoid gaps, but only up
  * to a limit, so that an unreachable destination cannot fill this disk.
  */
+
+import { recordsIn } from '../engine/shards/entry-records.ts'
 import { assert, must } from '../lib/assert.ts'
 import { codedError, errorCode } from '../lib/coded-error.ts'
 import { type Entry, entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
 import { META_GROUP } from '../protocol/shards.ts'
-import { recordsIn } from '../replica/shards/catalog-order.ts'
 import { type ArchiveSummary, archiveSegmentName } from '../storage/backup/archive-format.ts'
 import {
   type ArchiveSegment,

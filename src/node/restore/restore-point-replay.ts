@@ -20,7 +20,7 @@ import { eachInSeries } from '../../storage/steps.ts'
 import type { StateSource } from './copy-state.ts'
 import { LogTailReader } from './log-tail-reader.ts'
 import type { OfflineState } from './offline-state.ts'
-import { commonPoints, findRestorePoints, type RestorePoint } from './restore-points.ts'
+import { type ArchivedPoint, commonPoints, findRestorePoints } from './restore-points.ts'
 
 /** The code of the error after which the restore must start over. */
 export const EARLIER_POINT = 'EARLIER_POINT'
@@ -36,7 +36,7 @@ export class RestorePointReplay {
   readonly #options: RestorePointReplayOptions
   readonly #manifest: ShardedManifest
   /** The restore points after the backup's own, up to the chosen one; null before the search. */
-  #points: readonly RestorePoint[] | null = null
+  #points: readonly ArchivedPoint[] | null = null
   /** How many of them the group that is being replayed has passed, with the same digest. */
   #passed = 0
 
@@ -45,7 +45,7 @@ export class RestorePointReplay {
     this.#manifest = manifest
   }
 
-  get point(): Pick<RestorePoint, 'number' | 'timeMs'> {
+  get point(): Pick<ArchivedPoint, 'number' | 'timeMs'> {
     return (
       this.#points?.at(-1) ?? {
         number: this.#manifest.restorePoint,
@@ -111,9 +111,7 @@ export class RestorePointReplay {
   }
 
   #warn(what: string): void {
-    this.#options.onWarning?.(
-      `${what}. Writes after ${new Date(this.point.timeMs).toISOString()} are not restored`,
-    )
+    this.#options.onWarning?.(`${what}. Later writes are not restored`)
   }
 
   /** The group's log tail, and then the archived log that continues its last entry. */

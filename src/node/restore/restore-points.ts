@@ -2,17 +2,18 @@
  * Restore point search (M20, M21). A replay cannot be undone, so its end must be known in advance. Shards' logs carry
  * the catalog records with their numbers, times and digests, and are therefore searched without being applied.
  */
+
+import { recordsIn } from '../../engine/shards/entry-records.ts'
 import { DIGEST_SIZE } from '../../engine/shards/sharding.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
 import { decodeStamp } from '../../protocol/runs.ts'
 import { decodeTick } from '../../protocol/tick.ts'
-import { recordsIn } from '../../replica/shards/catalog-order.ts'
 import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { END_OF_ARCHIVE } from './point-in-time-recovery.ts'
 
-export interface RestorePoint {
+export interface ArchivedPoint {
   /** The number of its catalog record. */
   readonly number: number
   /** When the last group applied the record. No write in the restore point is later. */
@@ -33,9 +34,9 @@ export interface PointSearch {
 }
 
 /** Gives the consecutive restore points that the shard has reached by `untilMs`. */
-export function findRestorePoints(search: PointSearch, done: Callback<readonly RestorePoint[]>): void {
+export function findRestorePoints(search: PointSearch, done: Callback<readonly ArchivedPoint[]>): void {
   const { log, after, untilMs, onEntries } = search
-  const points: RestorePoint[] = []
+  const points: ArchivedPoint[] = []
   let { offsetMs } = search
   /** Returns false once no later entry can matter. */
   const examine = (entry: Entry): boolean => {
@@ -64,8 +65,11 @@ export function findRestorePoints(search: PointSearch, done: Callback<readonly R
 }
 
 /** The restore points that two shards both have, with equal digests. Both lists begin with the same number. */
-export function commonPoints(ours: readonly RestorePoint[], theirs: readonly RestorePoint[]): RestorePoint[] {
-  const common: RestorePoint[] = []
+export function commonPoints(
+  ours: readonly ArchivedPoint[],
+  theirs: readonly ArchivedPoint[],
+): ArchivedPoint[] {
+  const common: ArchivedPoint[] = []
   for (const [at, point] of ours.entries()) {
     const other = theirs[at]
     if (other?.digest !== point.digest) break

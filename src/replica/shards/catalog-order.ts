@@ -5,12 +5,10 @@
  * Only a restart puts a shard ahead, because each group resumes from its own manifest. The replica then neither applies
  * nor serves anything until the meta replica has replayed that far.
  */
-import { shardCommands } from '../../engine/shards/commands.ts'
-import { decodeItem, type NumberedItem } from '../../engine/shards/numbered-log.ts'
+import { recordsIn } from '../../engine/shards/entry-records.ts'
 import type { ShardingView } from '../../engine/shards/sharding.ts'
-import { type Entry, EntryKind } from '../../protocol/entry.ts'
+import type { Entry } from '../../protocol/entry.ts'
 import { limits } from '../../protocol/limits.ts'
-import { CommandCursor } from '../command-cursor.ts'
 import { TICK_MS } from '../timing.ts'
 
 /** The wait is counted in ticks, so that a pause of this process does not count. */
@@ -89,14 +87,4 @@ export class CatalogOrder {
 
 function highestRecordIn(entry: Entry): number {
   return recordsIn(entry).reduce((highest, { number }) => Math.max(highest, number), 0)
-}
-
-/** The catalog records that a shard's entry carries, including repeated ones. */
-export function recordsIn(entry: Entry): NumberedItem[] {
-  const records: NumberedItem[] = []
-  if (entry.kind !== EntryKind.commands) return records
-  for (const cursor = new CommandCursor(entry); cursor.hasCommand(); cursor.next())
-    if (cursor.code === shardCommands.applyRecord.code)
-      records.push(decodeItem(cursor.decode().args[0] as Buffer))
-  return records
 }
