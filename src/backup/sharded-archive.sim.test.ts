@@ -135,7 +135,7 @@ class ArchivedCluster extends BackupScheduleFixture {
     cluster.machines.splice(0, 1, machine)
     cluster.startAll()
     cluster.pass(1_000)
-    const query = (text: string): unknown[][] => {
+    const query = (text: string): readonly unknown[][] => {
       const rows = runSql(cluster, machine, text)
       return typeof rows === 'string' ? assert.fail(rows) : rows
     }
