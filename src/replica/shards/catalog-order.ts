@@ -5,11 +5,10 @@
  * Only a restart puts a shard ahead, because each group resumes from its own manifest. The replica then neither applies
  * nor serves anything until the meta replica has replayed that far.
  */
-import { recordNumberOf, shardCommands } from '../../engine/shards/commands.ts'
+import { recordsIn } from '../../engine/shards/entry-records.ts'
 import type { ShardingView } from '../../engine/shards/sharding.ts'
-import { type Entry, EntryKind } from '../../protocol/entry.ts'
+import type { Entry } from '../../protocol/entry.ts'
 import { limits } from '../../protocol/limits.ts'
-import { CommandCursor } from '../command-cursor.ts'
 import { TICK_MS } from '../timing.ts'
 
 /** The wait is counted in ticks, so that a pause of this process does not count. */
@@ -87,10 +86,5 @@ export class CatalogOrder {
 }
 
 function highestRecordIn(entry: Entry): number {
-  if (entry.kind !== EntryKind.commands) return 0
-  let highest = 0
-  for (const cursor = new CommandCursor(entry); cursor.hasCommand(); cursor.next())
-    if (cursor.code === shardCommands.applyRecord.code)
-      highest = Math.max(highest, recordNumberOf(cursor.decode()))
-  return highest
+  return recordsIn(entry).reduce((highest, { number }) => Math.max(highest, number), 0)
 }
