@@ -211,7 +211,10 @@ test("M17: a shard's port lists and kills only its own clients, and the Redis po
 
 test("M17: accounts and their rules apply, and a revocation holds on a shard's port", async (t) => {
   const [root, ann] = [await connect(t, 0, 2), await connect(t, 1, 1)]
-  assert.equal(await root.ask('ACL SETUSER ann on >tea-for-two ~b +@all -cluster|failover'), '+OK\r\n')
+  assert.equal(
+    await root.ask('ACL SETUSER ann on >tea-for-two ~b +@all -cluster|failover +cluster|slot-stats'),
+    '+OK\r\n',
+  )
   assert.equal(await ann.ask('AUTH ann tea-for-two'), '+OK\r\n')
   assert.equal(await ann.ask(`SET ${B} 2`), '+OK\r\n')
   for (const key of [F, A]) assert.match(await ann.ask(`GET ${key}`), /^-NOPERM/)

@@ -104,7 +104,8 @@ function errorOf(sign: string, name: string, find: FindKind): string | null {
   const whole = bar < 0 ? name : name.slice(0, bar)
   const kind = find(whole)
   if (kind === null) return UNKNOWN
-  if (bar < 0 || kind === 'absent') return null
+  // Programs written for released versions may name any subcommand of CLUSTER, such as those of a later Redis.
+  if (bar < 0 || kind === 'absent' || whole === 'cluster') return null
   if (sign === '+' && whole.includes('|')) return TOO_DEEP
   if (sign === '+' && bar === name.length - 1) return SYNTAX
   return find(name) === null && (sign === '-' || kind === 'container') ? UNKNOWN : null
