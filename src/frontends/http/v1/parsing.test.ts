@@ -278,6 +278,14 @@ describe('operations and compares', () => {
       ))
   }
 
+  test('a lease is refused for the key of a shard, which would report it as ended', () => {
+    const set = { op: 'set', key: 'a', value: '', lease: 1 }
+    assert.match(
+      refusal(() => parseOperation({ principal: ROOT, shard: 1 }, 'x', set)),
+      /Redis Cluster keys cannot have a lease/,
+    )
+  })
+
   test('a number that a double would round is refused with its digits', () => {
     const compare = (revision: string) => () =>
       parseCompare('x', readJson(`{"key":"a","revision":${revision}}`))

@@ -89,8 +89,12 @@ export function leaseOwnerOf({ account }: Principal): string {
   return account.now === null ? '\0' : ownerOf(account.now)
 }
 
+export type LeaseCaller = Pick<ApiCall, 'principal'> & Partial<Pick<ApiCall, 'shard'>>
+
 /** The lease of a put. `others` is the request's TTL option, which must not be set as well. */
-export function leaseOf({ principal }: Pick<ApiCall, 'principal'>, id: number, others: KvExpiry): KvLease {
+export function leaseOf({ principal, shard }: LeaseCaller, id: number, others: KvExpiry): KvLease {
+  // Leases are in the meta group, so a shard would answer that a live one has ended.
+  if (shard !== undefined) throw new ProblemError('BAD_REQUEST', 'Redis Cluster keys cannot have a lease')
   if (others.kind !== 'none')
     throw new ProblemError('BAD_REQUEST', 'lease cannot be combined with ttl or keep_ttl')
   return { kind: 'lease', id, asker: leaseOwnerOf(principal) }

@@ -8,7 +8,7 @@ import type { ApiCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonList } from '../responses/json-chunks.ts'
 import { JsonFields } from './fields.ts'
-import { idempotencyOf, kv, leaseOf } from './request.ts'
+import { idempotencyOf, kv, type LeaseCaller, leaseOf } from './request.ts'
 import { sendJson } from './response.ts'
 import { bytesJson, detailsJson } from './values.ts'
 
@@ -89,7 +89,7 @@ function transactionOf(call: ApiCall): Omit<KvRequest, 'idempotency'> {
 }
 
 /** Parses one element of `ops`, `then` or `else`. `path` locates it in errors. */
-export function parseOperation(call: Pick<ApiCall, 'principal'>, path: string, value: unknown): KvOperation {
+export function parseOperation(call: LeaseCaller, path: string, value: unknown): KvOperation {
   const kind = new JsonFields(path, value, ANY_OPERATION).choice('op', KINDS)
   const fields = new JsonFields(path, value, KNOWN[kind])
   const key = fields.bytes('key')
