@@ -74,6 +74,11 @@ export class HttpCalls {
   }
 }
 
+/** The session of one multiplexed call. Its connection closes it when the call ends or is canceled. */
+export interface OwnSession {
+  session: Session
+}
+
 /** A call that may have arrived on a multiplexed connection. */
 export type ApiCall = HttpCall<CallReply>
 
@@ -85,14 +90,23 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
   /** M17: the shard whose keys the request uses, if it names one. */
   shard: number | undefined
   readonly #calls: HttpCalls
-  readonly #session: Session | undefined
+  readonly #own: OwnSession | undefined
 
-  /** `session` defaults to that of the connection. */
-  constructor(calls: HttpCalls, reply: Reply, session?: Session) {
+  /** Without `own`, the call uses the sessions of its connection. */
+  constructor(calls: HttpCalls, reply: Reply, own?: OwnSession) {
     this.#calls = calls
     this.request = reply.request
     this.reply = reply
-    this.#session = session
+    this.#own = own
+  }
+
+  /** Must precede the first command, before the call can be canceled. */
+  useShard(shard: number | undefined): void {
+    this.shard = shard
+    if (shard === undefined || this.#own === undefined) return
+    const { executor } = this.frontend
+    executor.closeSession(this.#own.session)
+    this.#own.session = executor.openSession(shard)
   }
 
   get frontend(): FrontendContext {
@@ -122,14 +136,13 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
 
   /** The admission queue notices only closed connections, but a canceled write must not be applied much later. */
   get #isCanceled(): boolean {
-    return this.#session?.closed === true
+    return this.#own?.session.closed === true
   }
 
   /** Builds the options for a command submitted now. */
   options({ consistency, minRevision = 0 }: ReadConsistency): ExecuteOptions {
     const { frontend, sessions } = this.#calls
-    const own = this.shard === undefined ? this.#session : undefined
-    const session = own ?? sessions.of(this.request.raw.socket, this.shard)
+    const session = this.#own?.session ?? sessions.of(this.request.raw.socket, this.shard)
     const options = frontend.gate.executeOptions(
       session,
       this.principal,

@@ -1,6 +1,7 @@
 /** Tests of /v1/calls on the wire: the same checks as HTTP, and shutdown (R17). */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import type { Executor, Session } from '../../api/execute.ts'
 import { SLOTS_LEVEL } from '../../engine/level.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
@@ -103,6 +104,23 @@ describe('a call', () => {
     caller.socket.terminate()
     await eventually(() => closed().every(Boolean))
     executor.release()
+  })
+
+  test('has its own session in a shard too', async (t) => {
+    const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
+    const { executor, frontends } = fixture
+    frontends.frontend.redisClusterPorts = [7000]
+    executor.isRecording = true
+    const caller = await MultiplexCaller.open(t, fixture)
+    const before = executor.openSessions
+    const { mock } = t.mock.method(executor as Executor, 'openSession')
+    const shardOf = (session: Session) => mock.calls.find(({ result }) => result === session)?.arguments[0]
+    caller.send('', ...[1, 2].map((id) => `${id} POST /v1/command?db=shard1 - ["INCR","n"]`), '1 CANCEL')
+    await caller.ask(command(3, 'PING'))
+    const sessions = executor.seen.map(({ options: { session } }) => `${shardOf(session)} ${session.closed}`)
+    executor.release()
+    assert.deepEqual(sessions, ['1 true', '1 false'])
+    await eventually(() => executor.openSessions === before)
   })
 })
 

@@ -79,7 +79,8 @@ interface Message {
 interface RunningCall {
   readonly id: string
   readonly message: Message
-  readonly session: Session
+  /** A route replaces it if the call names a shard. */
+  session: Session
   readonly sinceMs: number
   /** A short call has none. */
   reply?: MultiplexedReply
@@ -306,7 +307,7 @@ export class MultiplexedConnection implements Task {
         ? null
         : (refusal ?? this.#refusal ?? guard.authorize(requester, route.config))
     if (rejection !== null) return route.refuse(reply, rejection)
-    const call = new HttpCall(calls, reply, running.session)
+    const call = new HttpCall(calls, reply, running)
     route.handle(call).catch((error: Error) => route.fail(call, error))
   }
 

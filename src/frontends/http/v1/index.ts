@@ -45,7 +45,7 @@ function register(
     <Call extends ApiCall>(handle: RouteHandler<Call>) =>
     async (call: Call): Promise<void> => {
       call.query = parseQuery(call.request.originalUrl, known)
-      if (hasShards) call.shard = shardOf(call)
+      if (hasShards) call.useShard(shardOf(call))
       if (!isTaken(call, route))
         throw new ProblemError('BAD_REQUEST', 'this route does not support Idempotency-Key')
       await handle(call, native)
