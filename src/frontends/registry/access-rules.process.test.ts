@@ -171,6 +171,8 @@ describe('access rules beside redis-server', { skip: skipWithout(path) }, () => 
   /** Random arguments that fit the arity, with a correct key count where one is needed, and an occasional keyword. */
   function argumentsOf({ name, arity, keyCount, uses }: CommandSpec): string[] {
     if (name === 'command') return []
+    // Redis 7.4 checks no key of a PFMERGE without sources.
+    if (name === 'pfmerge') return [pick(NAMES), pick(NAMES)]
     const least = Math.abs(arity) - name.split('|').length
     const args = Array.from({ length: least + (arity < 0 ? random.below(4) : 0) }, () => pick(NAMES))
     if (keyCount >= 0) args[keyCount] = String(Math.max(1, random.below(args.length - keyCount)))
