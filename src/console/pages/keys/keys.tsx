@@ -1,8 +1,9 @@
 /** The Keys page: the search and its results on one side, the selected key and the watch on the other. */
-import type { KeyDatabase } from '../../cluster/api.ts'
-import { shardNamed } from '../../../protocol/shards.ts'
+
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
+import { shardNamed } from '../../../protocol/shards.ts'
+import type { KeyDatabase } from '../../cluster/api.ts'
 import { view } from '../../cluster/monitor.ts'
 import { bestMetrics } from '../../model/cluster-view.ts'
 import { bytesOf, editableText } from '../../text/bytes.ts'
@@ -138,7 +139,9 @@ function DatabaseChoice({ chosen }: { chosen: KeyDatabase }) {
       value={chosen}
       onInput={(event) => setParams({ db: event.currentTarget.value, key: undefined })}
     >
-      {DATABASES.map((at) => option(at, `Database ${at}`, keyspace.find(({ database }) => database === at)?.keys))}
+      {DATABASES.map((at) =>
+        option(at, `Database ${at}`, keyspace.find(({ database }) => database === at)?.keys),
+      )}
       {shardKeys.length > 0 && (
         <optgroup label="Redis Cluster (a separate keyspace)">
           {shardKeys.map((keys, at) => option(`shard${at + 1}`, `Shard ${at + 1}`, keys))}

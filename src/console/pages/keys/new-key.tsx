@@ -1,6 +1,7 @@
 /** The dialog that creates a key of any type with its first value or element. It never overwrites. */
-import type { KeyDatabase } from '../../cluster/api.ts'
+
 import { wholeMs } from '../../../client/keys/operations.ts'
+import type { KeyDatabase } from '../../cluster/api.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, editableText } from '../../text/bytes.ts'
 import { parseTtl } from '../../text/format.ts'
