@@ -135,8 +135,9 @@ function checkoutProblems(command: string): string[] {
   const given = words.includes('--') ? words.slice(words.indexOf('--') + 1) : []
   if (script.includes('scripts/test.mjs'))
     return given.filter((word) => !testFiles.some((path) => path.includes(word)))
-  const [, program = ''] = /run\.mjs (\S+)\.js/.exec(script) ?? []
-  const source = program === '' ? '' : read(`src/${program}.ts`)
+  const [, program] = /run\.mjs (\S+)\.js/.exec(script) ?? []
+  const path = program === undefined ? /scripts\/\S+\.mjs/.exec(script)?.[0] : `src/${program}.ts`
+  const source = path === undefined ? '' : read(path)
   const names = given.filter((word) => !/^(\d+|[A-Z]+)$/.test(word)).map((word) => word.replace(/^--/, ''))
   return names
     .filter((word) => !new RegExp(`(['"\\s{,]|--)${word}\\b`).test(source))
