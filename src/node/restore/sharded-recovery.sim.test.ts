@@ -8,6 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import { inShard, type LogPosition } from '../../replica/apply-trace.ts'
+import { GroupLog } from '../../storage/wal/group-log.ts'
 import { addressOf } from '../../testing/node-sim/machine.ts'
 import { ShardDisaster } from '../../testing/node-sim/shard-disaster.ts'
 import { administer, appendRecord, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
@@ -176,6 +177,42 @@ test('M23: a recovery that is declined leaves a member of the old cluster', () =
   it.verify()
   assert.throws(() => it.sql('SELECT uncommitted FROM app.own'), /uncommitted/)
 })
+
+/** The survivor dies when its log has recorded a Raft snapshot of `group` that its store has not installed (R10). */
+function struckDuringInstall(group: number, seed: number): ShardDisaster {
+  const it = new ShardDisaster(seed)
+  it.lag(group)
+  it.cluster.pass(1_500)
+  for (const machine of it.others) it.cluster.ask(machine, (_node, answer) => compact(machine, answer, group))
+  let isRecorded = false
+  const undo = intercept(GroupLog.prototype, 'install', ({ original }, record, hardState) =>
+    original(record, hardState, () => {
+      isRecorded = true
+    }),
+  )
+  try {
+    it.survivor.kill()
+    it.survivor.deafGroups.clear()
+    it.survivor.start()
+    it.cluster.until('the record of the snapshot', () => isRecorded)
+  } finally {
+    undo()
+  }
+  it.strike()
+  return it
+}
+
+for (const group of [META_GROUP, 1])
+  test(`M23: the survivor was installing a snapshot of group ${group}`, () => {
+    for (const isDeclined of [true, false]) {
+      const it = struckDuringInstall(group, 8)
+      if (isDeclined) {
+        assertRefused(it, () => it.recover({ confirm: (_survey, answer) => answer(false) }), /DECLINED/)
+        it.cluster.machines.push(...it.others)
+      } else it.recoverThroughCrashes()
+      it.verify()
+    }
+  })
 
 test('M23: a recovery that finds no room changes nothing', () => {
   const it = struck('a shard lags', 1)

@@ -54,9 +54,9 @@ export function appendRecord(cluster: SmallCluster, machine: Machine): number {
   return Number.parseInt(reply.toString('latin1', 1), 10)
 }
 
-/** Flushes shard 1 and discards its log. */
-export function compact(machine: Machine, done: (isDone: true) => void): void {
-  const shard = groupOn(machine, 1)
+/** Flushes a group and discards its log. */
+export function compact(machine: Machine, done: (isDone: true) => void, group = 1): void {
+  const shard = groupOn(machine, group)
   shard.checkpoint((checkpoint) => {
     checkpoint?.snapshot.release()
     if (checkpoint !== null) shard.discardLog(checkpoint.snapshot.index)
