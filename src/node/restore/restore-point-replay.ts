@@ -20,7 +20,7 @@ import { eachInSeries } from '../../storage/steps.ts'
 import type { StateSource } from './copy-state.ts'
 import { LogTailReader } from './log-tail-reader.ts'
 import type { OfflineState } from './offline-state.ts'
-import { type ArchivedPoint, commonPoints, findRestorePoints } from './restore-points.ts'
+import { type ArchivedPoint, commonPoints, findRestorePoints, pointsUntil } from './restore-points.ts'
 
 /** The code of the error after which the restore must start over. */
 export const EARLIER_POINT = 'EARLIER_POINT'
@@ -75,6 +75,7 @@ export class RestorePointReplay {
       )
     }
     eachInSeries([...groups.keys()].slice(1), search, (error) => {
+      this.#points = pointsUntil(this.#points ?? [], untilMs)
       const shortMs = untilMs - this.point.timeMs
       if (error === null && Number.isFinite(shortMs) && shortMs > 2 * RESTORE_POINT_INTERVAL_MS)
         this.#warn(

@@ -16,6 +16,8 @@ import { END_OF_ARCHIVE } from './point-in-time-recovery.ts'
 export interface ArchivedPoint {
   /** The number of its catalog record. */
   readonly number: number
+  /** When the meta group made the record. The restore point has every write acknowledged before then. */
+  readonly markedMs: number
   /** When the last group applied the record. No write in the restore point is later. */
   readonly timeMs: number
   /** In base64. */
@@ -33,11 +35,12 @@ export interface PointSearch {
   readonly onEntries: (count: number) => void
 }
 
-/** Gives the consecutive restore points that the shard has reached by `untilMs`. */
+/** Gives the consecutive restore points that were marked by `untilMs`. The shard may have reached them later. */
 export function findRestorePoints(search: PointSearch, done: Callback<readonly ArchivedPoint[]>): void {
   const { log, after, untilMs, onEntries } = search
   const points: ArchivedPoint[] = []
   let { offsetMs } = search
+  let entryMs = 0
   /** Returns false once no later entry can matter. */
   const examine = (entry: Entry): boolean => {
     if (entry.kind === EntryKind.tick) {
@@ -45,18 +48,21 @@ export function findRestorePoints(search: PointSearch, done: Callback<readonly A
       offsetMs = stampMs - (wallMs ?? stampMs - offsetMs)
     }
     if (entry.kind !== EntryKind.commands) return true
-    const entryMs = decodeStamp(entryPayload(entry)) - offsetMs
+    entryMs = decodeStamp(entryPayload(entry)) - offsetMs
     for (const { number, wallMs, body } of recordsIn(entry)) {
       if (number !== after + points.length + 1) continue
+      if (wallMs > untilMs) return false
       const timeMs = Math.max(wallMs, entryMs, points.at(-1)?.timeMs ?? 0)
-      if (timeMs > untilMs) return false
-      points.push({ number, timeMs, digest: body.toString('base64', 0, DIGEST_SIZE) })
+      points.push({ number, markedMs: wallMs, timeMs, digest: body.toString('base64', 0, DIGEST_SIZE) })
     }
-    return entryMs <= untilMs
+    return true
   }
   const read = (): void =>
     log.next((error, entries) => {
-      if (error !== null) return done(END_OF_ARCHIVE.has(errorCode(error)) ? null : error, points)
+      // Damage after the requested time must not prevent the restore.
+      const isLaterDamage = errorCode(error) === 'CORRUPT' && entryMs > untilMs
+      if (error !== null)
+        return done(isLaterDamage || END_OF_ARCHIVE.has(errorCode(error)) ? null : error, points)
       onEntries(entries.length)
       if (entries.length > 0 && entries.every(examine)) read()
       else done(null, points)
@@ -76,4 +82,12 @@ export function commonPoints(
     common.push(other.timeMs > point.timeMs ? other : point)
   }
   return common
+}
+
+/**
+ * The restore points that have no write after `untilMs`. The exact time at which one was marked selects it too, although
+ * the shards reach it later, because that is the time which `kvorum backup list` shows.
+ */
+export function pointsUntil(points: readonly ArchivedPoint[], untilMs: number): readonly ArchivedPoint[] {
+  return points.at(-1)?.markedMs === untilMs ? points : points.filter(({ timeMs }) => timeMs <= untilMs)
 }
