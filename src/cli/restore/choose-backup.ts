@@ -17,6 +17,7 @@ import { type BackupHold, holdBackup } from '../../storage/backup/hold-backup.ts
 import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 import { backupName, clusterDigits, compareIds, parseBackupId } from '../../storage/backup/names.ts'
 import { type OpenedBackup, readBackup } from '../../storage/backup/read-backup.ts'
+import { RESTORE_POINT_AGE_MAX_MS } from '../../storage/backup/sharded-manifest.ts'
 import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { logEnds, readSummaries } from '../backup/log-ends.ts'
@@ -134,9 +135,9 @@ async function chooseBackup({
   const logEnd = isBackupOnly
     ? await offeredLog(target, chosen)
     : await logAfter(target, chosen, untilMs === null)
-  // M21: with shards, the restore selects the last restore point, and warns if that is much earlier.
-  if (untilMs !== null && !hasShards && untilMs > (logEnd?.toMs ?? head.timeMs))
-    throw tooLate(target, list, { chosen, last: logEnd, untilMs })
+  // M21: with shards, a restore point also stands for the time until the next one is due.
+  const reachMs = (logEnd?.toMs ?? head.timeMs) + (hasShards ? RESTORE_POINT_AGE_MAX_MS : 0)
+  if (untilMs !== null && untilMs > reachMs) throw tooLate(target, list, { chosen, last: logEnd, untilMs })
   if (logEnd === null && !isBackupOnly)
     note('No archived log follows the backup, so later writes are not restored')
   return {
@@ -237,8 +238,10 @@ async function logAfter(
   }
   const [summary] = summaries
   if (summary === undefined) return null
+  // A restore needs every group, so the log that ends first decides.
+  const endMs = Math.min(...summaries.map(({ toMs }) => toMs))
   if (!needsWholeLog || summary.engineLevel <= ENGINE_LEVEL)
-    return { ...summary, toMs: Math.max(...summaries.map(({ toMs }) => toMs), backup.head.timeMs) }
+    return { ...summary, toMs: Math.max(endMs, backup.head.timeMs) }
   throw usageError(
     'The end of the archived log was written by a newer version of Kvorum. Use that version to restore it',
     `restore the backup without the log: ${shellQuote(fileOf(target, backup))}`,

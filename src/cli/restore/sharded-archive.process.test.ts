@@ -40,13 +40,24 @@ test('M21: the archive of a cluster with shards is listed, verified, and restore
       await sql('DELETE FROM t WHERE id = 1')
       await stop()
 
-      assert.match(await output('backup', 'list', ...source), /to any restore point in this range/)
+      const listed = await output('backup', 'list', ...source)
+      const [, end = ''] = / to (\S+); you can restore to any restore point in this range/.exec(listed) ?? []
       assert.match(await output('backup', 'verify', ...source), /and 3 log segments, .* No problems found/)
       const restore = (name: string, ...more: string[]) =>
         output('restore', ...source, '--data', join(folder, name), ...more)
       assert.match(await restore('latest'), /and 1 rows as of .* with 2 shards/)
       assert.match(await restore('wider', ...until, '--shards', '4'), /and 2 rows as of .* with 4 shards/)
-      assert.match(await restore('late', '--until', '2099-01-01 00:00'), /and 1 rows .* s before --until/s)
+      assert.match(await restore('listed', '--until', end), /and 1 rows as of/)
+      const late = await runKvorum([
+        'restore',
+        ...source,
+        '--data',
+        join(folder, 'late'),
+        '--until',
+        '2099-01-01 00:00',
+      ])
+      assert.equal(late.status, 2)
+      assert.ok(late.stderr.includes(`--until ${end}`), late.stderr)
       await node.restart()
       assert.match(
         await output('-u', urlOf(node), 'restore', ...source, '--missing', ...until),

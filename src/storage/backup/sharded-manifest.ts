@@ -16,6 +16,8 @@ import type { BackupPart, BackupSource } from './types.ts'
 const MAGIC = Buffer.from('KVORUMSH', 'latin1')
 /** How often a cluster that archives its logs marks a restore point. */
 export const RESTORE_POINT_INTERVAL_MS = 10_000
+/** A restore point that is older than this at the requested time means that some log is missing. */
+export const RESTORE_POINT_AGE_MAX_MS = 2 * RESTORE_POINT_INTERVAL_MS
 
 /** The frames of a group's entries after its manifest, back to back, up to the one with the restore point. */
 export interface LogTail extends BackupPart {
