@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import type { OwnCommand } from '../api/group.ts'
 import { deliverCommand, emptyRecordCommand, shardCommands, trimCommand } from '../engine/shards/commands.ts'
+import { decodeItem } from '../engine/shards/numbered-log.ts'
 import { must } from '../lib/assert.ts'
 import { type RestoreResult, restoreInto } from '../node/restore/restore.ts'
 import { RestorePointReplay } from '../node/restore/restore-point-replay.ts'
@@ -281,6 +282,27 @@ test('M21: a restore point is marked every 10 s, and a log that ends early limit
   it.revertLog(2, early)
   assert.equal(it.check(t, it.wallMs + 20_000).count, count)
   assert.match(`${it.warnings}`, /^the last restore point that all groups have is \d+ s before --until[^,]*$/)
+})
+
+test('M21: a restore warns of the writes that it leaves out because of a late shard', (t) => {
+  const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
+  const { submit } = RaftGroup.prototype
+  let last = must(it.cluster.leader.node, 'leader').engine.sharding.version
+  function upToLast(this: RaftGroup, ...[command, ...rest]: Parameters<typeof submit>): void {
+    const isRecord = this.id === SHARDS && command.code === shardCommands.applyRecord.code
+    const machine = it.cluster.machines.find(({ node }) => node?.groups.all.includes(this))
+    if (!isRecord || decodeItem(command.args[0] as Buffer).number <= last) submit.call(this, command, ...rest)
+    else machine?.sim.process.schedule(250, 'held record', () => upToLast.call(this, command, ...rest))
+  }
+  const hold = t.mock.method(RaftGroup.prototype, 'submit', upToLast)
+  it.pass(35_000)
+  last++
+  it.pass(1_000)
+  it.stop()
+  hold.mock.restore()
+  it.check(t, Number.POSITIVE_INFINITY)
+  assert.match(`${it.warnings}`, /\d+ s before the last one of another shard/)
+  assert.match(`${it.warnings}`, /applied the restore point \d+ s after it was marked/)
 })
 
 test('M21: a lagging replica holds the archive back, and a Raft snapshot leads to a new backup', (t) => {

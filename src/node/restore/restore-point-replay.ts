@@ -11,7 +11,11 @@ import { type Entry, entryChecksum } from '../../protocol/entry.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
 import { type ArchivedEntries, readArchive } from '../../storage/backup/archive-reader.ts'
-import { RESTORE_POINT_INTERVAL_MS, type ShardedManifest } from '../../storage/backup/sharded-manifest.ts'
+import {
+  RESTORE_POINT_AGE_MAX_MS,
+  RESTORE_POINT_INTERVAL_MS,
+  type ShardedManifest,
+} from '../../storage/backup/sharded-manifest.ts'
 import type { BackupSource, BackupTarget } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
@@ -63,6 +67,7 @@ export class RestorePointReplay {
     const { archive = null, untilMs } = this.#options
     const { groups, restorePoint: after } = this.#manifest
     if (archive === null || this.#points !== null) return done(null)
+    let newestMs = 0
     const search = (group: number, next: Callback): void => {
       const { meta } = decodeManifest(must(groups[group], 'group').manifest)
       const { offsetMs } = withoutStore(decodeMeta(meta).engine).wallTime
@@ -70,17 +75,14 @@ export class RestorePointReplay {
         { log: this.#logOf(group, archive), offsetMs, after, untilMs, onEntries },
         (error, found) => {
           this.#points = commonPoints(this.#points ?? found, found)
+          newestMs = Math.max(newestMs, found.at(-1)?.markedMs ?? 0)
           next(error)
         },
       )
     }
     eachInSeries([...groups.keys()].slice(1), search, (error) => {
       this.#points = pointsUntil(this.#points ?? [], untilMs)
-      const shortMs = untilMs - this.point.timeMs
-      if (error === null && Number.isFinite(shortMs) && shortMs > 2 * RESTORE_POINT_INTERVAL_MS)
-        this.#warn(
-          `the last restore point that all groups have is ${Math.round(shortMs / 1000)} s before --until`,
-        )
+      if (error === null) this.#warnOfMissingWrites(newestMs)
       done(error)
     })
   }
@@ -109,6 +111,23 @@ export class RestorePointReplay {
     const { digest } = must(states[META_GROUP], 'state').engine.sharding.head
     const isThere = sharding.group === group && sharding.version === this.point.number
     return isThere && sharding.head.digest.equals(digest) ? null : new CorruptError('backup', 0, what)
+  }
+
+  /** `newestMs` is when the last restore point that any shard has was marked. */
+  #warnOfMissingWrites(newestMs: number): void {
+    const { untilMs } = this.#options
+    const { timeMs } = this.point
+    const markedMs = this.#points?.at(-1)?.markedMs ?? timeMs
+    const [goalMs, goal] = Number.isFinite(untilMs)
+      ? [untilMs, '--until']
+      : [newestMs, 'the last one of another shard']
+    const since = (ms: number): string => `${Math.round((ms - markedMs) / 1000)} s`
+    if (goalMs - markedMs > RESTORE_POINT_AGE_MAX_MS)
+      this.#warn(`the last restore point that all groups have is ${since(goalMs)} before ${goal}`)
+    if (timeMs - markedMs > RESTORE_POINT_INTERVAL_MS)
+      this.#options.onWarning?.(
+        `a shard applied the restore point ${since(timeMs)} after it was marked. Writes to other groups in that time are not restored`,
+      )
   }
 
   #warn(what: string): void {
