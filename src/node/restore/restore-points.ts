@@ -85,8 +85,8 @@ export function commonPoints(
 }
 
 /**
- * The restore points that have no write after `untilMs`. The exact time at which one was marked selects it too, although
- * the shards reach it later, because that is the time which `kvorum backup list` shows.
+ * The restore points that have no write after `untilMs`. The exact time at which one was marked selects it too,
+ * although the shards reach it later, because that is the time which `kvorum backup list` shows.
  */
 export function pointsUntil(points: readonly ArchivedPoint[], untilMs: number): readonly ArchivedPoint[] {
   return points.at(-1)?.markedMs === untilMs ? points : points.filter(({ timeMs }) => timeMs <= untilMs)
