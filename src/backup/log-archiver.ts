@@ -31,7 +31,8 @@ const SMALL_BYTES = 1024 * 1024
 export interface LogArchiverOptions {
   readonly clusterId: string
   readonly group: number
-  readonly hasShards?: boolean
+  /** The cluster's number of shards. */
+  readonly shards?: number
   readonly log: Pick<Log, 'group' | 'bytesSince' | 'engineLevel'>
   /** The last applied entry: it and all before it are committed. */
   readonly appliedIndex: () => number
@@ -116,13 +117,22 @@ export class LogArchiver {
   }
 
   get #isShard(): boolean {
-    return this.#options.hasShards === true && this.#options.group !== META_GROUP
+    return this.#shards > 0 && this.#options.group !== META_GROUP
+  }
+
+  get #shards(): number {
+    return this.#options.shards ?? 0
+  }
+
+  /** The groups share the limit, because even an idle cluster appends restore points to each of their logs. */
+  #isSmall(bytes: number): boolean {
+    return bytes < SMALL_BYTES / (this.#shards + 1)
   }
 
   /** Which log this is at the destination. */
   get #identity(): { readonly clusterId: string; readonly group: number | undefined } {
-    const { clusterId, group, hasShards } = this.#options
-    return { clusterId, group: hasShards === true ? group : undefined }
+    const { clusterId, group } = this.#options
+    return { clusterId, group: this.#shards > 0 ? group : undefined }
   }
 
   /** This node need not lead a shard, so only the entries that it has applied can be compared with the archive. */
@@ -148,7 +158,7 @@ export class LogArchiver {
         this.#resumeAt(
           last,
           summary.toMs,
-          size < SMALL_BYTES ? { name, first, fromMs: summary.fromMs } : null,
+          this.#isSmall(size) ? { name, first, fromMs: summary.fromMs } : null,
         )
         done(null)
       })
@@ -220,7 +230,7 @@ export class LogArchiver {
       if (this.#index === index) {
         const name = archiveSegmentName(clusterId, first, last, source.group)
         const { fromMs, toMs } = summary
-        this.#resumeAt(last, toMs, bytes < SMALL_BYTES ? { name, first, fromMs } : null)
+        this.#resumeAt(last, toMs, this.#isSmall(bytes) ? { name, first, fromMs } : null)
       }
       if (small === null) return this.#next(target, until, done)
       target.remove(small.name, (failure) => {

@@ -124,7 +124,7 @@ export class BackupSchedule {
       clusterId,
       log,
       group: each.id,
-      hasShards: sharding.hasShards,
+      shards: sharding.count,
       wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),
       // Backups are dated in the meta group's log time, and a shard's segments by their catalog records.
       toWall: (logMs: number) => wallTime.pastToWall(logMs),

@@ -305,6 +305,16 @@ test('M21: a restore warns of the writes that it leaves out because of a late sh
   assert.match(`${it.warnings}`, /applied the restore point \d+ s after it was marked/)
 })
 
+test('M21: the groups share the size up to which a segment is rewritten', () => {
+  const it = new ArchivedCluster()
+  runSql(it.cluster, it.cluster.leader, 'CREATE SHARED TABLE app.notes (id INT PRIMARY KEY, body TEXT)')
+  runSql(it.cluster, it.cluster.leader, `INSERT INTO app.notes VALUES (1, '${'x'.repeat(500_000)}')`)
+  it.pass(62_000)
+  const large = it.pieces().filter(({ group }) => group === 0)
+  it.pass(62_000)
+  assert.deepEqual(it.pieces().slice(0, large.length), large)
+})
+
 test('M21: a lagging replica holds the archive back, and a Raft snapshot leads to a new backup', (t) => {
   const it = new ArchivedCluster({ params: LITTLE_LOG })
   const { cluster } = it
