@@ -38,8 +38,8 @@
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
- * --redis-cluster takes --rounds N.
- * --grants takes --rounds N. It and --routines split each round into three of one second.
+ * --routines splits each round into three of one second.
+ * --redis-cluster and --grants take --rounds N.
  */
 
 import assert from 'node:assert/strict'
@@ -133,7 +133,7 @@ function bench(): Promise<readonly object[]> {
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
-  if (values.grants) return grantsBench({ rounds: rounds * seconds, seconds: 1 }, print)
+  if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {

@@ -3,16 +3,14 @@
  * node, as root and as a role. Policies do not bind root.
  */
 
-import { must } from '../../lib/assert.ts'
-import { interleave } from './interleave.ts'
+import { medians } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
 import { runPgbench } from './pgbench.ts'
-import type { PgbenchOptions } from './pgbench-bench.ts'
 import { ask, type PortTarget, withKvorum } from './port-targets.ts'
 
 const CLIENTS = 16
 /** The JIT compiler needs several seconds of each workload. */
-const WARM_UP_ROUNDS = 3
+const WARM_UP_ROUNDS = 1
 const ROWS = 4_000
 const SESSION = { PGPASSWORD: 'tea-for-two', PGOPTIONS: '-c app.tenant=1' }
 
@@ -29,40 +27,41 @@ const SETUP = [
   "CREATE POLICY own ON secured USING (tenant = current_setting('app.tenant')::int)",
 ]
 
+/** Each statement, and how often each client runs it in a round. pgbench's time limit would include the logins. */
 const WORKLOADS = {
-  SELECT: 'SELECT n FROM granted WHERE id = :id',
-  INSERT: 'INSERT INTO events (n) VALUES (:id)',
-  UPDATE: 'UPDATE granted SET n = n + 1 WHERE id = :id',
-  'SELECT under a policy': 'SELECT n FROM secured WHERE id = :id',
-  'UPDATE under a policy': 'UPDATE secured SET n = n + 1 WHERE id = :id',
-}
+  SELECT: ['SELECT n FROM granted WHERE id = :id', 3_500],
+  INSERT: ['INSERT INTO events (n) VALUES (:id)', 2_000],
+  UPDATE: ['UPDATE granted SET n = n + 1 WHERE id = :id', 2_000],
+  'SELECT under a policy': ['SELECT n FROM secured WHERE id = :id', 3_000],
+  'UPDATE under a policy': ['UPDATE secured SET n = n + 1 WHERE id = :id', 200],
+} as const
 
-export function grantsBench(options: PgbenchOptions, print: Print): Promise<object[]> {
+export function grantsBench(rounds: number, print: Print): Promise<object[]> {
   return withKvorum(1, async (node) => {
     await ask(node, ...SETUP)
     const results = []
-    for (const [workload, statement] of Object.entries(WORKLOADS))
-      results.push({ workload, ...(await compare(node, statement, options)) })
-    const rows = results.map(({ workload, root, role }) => [
+    for (const [workload, [statement, count]] of Object.entries(WORKLOADS))
+      results.push({ workload, ...(await compare(node, statement, count, rounds)) })
+    const rows = results.map(({ workload, root, role, ratio }) => [
       workload,
-      ...[root, role].map(({ perSecond }) => withCommas(perSecond)),
-      (role.perSecond / root.perSecond).toFixed(2),
-      ...[root, role].map(({ serverCpuUs }) => `${serverCpuUs}`),
+      withCommas(root),
+      withCommas(role),
+      ratio.toFixed(2),
     ])
-    printTable(
-      ['Statement', 'Root', 'Role', 'Role ÷ root', 'CPU of root, µs', 'CPU of role, µs'],
-      rows,
-      print,
-    )
+    printTable(['Statement', 'Root, per second', 'Role, per second', 'Role ÷ root'], rows, print)
     return results
   })
 }
 
-async function compare(node: PortTarget, statement: string, { rounds, seconds }: PgbenchOptions) {
-  const args = ['-M', 'prepared', '-c', `${CLIENTS}`, '-T', `${seconds}`]
-  const script = `\\set id random(1, ${ROWS})\n${statement}`
-  const measure = (user: string) => runPgbench({ ...node, user, environment: SESSION }, args, script)
-  await interleave(Math.min(rounds, WARM_UP_ROUNDS), ['root', 'app'], measure)
-  const [root, role] = await interleave(rounds, ['root', 'app'], measure)
-  return { root: must(root, 'result of root')[1], role: must(role, 'result of the role')[1] }
+async function compare(node: PortTarget, statement: string, count: number, rounds: number) {
+  const args = ['-M', 'prepared', '-c', `${CLIENTS}`, '-t', `${count}`]
+  const script = `\\set id random(1, ${ROWS})\n${statement};\n`
+  const rate = async (user: string) =>
+    (await runPgbench({ ...node, user, environment: SESSION }, args, script)).perSecond
+  const samples = []
+  for (let round = 0; round < WARM_UP_ROUNDS + rounds; round++) {
+    const [root, role] = [await rate('root'), await rate('app')]
+    samples.push({ root, role, ratio: role / root })
+  }
+  return medians(samples.slice(WARM_UP_ROUNDS))
 }
