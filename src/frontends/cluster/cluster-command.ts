@@ -19,7 +19,7 @@ import { addressFor, type ClusterNode, type ClusterShard, hostFor } from './topo
 /** Clients recognize a standalone server by this text. */
 const DISABLED = 'ERR This instance has cluster support disabled'
 
-const row = { group: 'cluster', since: '3.0.0', flags: ['loading', 'stale'], categories: ['@slow'] }
+const row = { group: 'cluster', since: '3.0.0', flags: ['stale'], categories: ['@slow'] }
 
 /** Makes the command fail on the other ports. */
 function onShardPorts(command: LocalCommand): LocalCommand {
@@ -156,6 +156,7 @@ const subcommands = [
   replicasCommand('replicas', '5.0.0'),
   localCommand('cluster|shards', {
     ...row,
+    flags: ['loading', 'stale'],
     since: '7.0.0',
     summary: 'Returns the slots and replicas of each shard.',
     note: 'The `replication-offset` of other nodes is 0.',
@@ -165,6 +166,7 @@ const subcommands = [
   replicasCommand('slaves', '3.0.0'),
   localCommand('cluster|slots', {
     ...row,
+    flags: ['loading', 'stale'],
     summary: 'Returns the addresses that serve each range of slots.',
     run: (client, _args, { topology }) =>
       arrayReply(topology.shards.map((shard) => slotsReply(client, shard))),
