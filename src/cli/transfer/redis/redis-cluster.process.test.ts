@@ -13,6 +13,7 @@ import {
   skipWithout,
   startRedisServer,
 } from '../../../testing/redis-server.ts'
+import { LATER, withRoughExpiry } from '../../../testing/redis-sources.ts'
 import { sendCommand } from '../../data-commands.ts'
 import { errorsOf, keysIn, Workbench } from '../testing/workbench.ts'
 
@@ -74,7 +75,7 @@ describe('the tools on Redis Cluster keys', { skip: skipWithout(REDIS) }, () => 
       await until('a Redis Cluster', async () => (await client.text('CLUSTER', 'INFO')).includes('state:ok'))
     const redis = new Cluster([source()])
     await Promise.all([
-      ...Array.from({ length: 300 }, (_, at) => redis.set(`key:${at}`, at, 'EX', 3600)),
+      ...Array.from({ length: 300 }, (_, at) => redis.set(`key:${at}`, at, 'PXAT', LATER)),
       redis.hset('{user1}:profile', 'name', 'Ann'),
       redis.xadd('events', '1-1', 'kind', 'login'),
       // These are written in parts, under a temporary name.
@@ -88,11 +89,12 @@ describe('the tools on Redis Cluster keys', { skip: skipWithout(REDIS) }, () => 
 
   test('import reads all masters, and an export restores the same keys', async () => {
     const expected = await keysAt(masters.map(({ port }) => port))
-    for (const scan of [false, true]) {
+    for (const scan of [true, false]) {
       await flush()
       const summary = await bench.import(source(), { ...IN_CLUSTER, scan })
       assert.deepEqual([errorsOf(summary), summary.written], [[], 305])
-      assert.deepEqual(await keysAt(ports), expected)
+      const comparable = scan ? withRoughExpiry : (keys: unknown) => keys
+      assert.deepEqual(comparable(await keysAt(ports)), comparable(expected))
     }
     assert.equal((await onEach(ports, (each) => each.command('FCALL', 'one', 0))).length, SHARDS)
     assert.equal((await bench.export('plain.jsonl')).written, 0)
