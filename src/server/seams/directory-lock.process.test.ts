@@ -126,7 +126,7 @@ test('folders whose paths are too long for a socket are distinguished', { skip: 
 test('a socket gets the shortest way to it that needs no cut', () => {
   const below = `${'x'.repeat(50)}/data`
   assert.equal(socketAddress('/data', 's', 7), '/data/s')
-  assert.equal(socketAddress(join(process.cwd(), 'x'.repeat(40), below), 's', 7).startsWith('/'), false)
+  assert.equal(socketAddress(join(process.cwd(), 'x'.repeat(45), below), 's', 7).startsWith('/'), false)
 })
 
 test('where there are no sockets, what is not protected is said, and the rest is', async (t) => {
