@@ -4,10 +4,10 @@
  */
 import type { Engine } from '../engine/types.ts'
 import type { ByteString } from '../lib/bytes.ts'
+import { commandsOf } from '../protocol/command-cursor.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import type { Store } from '../storage/lsm/types.ts'
-import { commandsOf } from './command-cursor.ts'
 
 /** Only this many keys of an entry are examined, because that work is not divided into time slices. */
 const ENTRY_KEYS_MAX = 8_192

@@ -1,22 +1,23 @@
 /** The catalog records (M7) in an entry of a shard's log, which can be read without applying it. */
-import { commandCodeAt, decodeCommand, skipCommand } from '../../protocol/commands.ts'
-import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
-import { decodeRunHeader, STAMP_SIZE } from '../../protocol/runs.ts'
+import { CommandCursor } from '../../protocol/command-cursor.ts'
+import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import { shardCommands } from './commands.ts'
 import { decodeItem, type NumberedItem } from './numbered-log.ts'
 
+/** A record, with the index of its entry and the number of its command in that entry. */
+export interface LoggedRecord extends NumberedItem {
+  readonly index: number
+  readonly command: number
+}
+
 /** Includes records that the shard ignores because they are not its next one. */
-export function recordsIn(entry: Entry): NumberedItem[] {
-  const records: NumberedItem[] = []
+export function recordsIn(entry: Entry): LoggedRecord[] {
+  const records: LoggedRecord[] = []
   if (entry.kind !== EntryKind.commands) return records
-  const payload = entryPayload(entry)
-  for (let at = STAMP_SIZE; at < payload.length; ) {
-    const { start, count } = decodeRunHeader(payload, at)
-    at = start
-    for (let left = count; left > 0; left--, at = skipCommand(payload, at)) {
-      if (commandCodeAt(payload, at) === shardCommands.applyRecord.code)
-        records.push(decodeItem(decodeCommand(payload, at).args[0] as Buffer))
-    }
+  for (const cursor = new CommandCursor(entry); cursor.hasCommand(); cursor.next()) {
+    if (cursor.code !== shardCommands.applyRecord.code) continue
+    const record = decodeItem(cursor.decode().args[0] as Buffer)
+    records.push({ ...record, index: entry.index, command: cursor.number })
   }
   return records
 }

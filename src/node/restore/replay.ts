@@ -5,6 +5,7 @@
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
+import type { CommandCursor } from '../../protocol/command-cursor.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
 import { decodeConfChange } from '../../raft/conf-change.ts'
@@ -18,7 +19,6 @@ import {
   type LogPosition,
   worstFailure,
 } from '../../replica/apply-trace.ts'
-import type { CommandCursor } from '../../replica/command-cursor.ts'
 import { decodeSessionEntry } from '../../replica/session-entry.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { LogGroup } from '../../storage/wal/types.ts'

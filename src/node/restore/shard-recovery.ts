@@ -5,14 +5,14 @@
 
 import { accountKey, accountOf } from '../../engine/accounts/account.ts'
 import { duePurgesRange, ownerOfPurge } from '../../engine/accounts/user-purge.ts'
-import { applyRecordCommand, shardCommands } from '../../engine/shards/commands.ts'
-import { CATALOG_LOG, decodeItem } from '../../engine/shards/numbered-log.ts'
+import { applyRecordCommand } from '../../engine/shards/commands.ts'
+import { type LoggedRecord, recordsIn } from '../../engine/shards/entry-records.ts'
+import { CATALOG_LOG, decodeItem, type NumberedItem } from '../../engine/shards/numbered-log.ts'
 import { DIGEST_SIZE } from '../../engine/shards/sharding.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { codedError } from '../../lib/coded-error.ts'
-import { type Entry, EntryKind } from '../../protocol/entry.ts'
+import type { CommandCursor } from '../../protocol/command-cursor.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { CommandCursor } from '../../replica/command-cursor.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { Row } from '../../storage/lsm/types.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
@@ -22,17 +22,11 @@ import { isSkipped } from './skipped-commands.ts'
 import { READ_BYTES, type SurveyedShard } from './survey.ts'
 import type { SurvivingGroup } from './surviving-group.ts'
 
-/** A command in a shard's log that carries a catalog record. */
-interface LoggedRecord extends LogPosition {
-  readonly number: number
-  readonly digest: Buffer
-}
-
 export class ShardRecovery {
   readonly #shard: SurvivingGroup
   readonly #meta: OfflineState
   /** The first record that the meta group lacks. The replay ends before it. */
-  #cut: LoggedRecord | null = null
+  #cut: LogPosition | null = null
 
   constructor(shard: SurvivingGroup, meta: OfflineState) {
     this.#shard = shard
@@ -84,7 +78,7 @@ export class ShardRecovery {
     if (number > version || number <= deleted.version) return done(null, number <= version)
     const { from, to } = CATALOG_LOG.range(number - 1, number)
     store.fetchRange(from, to, 1, (error, rows) =>
-      done(error, error === null && rows.some(({ value }) => digestOf(value).equals(digest))),
+      done(error, error === null && rows.some(({ value }) => digestOf(decodeItem(value)).equals(digest))),
     )
   }
 
@@ -101,8 +95,8 @@ export class ShardRecovery {
     if (low > log.lastIndex()) return done(null)
     const compare = (record: LoggedRecord, next: Callback): void => {
       if (this.#cut !== null) return next(null)
-      this.metaHasRecord(record.number, record.digest, (error, isKnown) => {
-        if (!isKnown) this.#cut = record
+      this.metaHasRecord(record.number, digestOf(record), (error, isKnown) => {
+        if (!isKnown) this.#cut = { index: record.index, command: record.command }
         if (error !== null || !isKnown || !isSkipped(toSkip, record.index, record.command)) return next(error)
         const what = `Command ${record.command} of entry ${record.index} in shard ${id} cannot be skipped`
         const advice = 'Skip the command of the meta group that stored it, or restore a backup'
@@ -199,23 +193,6 @@ export class ShardRecovery {
   }
 }
 
-function digestOf(record: Buffer): Buffer {
-  return decodeItem(record).body.subarray(0, DIGEST_SIZE)
-}
-
-function recordsIn(entry: Entry): LoggedRecord[] {
-  const records: LoggedRecord[] = []
-  if (entry.kind !== EntryKind.commands) return records
-  for (const cursor = new CommandCursor(entry); cursor.hasCommand(); cursor.next()) {
-    if (cursor.code !== shardCommands.applyRecord.code) continue
-    const record = cursor.decode().args[0] as Buffer
-    const { number } = decodeItem(record)
-    records.push({
-      index: entry.index,
-      command: cursor.number,
-      number,
-      digest: Buffer.from(digestOf(record)),
-    })
-  }
-  return records
+function digestOf({ body }: NumberedItem): Buffer {
+  return body.subarray(0, DIGEST_SIZE)
 }

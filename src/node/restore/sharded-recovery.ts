@@ -2,8 +2,8 @@
 
 import { SHARDS_LEVEL } from '../../engine/level.ts'
 import { emptyRecordCommand, shardCommands } from '../../engine/shards/commands.ts'
+import type { CommandCursor } from '../../protocol/command-cursor.ts'
 import type { Member } from '../../protocol/members.ts'
-import type { CommandCursor } from '../../replica/command-cursor.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
 import { executeOffline } from './offline-batches.ts'

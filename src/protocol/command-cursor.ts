@@ -1,7 +1,7 @@
-/** A cursor over the commands of a `commands` entry, across its runs (protocol/runs.ts). */
-import { commandCodeAt, type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
-import { type Entry, entryPayload } from '../protocol/entry.ts'
-import { decodeRunHeader, type RunHeader, STAMP_SIZE } from '../protocol/runs.ts'
+/** A cursor over the commands of a `commands` entry, across its runs (runs.ts). */
+import { commandCodeAt, type DecodedCommand, decodeCommand, skipCommand } from './commands.ts'
+import { type Entry, entryPayload } from './entry.ts'
+import { decodeRunHeader, type RunHeader, STAMP_SIZE } from './runs.ts'
 
 export class CommandCursor {
   readonly index: number
