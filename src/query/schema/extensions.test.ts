@@ -66,6 +66,7 @@ test('F22: a call that would take too long is refused', async () => {
     "crypt('a', gen_salt('bf', 15))",
     "word_similarity('ab x', repeat('ab ', 20000))",
     'normalize(repeat(chr(769) || chr(803), 10000))',
+    'normalize(repeat(chr(233) || chr(888), 300000))',
   ])
     assert.match(await root(`SELECT ${call}`), /^54000/)
 })

@@ -10,21 +10,27 @@ import { isNormalizable } from '../letters.ts'
 /** The runtime sorts a run of combining marks in quadratic time. Two halfwidth letters decompose into marks. */
 const MARK_RUNS = /[\uff9e-\uff9f\p{M}]{8,}/gu
 const STEPS_PER_PAIR = 4
+/** Unassigned characters split the text into parts, each of which is a call into the runtime. */
+const STEPS_PER_PART = 250
 
 function normalize(context: StatementContext, text: string, form = 'NFC'): string {
   if (!/^nfk?[cd]$/i.test(form))
     throw new SqlFailure('INVALID_ARGUMENT', [`invalid normalization form: ${shortened(form)}`])
   let steps = 0
-  for (const [run] of text.matchAll(MARK_RUNS)) steps += STEPS_PER_PAIR * run.length ** 2
-  if (steps > limits.sqlCallSteps) throw new SqlFailure('CALL_TOO_SLOW', ['normalize'])
-  context.spend?.(steps)
-  return normalizeKnown(text, form.toUpperCase())
+  const spend = (more: number): void => {
+    steps += more
+    if (steps > limits.sqlCallSteps) throw new SqlFailure('CALL_TOO_SLOW', ['normalize'])
+    context.spend?.(more)
+  }
+  for (const [run] of text.matchAll(MARK_RUNS)) spend(STEPS_PER_PAIR * run.length ** 2)
+  return normalizeKnown(text, form.toUpperCase(), spend)
 }
 
 /** Unicode never changes the normal forms of assigned characters, so every runtime agrees on those of version 14. */
-function normalizeKnown(text: string, form: string): string {
+function normalizeKnown(text: string, form: string, spend: (steps: number) => void): string {
   const parts: string[] = []
   for (let at = 0, isKnown = true; at < text.length; isKnown = !isKnown) {
+    spend(STEPS_PER_PART)
     const start = at
     while (at < text.length) {
       const point = text.codePointAt(at) as number
