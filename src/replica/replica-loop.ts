@@ -97,8 +97,7 @@ export class ReplicaLoop {
 
   /** F19: a command is blocking the event loop, and with it all groups that this node leads. */
   sendHeartbeats(): void {
-    for (const { replica } of this.#members) replica.sendHeartbeats()
-    this.#options.transport.flush()
+    this.#options.transport.sendWhileBlocked(this.#members.flatMap(({ replica }) => replica.takeHeartbeats()))
   }
 
   #scheduleDrain(): void {

@@ -11,8 +11,9 @@ import { limits } from '../protocol/limits.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
+import { encodeMessage } from '../raft/message-codec.ts'
 import type { Message } from '../raft/messages.ts'
-import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
+import { FrameType, type HeartbeatFrame, type Lane, type PeerInfo } from '../transport/types.ts'
 import { loadAppliedState, saveAppliedState, snapshotMetaOf } from './applied-state.ts'
 import { Applier } from './applier.ts'
 import { ApplyLag } from './apply-lag.ts'
@@ -458,8 +459,10 @@ export class Replica {
   }
 
   /** It takes no Ready, so it is safe in the middle of a command. */
-  sendHeartbeats(): void {
-    if (!this.#stopped) for (const message of this.core.takeHeartbeats()) this.#wire.message(message)
+  takeHeartbeats(): HeartbeatFrame[] {
+    const { group } = this.#options
+    const messages = this.#stopped ? [] : this.core.takeHeartbeats()
+    return messages.map((message) => ({ to: message.to, group, chunks: encodeMessage(message) }))
   }
 
   #makeInstaller(): SnapshotInstaller {

@@ -33,6 +33,8 @@ export const LinkFrame = {
   refused: 6,
   /** A hello sent again because it changed. */
   update: 7,
+  /** A Raft heartbeat that the receiver repeats while its sender is blocked. */
+  repeat: 8,
 } as const
 
 /** Types from here on belong to the transport's users. */

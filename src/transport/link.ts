@@ -11,11 +11,12 @@ import { limits } from '../protocol/limits.ts'
 import { FrameWriter, LinkFrame, USER_FRAME_MIN } from './frame.ts'
 import { FrameDecoder } from './frame-decoder.ts'
 import { Handshake, type HandshakeOptions, type HandshakeStep } from './handshake.ts'
+import { HeartbeatRepeater } from './heartbeat-repeater.ts'
 import { decodeHello, encodeHello, Feature, type Hello } from './hello.ts'
 import type { Connection } from './network.ts'
 import { StaleRequestGuard } from './stale-request-guard.ts'
 import { timing } from './timing.ts'
-import type { Lane } from './types.ts'
+import type { HeartbeatFrame, Lane } from './types.ts'
 
 export interface PeerLinkOwner {
   /** The other side is authenticated. */
@@ -57,6 +58,7 @@ export class PeerLink {
   isRefused = false
   /** The hello that this node sent when the connection was made. */
   readonly own: Hello
+  readonly repeater = new HeartbeatRepeater()
   readonly #connection: Connection
   readonly #clock: Clock
   readonly #owner: PeerLinkOwner
@@ -138,6 +140,14 @@ export class PeerLink {
     this.#connection.flush()
   }
 
+  /** Asks the other side to repeat the heartbeats until this event-loop iteration ends. */
+  sendRepeated(heartbeats: readonly HeartbeatFrame[]): void {
+    for (const { group, chunks } of heartbeats) this.send(LinkFrame.repeat, group, chunks)
+    this.#clock.defer(() => {
+      if (this.isTrusted) this.#ping(this.#clock.monotonicMs())
+    })
+  }
+
   /** Notifies an authenticated peer that this node's hello changed. */
   update(hello: Hello): void {
     if (this.#stage === 'trusted') this.#write(LinkFrame.update, encodeHello(hello))
@@ -171,7 +181,7 @@ export class PeerLink {
     else if (this.#isPingDue(nowMs, peerHeardMs)) this.#ping(nowMs)
   }
 
-  /** Restarts the timeouts after this process stalled until `nowMs`, since data may be waiting in the kernel. */
+  /** Restarts the timeouts because this process, or the peer's, was blocked until `nowMs`. */
   forgiveSilence(nowMs: number): void {
     this.#heardMs = nowMs
     this.#progressMs = nowMs
@@ -240,6 +250,8 @@ export class PeerLink {
 
   #dispatch(type: number, group: number, payload: Buffer): void {
     if (this.#stage === 'handshake') return this.#follow(this.#handshake.receive(type, payload))
+    if (type === LinkFrame.repeat) return this.repeater.add(group, payload, this.#heardMs)
+    this.repeater.stop()
     if (type >= USER_FRAME_MIN) return this.#take(type, group, payload)
     if (type === LinkFrame.ping) return this.#pong(payload)
     if (type === LinkFrame.pong) return this.#receivePong(payload)

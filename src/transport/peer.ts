@@ -52,6 +52,12 @@ export class Peer {
     return this.#out[lane]
   }
 
+  /** If frames are stuck in the control link, another link on which a frame would leave at once. */
+  spareLink(): PeerLink | undefined {
+    if ((this.#out.control?.queuedBytes ?? 0) === 0) return undefined
+    return [...this.links].find((link) => link.queuedBytes === 0)
+  }
+
   /** The number of connections so far. */
   get connections(): number {
     return this.#connections

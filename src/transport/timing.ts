@@ -41,6 +41,10 @@ export const timing = {
   lingerMs: 1_000,
   /** A tick this late means that this process stalled, so the silence until now is not the peers' fault. */
   stalledMs: 500,
+  /** A node that has been blocked for this long, and whose heartbeats cannot leave, asks its peers to repeat them. */
+  repeatAfterMs: 50,
+  /** They do so for at most this long, which delays the failover if the node's machine dies meanwhile. */
+  repeatMs: 5_000,
   /** The same refusal of the same host is reported once in this time. */
   refusalQuietMs: 10_000,
   /** A disconnected peer that this node does not dial is forgotten after this time. */

@@ -26,6 +26,7 @@ import {
   type ConnectedPeer,
   type DialledPeer,
   FrameType,
+  type HeartbeatFrame,
   type HelloInfo,
   type Lane,
   type PeerInfo,
@@ -69,6 +70,8 @@ class NodeTransport implements Transport, PeerLinkOwner {
   #acceptedCount = 0
   #tickTimer: Timer
   #tickMs: number
+  /** Since when this event-loop iteration is known to be blocked, and the peers that repeat its heartbeats. */
+  #blocked: { readonly sinceMs: number; readonly repeating: Set<Peer> } | null = null
   #isClosed = false
 
   constructor(options: TransportOptions, listener: NetworkListener) {
@@ -113,6 +116,30 @@ class NodeTransport implements Transport, PeerLinkOwner {
 
   flush(): void {
     for (const link of this.#links) link.flush()
+  }
+
+  sendWhileBlocked(heartbeats: readonly HeartbeatFrame[]): void {
+    const { clock } = this.#options
+    if (this.#blocked === null) {
+      this.#blocked = { sinceMs: clock.monotonicMs(), repeating: new Set() }
+      clock.defer(() => {
+        this.#blocked = null
+      })
+    }
+    const { sinceMs, repeating } = this.#blocked
+    const isLong = clock.monotonicMs() - sinceMs >= timing.repeatAfterMs
+    for (const peer of this.#peers.values()) {
+      if (repeating.has(peer)) continue
+      const own = heartbeats.filter(({ to }) => to === peer.peerId)
+      const spare = isLong ? peer.spareLink() : undefined
+      if (spare === undefined) {
+        for (const { to, group, chunks } of own) this.send(to, 'control', FrameType.raft, group, chunks)
+      } else {
+        spare.sendRepeated(own)
+        repeating.add(peer)
+      }
+    }
+    this.flush()
   }
 
   sendTo(address: string, type: FrameType, payload: Buffer): boolean {
@@ -368,11 +395,20 @@ class NodeTransport implements Transport, PeerLinkOwner {
     if (isHint && !this.#isClosed) this.#options.handlers.onControlLost(peer.peerId)
   }
 
+  #repeatHeartbeats(link: PeerLink, peer: Peer, nowMs: number): void {
+    const heartbeats = link.repeater.due(nowMs)
+    if (heartbeats.size === 0) return
+    peer.heardMs = nowMs
+    for (const each of peer.links) each.forgiveSilence(nowMs)
+    for (const [group, heartbeat] of heartbeats) this.linkFrame(link, FrameType.raft, group, heartbeat)
+  }
+
   readonly #tick = (): void => {
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#tickMs > timing.tickMs + timing.stalledMs
     this.#tickMs = nowMs
     this.#tickTimer = this.#options.clock.setTimer(timing.tickMs, this.#tick)
+    for (const [link, peer] of this.#peerOf) this.#repeatHeartbeats(link, peer, nowMs)
     for (const link of this.#links) {
       if (hasStalled) link.forgiveSilence(nowMs)
       link.tick(nowMs, this.#peerOf.get(link)?.heardMs ?? nowMs)

@@ -124,6 +124,13 @@ export interface PeerTraffic {
   readonly bytesOut: number
 }
 
+/** An encoded Raft message that only shows that its sender is alive. */
+export interface HeartbeatFrame {
+  readonly to: PeerId
+  readonly group: number
+  readonly chunks: readonly Buffer[]
+}
+
 export interface Transport {
   /** Replaces the set of peers to stay connected to. An address whose node is unknown (bootstrap) has the name ''. */
   setPeers(peers: readonly DialledPeer[]): void
@@ -134,6 +141,8 @@ export interface Transport {
   send(to: PeerId, lane: Lane, type: FrameType, group: number, chunks: readonly Buffer[]): boolean
   /** Sends the queued frames now, for a caller with more work to do in this event-loop iteration. */
   flush(): void
+  /** F19: sends heartbeats now, in the middle of work that blocks the event loop. Call it again as the work goes on. */
+  sendWhileBlocked(heartbeats: readonly HeartbeatFrame[]): void
   /** For bootstrap only: sends by address, before peer ids are known. */
   sendTo(address: string, type: FrameType, payload: Buffer): boolean
   /** For bootstrap only: the node now answering at an address of setPeers(), or 'self' if it is this node. */

@@ -5,13 +5,14 @@ import { after, before, test } from 'node:test'
 import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { Wire } from '../../replica/wire.ts'
+import { decodeMessage } from '../../raft/message-codec.ts'
 import { indexAt, tableRange } from '../../sql/rows/storage-keys.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { intercept, patch } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
+import { PeerLink } from '../../transport/link.ts'
 
 const { sqlRowTokens, sqlChangedTokens } = limits
 before(() => Object.assign(limits, { sqlRowTokens: 100, sqlChangedTokens: 300 }))
@@ -184,9 +185,10 @@ test('F19: all nodes send heartbeats in the middle of a write with many tokens',
     }),
   )
   t.after(
-    intercept(Wire.prototype, 'message', ({ original }, message) => {
-      if (isWriting) sent.add(message.kind).add(`from ${message.from}`)
-      return original(message)
+    intercept(PeerLink.prototype, 'send', ({ self, original }, type, group, chunks) => {
+      if (isWriting)
+        sent.add(must(decodeMessage(Buffer.concat(chunks), group), 'message').kind).add(self.own.name)
+      return original(type, group, chunks)
     }),
   )
   assert.equal(connection.run(`INSERT INTO t VALUES (${tags(5_000)})`), 'INSERT 0 1')
