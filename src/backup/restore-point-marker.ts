@@ -30,10 +30,13 @@ export class RestorePointMarker {
     })
   }
 
-  /** Makes the writes before a shutdown restorable, if the other nodes stay for long enough. */
+  /**
+   * Makes the writes before a shutdown restorable. Followers do this too: when all nodes stop together, the quorums
+   * would otherwise be gone before the leader's record has reached the shards.
+   */
   markLast(done: () => void): void {
-    if (!this.#isResponsible) return done()
-    const { meta, all } = this.#groups
+    const { meta, all, shards } = this.#groups
+    if (shards.length === 0 || meta.cluster.leader === 0) return done()
     const { version } = meta.state.sharding
     const untilMs = this.#clock.monotonicMs() + LAST_POINT_MS
     const wait = (): void => {

@@ -219,6 +219,18 @@ for (const seed of [1, 2]) {
   })
 }
 
+test('M21: the archive has every write when all nodes shut down together', (t) => {
+  const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
+  const { cluster } = it
+  it.burst()
+  let running = cluster.machines.length
+  for (const { node, sim } of cluster.machines)
+    sim.process.schedule(0, 'shut down', () => node?.leave(0, () => node.close(() => running--)))
+  cluster.until('all have stopped', () => running === 0)
+  for (const machine of cluster.machines.splice(0)) machine.kill()
+  assert.equal(it.check(t, Number.POSITIVE_INFINITY).count, it.writes.length)
+})
+
 describe('M20: the simulation finds an injected bug', () => {
   const run = (t: TestContext, change?: (command: OwnCommand) => OwnCommand): void => {
     const it = new ArchivedCluster({ seed: 1, params: { trailingLogBytes: 2 ** 20 } })
