@@ -131,22 +131,24 @@ export function encodeCommand(
   authStamp?: Buffer,
 ): Buffer {
   // The stamp is framed like an argument, but is not counted as one.
-  const parts = authStamp === undefined ? args : [authStamp].concat(args)
-  let size = COMMAND_HEADER_SIZE
-  for (const part of parts) size += 4 + part.length
+  let size = COMMAND_HEADER_SIZE + (authStamp === undefined ? 0 : 4 + authStamp.length)
+  for (const arg of args) size += 4 + arg.length
   const out = Buffer.allocUnsafe(size)
   writeU32(out, 0, size - 4)
   writeU16(out, 4, code)
   out[6] = database
   out[7] = authStamp === undefined ? 0 : 1
   writeU32(out, 8, args.length)
-  let at = COMMAND_HEADER_SIZE
-  for (const part of parts) {
-    writeU32(out, at, part.length)
-    copyInto(out, at + 4, part)
-    at += 4 + part.length
-  }
+  let at = authStamp === undefined ? COMMAND_HEADER_SIZE : writePart(out, COMMAND_HEADER_SIZE, authStamp)
+  for (const arg of args) at = writePart(out, at, arg)
   return out
+}
+
+/** Returns the offset after the part. */
+function writePart(out: Buffer, at: number, part: Buffer): number {
+  writeU32(out, at, part.length)
+  copyInto(out, at + 4, part)
+  return at + 4 + part.length
 }
 
 /** The offset after the encoded command at `offset`. */

@@ -4,7 +4,8 @@
  * dropped changes nothing.
  */
 
-import { decodeAuthStamp } from '../../protocol/auth-stamp.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { type AuthStamp, decodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import type { CommandRow } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
@@ -15,17 +16,34 @@ import { writeAuditRecord } from './audit-log.ts'
 /** Nothing was changed. The frontend authorizes the command again, or reports the error to the client. */
 export const ACCOUNT_CHANGED = errorCodeReply('ACCOUNT_CHANGED')
 
+interface KnownStamp extends AuthStamp {
+  readonly bytes: Buffer
+  readonly key: ByteString
+}
+
+/** Successive commands mostly come from one account. Decoding its stamp again would take 2% of a point write's time. */
+let lastStamp: KnownStamp | null = null
+
+function stampOf(encoded: Buffer): KnownStamp {
+  if (lastStamp?.bytes.equals(encoded)) return lastStamp
+  // A view would keep the whole log entry in memory.
+  const bytes = Buffer.from(encoded)
+  const { account, revision, note } = decodeAuthStamp(bytes)
+  lastStamp = { account, revision, note, bytes, key: accountKey(account) }
+  return lastStamp
+}
+
 /** Runs the command with `execute`, unless its account has changed since it was authorized. */
 export function runWithAuthStamp(
   context: CommandContext,
-  warrant: Buffer,
+  stamp: Buffer,
   execute: (context: CommandContext, row: CommandRow, args: readonly Buffer[]) => Buffer,
   row: CommandRow,
   args: readonly Buffer[],
 ): Buffer {
-  const { account, revision, note } = decodeAuthStamp(warrant)
+  const { account, revision, note, key } = stampOf(stamp)
   if (account !== '') {
-    const stored = context.rows.get(accountKey(account))
+    const stored = context.rows.get(key)
     if (stored === null || revisionIn(stored) !== revision) return ACCOUNT_CHANGED
     context.rules = AclRules.of(aclIn(stored))
     context.account = account

@@ -27,13 +27,13 @@ const SETUP = [
   "CREATE POLICY own ON secured USING (tenant = current_setting('app.tenant')::int)",
 ]
 
-/** Each statement, and how often each client runs it in a round. pgbench's time limit would include the logins. */
+/** Each statement, and how often each client runs it in a run. pgbench's time limit would include the logins. */
 const WORKLOADS = {
-  SELECT: ['SELECT n FROM granted WHERE id = :id', 3_500],
-  INSERT: ['INSERT INTO events (n) VALUES (:id)', 2_000],
-  UPDATE: ['UPDATE granted SET n = n + 1 WHERE id = :id', 2_000],
-  'SELECT under a policy': ['SELECT n FROM secured WHERE id = :id', 3_000],
-  'UPDATE under a policy': ['UPDATE secured SET n = n + 1 WHERE id = :id', 200],
+  SELECT: ['SELECT n FROM granted WHERE id = :id', 1_750],
+  INSERT: ['INSERT INTO events (n) VALUES (:id)', 1_000],
+  UPDATE: ['UPDATE granted SET n = n + 1 WHERE id = :id', 1_000],
+  'SELECT under a policy': ['SELECT n FROM secured WHERE id = :id', 1_500],
+  'UPDATE under a policy': ['UPDATE secured SET n = n + 1 WHERE id = :id', 100],
 } as const
 
 export function grantsBench(rounds: number, print: Print): Promise<object[]> {
@@ -60,7 +60,14 @@ async function compare(node: PortTarget, statement: string, count: number, round
     (await runPgbench({ ...node, user, environment: SESSION }, args, script)).perSecond
   const samples = []
   for (let round = 0; round < WARM_UP_ROUNDS + rounds; round++) {
-    const [root, role] = [await rate('root'), await rate('app')]
+    // The rate drifts as the memtable fills, which must favor neither account.
+    const [before, first, second, after] = [
+      await rate('root'),
+      await rate('app'),
+      await rate('app'),
+      await rate('root'),
+    ]
+    const [root, role] = [(before + after) / 2, (first + second) / 2]
     samples.push({ root, role, ratio: role / root })
   }
   return medians(samples.slice(WARM_UP_ROUNDS))
