@@ -6,6 +6,7 @@
 import { AclRules } from '../engine/accounts/acl/rules.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
 import type { Effects } from '../engine/effects/effects.ts'
+import type { PlacementSettings } from '../engine/shards/placement.ts'
 import type { Histogram } from '../lib/histogram.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command, CommandSpec } from '../protocol/commands.ts'
@@ -22,6 +23,7 @@ import type { FileService } from './files.ts'
 import type { ListingDone, ListingOptions } from './listing.ts'
 import type { LiveQueries } from './live.ts'
 import type { MachineMetrics } from './machine-metrics.ts'
+import type { ShardMap } from './shard-map.ts'
 import type { SqlExecutor } from './sql.ts'
 import type { TopicApi } from './topics.ts'
 import type { WatchCursor, WatchRequest } from './watch.ts'
@@ -174,7 +176,7 @@ export interface NodeStatus {
   /** The readiness checks. `reasons` lists their failures, including warnings. */
   readonly checks: readonly HealthCheck[]
   readonly counters: Readonly<Record<string, number>>
-  /** The meta group, which the fields above describe, and then the shards. Empty before bootstrap. */
+  /** The meta group, which the fields above describe, and then this node's shards. Empty before bootstrap. */
   readonly groups: readonly GroupStatus[]
 }
 
@@ -274,6 +276,8 @@ export type AdminRequest =
   | { readonly kind: 'transferLeader'; readonly to: string | null }
   /** M5: gives a shard's leadership to its preferred replica now. The meta group has none, and does nothing. */
   | { readonly kind: 'rebalance' }
+  /** M24: changes the given settings of the balancer. */
+  | { readonly kind: 'setPlacement'; readonly settings: Partial<PlacementSettings> }
   /** Sent by a node that has reached the member at this address instead of the configured one. */
   | {
       readonly kind: 'moveNode'
@@ -328,6 +332,7 @@ export interface Executor {
   readonly scheduler: Scheduler
   /** 0 until the node belongs to a cluster. */
   readonly shardCount: number
+  readonly shardMap: ShardMap
   /** Calls `listener` once the node belongs to a cluster and has started its groups, which may be at once. */
   whenStarted(listener: () => void): void
   /** Tells the other nodes where clients reach this node's first Redis Cluster port. */

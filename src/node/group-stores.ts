@@ -1,10 +1,10 @@
 /**
- * Group stores: the store and apply trace of each Raft group on this node, and the creation of replicas (M25). A
- * replica exists from the moment that its record is durable in the log. Its directory is made before that, so a crash
- * never leaves a replica without one.
+ * Group stores: the store and apply trace of each Raft group on this node, and the creation and deletion of replicas
+ * (M25). A replica exists while the log has a live record of it. Its directory is made before that and removed
+ * afterward, so a crash never leaves a replica without one.
  */
 
-import { FIRST_GENERATION } from '../engine/shards/placement.ts'
+import { must } from '../lib/assert.ts'
 import type { Logger } from '../lib/logger.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
@@ -18,8 +18,9 @@ import type { Callback } from '../storage/disk.ts'
 import { openStore } from '../storage/lsm/lsm-tree.ts'
 import { StoreResources } from '../storage/lsm/store-resources.ts'
 import type { Store, StoreOptions } from '../storage/lsm/types.ts'
-import { type CallbackStep, eachInSeries, steps } from '../storage/steps.ts'
-import type { Log } from '../storage/wal/types.ts'
+import { removeTree } from '../storage/remove-tree.ts'
+import { type CallbackStep, steps } from '../storage/steps.ts'
+import type { Log, ReplicaRecord } from '../storage/wal/types.ts'
 import { shardLogger } from './shard-logger.ts'
 
 /** What each Raft group has for itself. The log is shared (M3). */
@@ -47,43 +48,46 @@ export class GroupStores {
 
   /** Opens the meta group and every replica, so that damage fails startup. */
   start(done: Callback<GroupStorage>): void {
-    const groups = [META_GROUP, ...this.#options.log.replicas().keys()]
-    steps(
-      groups.map((group) => this.#openGroup(group)),
-      (error) => done(error, this.#open.get(META_GROUP) as GroupStorage),
+    const shards = [...this.#options.log.replicas()].map(([shard, { isDeleted }]) =>
+      isDeleted ? this.#removeFolder(shard) : this.#openGroup(shard),
+    )
+    steps([this.#openGroup(META_GROUP), ...shards], (error) =>
+      done(error, this.#open.get(META_GROUP) as GroupStorage),
     )
   }
 
-  openShards(count: number, done: Callback<GroupStorage[]>): void {
-    const shards = Array.from({ length: count }, (_, at) => at + 1)
-    eachInSeries(
-      shards.filter((shard) => !this.#open.has(shard)),
-      (shard, next) => this.#create(shard, next),
-      (error) =>
-        done(
-          error,
-          shards.map((shard) => this.#open.get(shard) as GroupStorage),
-        ),
-    )
+  /** The storage of a replica that exists. */
+  of(group: number): GroupStorage {
+    return must(this.#open.get(group), 'storage of a group')
+  }
+
+  /** Durably creates or deletes a replica. Its log must not be used, and close() must not be called, before `done`. */
+  change(shard: number, { generation, isDeleted }: ReplicaRecord, done: Callback): void {
+    const { disk, folder, log } = this.#options
+    const record: CallbackStep = (next) => {
+      log.setReplica(shard, { generation, isDeleted }, () => next(null))
+      log.flush()
+    }
+    if (isDeleted) steps([this.#closeGroup(shard), record, this.#removeFolder(shard)], done)
+    else steps([(next) => makeShardFolder(disk, folder, shard, next), record, this.#openGroup(shard)], done)
   }
 
   close(done: () => void): void {
-    const open = [...this.#open.values()]
-    this.#open.clear()
-    eachInSeries(
-      open,
-      ({ store, trace }, next) => trace.close(() => store.close(() => next(null))),
+    steps(
+      [...this.#open.keys()].map((group) => this.#closeGroup(group)),
       () => done(),
     )
   }
 
-  #create(shard: number, done: Callback): void {
-    const { disk, folder, log } = this.#options
-    const record: CallbackStep = (next) => {
-      log.setReplica(shard, { generation: FIRST_GENERATION, isDeleted: false }, () => next(null))
-      log.flush()
-    }
-    steps([(next) => makeShardFolder(disk, folder, shard, next), record, this.#openGroup(shard)], done)
+  #closeGroup(group: number): CallbackStep {
+    const { store, trace } = this.of(group)
+    this.#open.delete(group)
+    return (next) => trace.close(() => store.close(() => next(null)))
+  }
+
+  #removeFolder(shard: number): CallbackStep {
+    const { disk, folder } = this.#options
+    return (next) => removeTree(disk, groupFolder(folder, shard), next)
   }
 
   #openGroup(group: number): CallbackStep {

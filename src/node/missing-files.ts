@@ -9,7 +9,7 @@
  * - a live replica of a shard has a directory, and a shard that has a manifest has a record in the log (M25).
  */
 
-import { codedError, errorCode } from '../lib/coded-error.ts'
+import { errorCode } from '../lib/coded-error.ts'
 import { META_GROUP, SHARDS_MAX } from '../protocol/shards.ts'
 import { groupFolder } from '../storage/data-directory.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
@@ -69,11 +69,8 @@ export function checkDirectory(
 ): string | Error | null {
   for (const group of ALL_GROUPS) {
     const log = found(group)
-    if (log.replica?.isDeleted)
-      return codedError(
-        'UNSUPPORTED',
-        `${folder} requires the newer version of Kvorum that deleted its replica of shard ${group}`,
-      )
+    // Startup finishes an interrupted deletion.
+    if (log.replica?.isDeleted) continue
     const bytes = manifests.get(group)
     const path = `${groupFolder(folder, group)}/store/${MANIFEST_NAME}`
     const stored = bytes == null ? EMPTY_MANIFEST : orCorrupt(() => decodeManifest(bytes, path))

@@ -7,6 +7,7 @@
 import type { Backends } from '../api/backends.ts'
 import type { NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
+import type { Groups } from '../api/groups.ts'
 import { FileStore } from '../files/file-store.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
@@ -33,7 +34,7 @@ import { WatchHub } from '../services/watches/watch-hub.ts'
 import type { Jobs } from '../storage/jobs.ts'
 import { TopicService } from '../topics/topic-service.ts'
 
-export interface NodeServicesOptions {
+export interface NodeServicesOptions extends Pick<QueryHost, 'shardMap'> {
   readonly clock: Clock
   /** For the timeouts of blocked clients. Default: `clock`. */
   readonly blockingClock?: Clock
@@ -71,7 +72,7 @@ export class NodeServices {
     const { clock, blockingClock = clock, scheduler, random, backends, status, files, onBug } = options
     const history = new WatchHistory(options.watchHistoryBytes)
     this.watches = new WatchHub({ scheduler, history, engine: meta.state })
-    this.listings = new Listings(() => this.hosts.all.map(({ group }) => group), scheduler)
+    this.listings = new Listings((id) => this.hosts.get(id)?.group, scheduler)
     const { passwordWork: work, passwordRules, backupRoot = () => null } = options
     this.accounts = new AccountService({ group: meta, clock, scheduler, random, work, passwordRules })
     this.#files = files
@@ -87,6 +88,7 @@ export class NodeServices {
       checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
+      shardMap: options.shardMap,
       crypto: new NodeCrypto(random, options.cryptJobs),
       statementListings: new SerialQueue((run) => scheduler.enqueue(run)),
       status,
@@ -105,10 +107,21 @@ export class NodeServices {
     this.#serve(host)
   }
 
-  /** All shards must be added, in their order, before the meta group starts. */
-  addShard(group: Group): void {
-    const meta = this.hosts.meta.group
-    if (!this.hosts.hasShards) for (const job of catalogJobs(meta.state)) meta.addLeaderJob(job)
+  /** For a cluster with shards, before its groups start. */
+  serveShards(groups: Groups): void {
+    for (const job of catalogJobs(groups.meta.state)) groups.meta.addLeaderJob(job)
+    groups.listen({ added: (shard) => this.#addShard(shard), removed: (shard) => this.#removeShard(shard) })
+  }
+
+  #removeShard(group: Group): void {
+    const host = this.hosts.removeShard(group.id)
+    this.#relay.removeShard(group)
+    this.live.removeShard(host)
+    this.waiting.remove(group)
+    host.holders.close(() => {})
+  }
+
+  #addShard(group: Group): void {
     this.#relay.addShard(group)
     const holders = new HolderRegistry(group, this.hosts.meta.clock)
     const host = this.hosts.addShard({ group, holders, files: () => this.#files(group.id) })

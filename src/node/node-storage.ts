@@ -63,11 +63,7 @@ export interface NodeStorage extends GroupStorage {
   readonly bootstrap: BootstrapRecord | null
   /** Makes a first record of the log durable, then calls back. */
   readonly beginLog: (done: () => void) => void
-  /**
-   * Gives the storage of all shards, after bootstrap, and durably creates those that are new (M25). Their logs must
-   * not be used, and close() must not be called, before `done`.
-   */
-  openShards(count: number, done: Callback<GroupStorage[]>): void
+  readonly groups: Pick<GroupStores, 'of' | 'change'>
   close(done: () => void): void
 }
 
@@ -149,7 +145,7 @@ function openBoth(
         damage,
         bootstrap: parts.bootstrap,
         beginLog,
-        openShards: (count, opened) => stores.openShards(count, opened),
+        groups: stores,
         close: (closed) => stores.close(() => log.close(() => dataFolder.lock.release(closed))),
       })
     })

@@ -24,6 +24,7 @@ import type { FileService } from '../api/files.ts'
 import type { Groups } from '../api/groups.ts'
 import type { ListingDone, ListingOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import type { SqlExecutor } from '../api/sql.ts'
 import type { TopicApi } from '../api/topics.ts'
 import type { WatchCursor, WatchRequest } from '../api/watch.ts'
@@ -73,6 +74,7 @@ export class Node implements Executor {
   readonly backends: BackendRegistry
   readonly backups: BackupSources
   readonly groups: Groups<RaftGroup>
+  readonly shardMap: ShardMap
   /** The meta group. */
   readonly group: RaftGroup
   /** The engines and the storage are public for offline tools and the simulation's checkers. */
@@ -122,6 +124,7 @@ export class Node implements Executor {
       },
     })
     this.groups = this.#replicas.groups
+    this.shardMap = this.#replicas.shardMap
     this.engines = this.#replicas.engines
     this.stores = this.#replicas.stores
     this.exports = this.#replicas.exports
@@ -144,6 +147,7 @@ export class Node implements Executor {
       watchHistoryBytes: settings.watchHistoryBytes,
       clientBytes: settings.clientBytes,
       backends: this.backends,
+      shardMap: this.shardMap,
       status: () => this.status(),
       files: (group) => this.exports[group] ?? null,
       backupRoot: () => settings.requestedBackups?.()?.path ?? null,
@@ -188,8 +192,7 @@ export class Node implements Executor {
       beginLog: storage.beginLog,
       markSharded: (done) =>
         writeIdentity(seams.disk, settings.folder, sharded(storage.dataFolder.identity), done),
-      onBootstrapped: (result) =>
-        this.#replicas.addShards(result.shards ?? 0, () => this.#onBootstrapped(result)),
+      onBootstrapped: (result) => this.#replicas.addShards(result, () => this.#onBootstrapped(result)),
     })
   }
 
@@ -223,7 +226,7 @@ export class Node implements Executor {
   }
 
   get shardCount(): number {
-    return this.groups.shards.length
+    return this.groups.shardCount
   }
 
   whenStarted(listener: () => void): void {
@@ -232,7 +235,7 @@ export class Node implements Executor {
   }
 
   #groupOf(id = META_GROUP): RaftGroup {
-    return must(this.groups.all[id], 'group')
+    return must(this.groups.get(id), 'group')
   }
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
@@ -253,7 +256,7 @@ export class Node implements Executor {
   }
 
   wantNotifications(classes: number): void {
-    for (const engine of this.engines) engine.wantNotifications(classes)
+    this.#replicas.wantNotifications(classes)
   }
 
   awaitShards(options: ExecuteOptions, done: ShardsDone): void {
@@ -276,7 +279,7 @@ export class Node implements Executor {
       redisClusterAddress: this.#redisClusterAddress,
       ...this.#addresses,
     }
-    return this.group.status(identity, () => this.#bootstrap.status().reasons)
+    return this.group.status(identity, this.shardMap, () => this.#bootstrap.status().reasons)
   }
 
   position(): NodePosition {
@@ -332,7 +335,7 @@ export class Node implements Executor {
   }
 
   takeExecutedMs(shard = META_GROUP): number {
-    return must(this.engines[shard], 'engine').takeExecutedMs()
+    return this.engines[shard]?.takeExecutedMs() ?? 0
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
@@ -400,6 +403,7 @@ export class Node implements Executor {
   onPeer(): void {
     this.#bootstrap.peerSeen()
     this.group.onPeer()
+    this.#replicas.reports.sendSoon()
   }
 
   #onInvitation(payload: Buffer): void {
@@ -436,7 +440,7 @@ export class Node implements Executor {
         event: 'shards_ignored',
       })
     }
-    for (const shard of this.groups.shards) this.#services.addShard(shard)
+    if (shards > 0) this.#services.serveShards(this.groups)
     this.#announce()
     this.#startGroups(result)
   }

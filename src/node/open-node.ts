@@ -19,22 +19,17 @@ const BOOT_ID_BYTES = 16
 /** Opens everything. The node serves commands once the cluster is bootstrapped. */
 export function openNode(options: NodeOptions, done: Callback<Node>): void {
   const { seams, settings, logger, onFatal } = options
-  const fail = (error: Error): void => done(error, undefined as never)
   const scheduler = new Scheduler(seams.clock)
   const storageOptions = { ...seams, ...settings, scheduler, node: settings.name, logger, onFatal }
   openNodeStorage(storageOptions, (error, storage) => {
-    if (error !== null) return fail(error)
-    const count = bootstrappedClusterId(storage.bootstrap) === '' ? 0 : (storage.bootstrap?.shards ?? 0)
-    storage.openShards(count, (failure, shards) => {
-      if (failure !== null) return storage.close(() => fail(failure))
-      openPeers(options, { scheduler, storage, shards }, done)
-    })
+    if (error === null) openPeers(options, { scheduler, storage }, done)
+    else done(error, undefined as never)
   })
 }
 
 function openPeers(
   options: NodeOptions,
-  { scheduler, storage, shards }: Pick<NodeResources, 'scheduler' | 'storage' | 'shards'>,
+  { scheduler, storage }: Pick<NodeResources, 'scheduler' | 'storage'>,
   done: Callback<Node>,
 ): void {
   const { seams, settings, logger } = options
@@ -75,7 +70,7 @@ function openPeers(
     },
     (error, transport) => {
       if (error !== null) return storage.close(() => done(error, undefined as never))
-      node = new Node(options, { scheduler, storage, shards, transport, self, bootId })
+      node = new Node(options, { scheduler, storage, transport, self, bootId })
       node.start()
       done(null, node)
     },

@@ -14,7 +14,7 @@ import type { Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
 import type { ObjectStore } from '../storage/object-store.ts'
 import { decodeJsonFrame, encodeJsonFrame } from '../transport/json-frame.ts'
-import { FrameType, type Transport } from '../transport/types.ts'
+import { FrameType, type GroupTransport } from '../transport/types.ts'
 import type { ExportFileLimits } from './changed-rows.ts'
 import { BucketDestination } from './destinations/bucket-destination.ts'
 import type { ExportDestination } from './destinations/destination.ts'
@@ -36,7 +36,7 @@ export interface ParquetExportOptions {
   readonly clusterId: string
   readonly clock: Clock
   readonly logger: Logger
-  readonly transport: Transport
+  readonly transport: GroupTransport
   readonly disk: Disk
   readonly fileJobs: Jobs
   /** Shared by the groups of the node. */

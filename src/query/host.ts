@@ -6,6 +6,7 @@ import type { Backends } from '../api/backends.ts'
 import type { ExecuteOptions, NodeStatus, Principal } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock } from '../lib/clock.ts'
@@ -34,6 +35,7 @@ export interface QueryHost extends TopicHost {
   readonly clientBytes: number
   readonly transactionMemory: SqlMemoryPool
   readonly backends: Backends
+  readonly shardMap: ShardMap
   readonly crypto: NodeCrypto
   /** The queries that wait to gather pg_stat_statements. */
   readonly statementListings: SerialQueue
@@ -108,13 +110,17 @@ export class GroupHosts {
     }
   }
 
-  /** Indexed by group. */
+  get(id: number): QueryHost | undefined {
+    return this.#all.find(({ group }) => group.id === id)
+  }
+
+  /** Those of this node's replicas, in the order of their groups. */
   get all(): readonly QueryHost[] {
     return this.#all
   }
 
   get hasShards(): boolean {
-    return this.#all.length > 1
+    return this.meta.group.state.sharding.count > 0
   }
 
   /** The host of the owner's rows in USER and STREAM tables. */
@@ -122,7 +128,7 @@ export class GroupHosts {
     const { count } = this.meta.group.state.sharding
     if (count === 0) return this.meta
     if (this.#last?.owner !== owner)
-      this.#last = { owner, host: must(this.#all[groupOfOwner(owner, count)], 'shard of an owner') }
+      this.#last = { owner, host: must(this.get(groupOfOwner(owner, count)), 'shard of an owner') }
     return this.#last.host
   }
 
@@ -162,6 +168,14 @@ export class GroupHosts {
   addShard(own: Pick<QueryHost, 'group' | 'holders' | 'files'>): QueryHost {
     const host = { ...this.meta, ...own }
     this.#all.push(host)
+    this.#all.sort((a, b) => a.group.id - b.group.id)
+    return host
+  }
+
+  removeShard(id: number): QueryHost {
+    const host = must(this.get(id), 'host of a shard')
+    this.#all.splice(this.#all.indexOf(host), 1)
+    this.#last = null
     return host
   }
 }

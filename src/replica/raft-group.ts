@@ -28,19 +28,24 @@ import type {
   RowBounds,
   SnapshotOptions,
 } from '../api/group.ts'
+import type { ReplicaReport } from '../api/node-reports.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import { stateCommand } from '../engine/kv/kv-command.ts'
+import { NO_PLACEMENT, type Placement, replicaId } from '../engine/shards/placement.ts'
 import type { Row } from '../engine/state/store.ts'
 import { isTooNew } from '../engine/too-new.ts'
 import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
 import { must } from '../lib/assert.ts'
+import { codedError } from '../lib/coded-error.ts'
 import type { Command } from '../protocol/commands.ts'
 import { entryChecksum } from '../protocol/entry.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
-import type { PeerId } from '../protocol/members.ts'
+import type { Member, PeerId } from '../protocol/members.ts'
+import { errorCodeReply } from '../protocol/reply.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { PinnedState } from '../storage/lsm/types.ts'
-import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
+import { FrameType, type GroupTransport, type Lane, type PeerInfo } from '../transport/types.ts'
 import { EarlyCommands } from './clients/early-commands.ts'
 import { newSession, sessionIn } from './clients/pending.ts'
 import { Dispatcher } from './dispatcher.ts'
@@ -53,7 +58,9 @@ import { AdminService } from './members/admin-service.ts'
 import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import { ReplicaLoop } from './replica-loop.ts'
-import type { GroupOptions, GroupStart } from './replica-options.ts'
+import type { GroupOptions, GroupStart, NodeGroupOptions } from './replica-options.ts'
+import { placementIn } from './shards/shard-placement.ts'
+import { ShardTransport } from './shards/shard-transport.ts'
 import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
 import { Supervisor } from './supervisor.ts'
 
@@ -66,10 +73,16 @@ export class RaftGroup implements Group {
   readonly id: number
   readonly state: AppliedState
   readonly returnedRows: ReturnedRows
+  /** Both name replicas, whose peer ids can differ from those of their nodes (M25). */
+  readonly self: Member
+  readonly transport: GroupTransport
+  readonly #node: NodeGroupOptions
   readonly #options: GroupOptions
+  readonly #shardTransport: ShardTransport | null
   readonly #meta: RaftGroup | null
-  /** Empty in a shard. */
-  readonly #shards: RaftGroup[] = []
+  /** The node's running shards, in the order of their ids. Empty in a shard. */
+  #shards: readonly RaftGroup[] = []
+  #placement = (): Placement => NO_PLACEMENT
   readonly #effects: EffectsHub
   readonly #early: EarlyCommands
   readonly #admin: AdminService
@@ -84,14 +97,21 @@ export class RaftGroup implements Group {
    * `whyNotReady` gives the reason with which commands are refused before start() and after stop(). A shard is given
    * its node's `meta` group, which must start first.
    */
-  constructor(options: GroupOptions, whyNotReady: () => string | undefined, meta: RaftGroup | null) {
-    const { group, self, clock, engine, transport, timing } = options
+  constructor(options: NodeGroupOptions, whyNotReady: () => string | undefined, meta: RaftGroup | null) {
+    const { group, generation, clock, engine, timing } = options
+    this.#shardTransport =
+      meta && new ShardTransport(options.transport, generation, () => this.cluster.members)
+    const transport = this.#shardTransport ?? options.transport
+    const self = { ...options.self, peerId: replicaId({ node: options.self.peerId, generation }) }
+    this.self = self
+    this.transport = transport
     this.id = group
     this.state = engine
     this.returnedRows = engine.returned
-    this.#options = options
+    this.#node = options
+    this.#options = { ...options, self, transport }
     this.#meta = meta
-    if (meta !== null) meta.#shards.push(this)
+    if (meta !== null) meta.#shards = [...meta.#shards, this].sort((a, b) => a.id - b.id)
     this.#effects = new EffectsHub(engine)
     this.#early = new EarlyCommands(clock, timing.holdMs, whyNotReady)
     this.#admin = new AdminService({
@@ -122,6 +142,42 @@ export class RaftGroup implements Group {
     }
   }
 
+  /** The placement in this group's catalog. It has no shards before start(). */
+  get placement(): Placement {
+    return this.#placement()
+  }
+
+  /** The same before start(), when it is the initial placement. */
+  placementOf(cluster: Pick<GroupStart, 'clusterId' | 'initialMembers'>): () => Placement {
+    return placementIn({ ...cluster, engine: this.#options.engine })
+  }
+
+  get isVoter(): boolean {
+    return this.replica?.configuration.confState.voters.includes(this.self.peerId) === true
+  }
+
+  /** The node has the disk space and the intact files that another replica needs. */
+  get isEligible(): boolean {
+    return this.#supervisor?.space.state === 'ok' && this.#options.damage.count === 0
+  }
+
+  member(peer: PeerId): Member | undefined {
+    return this.replica?.configuration.member(peer)
+  }
+
+  report(): ReplicaReport {
+    const { core, applier, installer } = this.#started.replica
+    const { tableBytes, memtableBytes } = this.#options.store.status()
+    return {
+      shard: this.id,
+      generation: this.#node.generation,
+      leaderTerm: core.role === 'leader' ? core.term : 0,
+      appliedIndex: applier.index,
+      storeBytes: tableBytes + memtableBytes,
+      receivedBytes: installer.receiver.bytesReceived,
+    }
+  }
+
   get nodeSession(): number {
     const { engine, self, bootId } = this.#options
     return engine.sessionOf(self.peerId, bootId) ?? 0
@@ -133,7 +189,7 @@ export class RaftGroup implements Group {
 
   leaderTimeMs(): number | null {
     const { replica } = this
-    return replica?.leading === true ? replica.time.nowMs() : null
+    return replica?.leading === true && !this.#isStopped ? replica.time.nowMs() : null
   }
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
@@ -142,7 +198,8 @@ export class RaftGroup implements Group {
   }
 
   submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome = false): void {
-    must(this.#dispatcher, 'started group').submit(command, done, awaitsOutcome)
+    if (this.#isStopped) done({ reply: errorCodeReply('SHUTTING_DOWN'), error: 'SHUTTING_DOWN' })
+    else must(this.#dispatcher, 'started group').submit(command, done, awaitsOutcome)
   }
 
   openSession(id: number, shard?: number): Session {
@@ -187,11 +244,14 @@ export class RaftGroup implements Group {
   }
 
   readRange({ from, to }: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void {
-    this.#options.store.fetchRange(from, to, limit, done, valueBytes)
+    const { clock, store } = this.#options
+    if (this.#isStopped) clock.defer(() => done(codedError('CLOSED', 'the replica has stopped'), []))
+    else store.fetchRange(from, to, limit, done, valueBytes)
   }
 
   checkpoint(done: (checkpoint: Checkpoint | null) => void): void {
     const { clock, log, store } = this.#options
+    if (this.#isStopped) return clock.defer(() => done(null))
     const { replica } = this.#started
     const { applier, clients } = replica
     // The caller may have read the effects of an entry that is only partly applied. Index 0 has no manifest.
@@ -217,6 +277,7 @@ export class RaftGroup implements Group {
   }
 
   discardLog(index: number): number {
+    if (this.#isStopped) return 0
     this.#started.replica.discardLog(index)
     return this.#options.log.group(this.id).firstIndex() - 1
   }
@@ -246,7 +307,7 @@ export class RaftGroup implements Group {
         meta,
         effects: this.#effects,
         submit: (command, done) => this.submit(command, done),
-        loop: meta?.loop ?? new ReplicaLoop(this.#options),
+        loop: meta?.loop ?? new ReplicaLoop(this.#node),
         reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
           this.#checkReplay?.()
@@ -259,6 +320,7 @@ export class RaftGroup implements Group {
       if (!isTooNew(error)) throw error
       return this.#options.onFatal(error)
     }
+    this.#placement = this.placementOf(start)
     this.#dispatcher = new Dispatcher(this.#supervisor, this.#options, meta)
     this.#supervisor.start()
     this.#effects.reset()
@@ -292,6 +354,12 @@ export class RaftGroup implements Group {
     this.#early.close()
     this.#supervisor?.stop()
     this.#dispatcher?.stop()
+    if (this.#meta !== null) this.#meta.#shards = this.#meta.#shards.filter((shard) => shard !== this)
+  }
+
+  /** Returns the replica that sent a node's frame, and its payload; null if it is not for this replica (M25). */
+  unwrap(node: PeerInfo, frame: Buffer): readonly [from: PeerInfo, payload: Buffer] | null {
+    return this.#shardTransport === null ? [node, frame] : this.#shardTransport.receive(node, frame)
   }
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {
@@ -304,13 +372,19 @@ export class RaftGroup implements Group {
     this.#supervisor?.peerSeen()
   }
 
-  onReconnected(peer: PeerId, lane: Lane): void {
-    this.replica?.onReconnected(peer, lane)
+  onReconnected(node: PeerId, lane: Lane): void {
+    for (const peer of this.#replicasOn(node)) this.replica?.onReconnected(peer, lane)
   }
 
-  onControlLost(peer: PeerId): void {
-    this.replica?.onControlLost(peer)
-    this.#admin.connectionLost(peer)
+  onControlLost(node: PeerId): void {
+    for (const peer of this.#replicasOn(node)) {
+      this.replica?.onControlLost(peer)
+      this.#admin.connectionLost(peer)
+    }
+  }
+
+  #replicasOn(node: PeerId): readonly PeerId[] {
+    return this.#shardTransport?.replicasOn(node) ?? [node]
   }
 
   /**
@@ -367,7 +441,7 @@ export class RaftGroup implements Group {
   }
 
   /** `waitingFor` says what bootstrap still needs. */
-  status(identity: NodeIdentity, waitingFor: () => readonly string[]): NodeStatus {
+  status(identity: NodeIdentity, shardMap: ShardMap, waitingFor: () => readonly string[]): NodeStatus {
     if (this.#supervisor === null) return bootstrappingStatus(identity, waitingFor())
     const { replica, space, leaving } = this.#supervisor
     const nowMs = this.#options.clock.monotonicMs()
@@ -383,6 +457,7 @@ export class RaftGroup implements Group {
       nowMs,
       leaving,
       groups: this.statuses(),
+      shardMap,
     })
   }
 

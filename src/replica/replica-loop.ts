@@ -12,11 +12,11 @@ import { ElapsedTime } from '../lib/elapsed-time.ts'
 import { RunningTime } from '../lib/running-time.ts'
 import { CommitRounds } from './group-commit.ts'
 import type { Replica } from './replica.ts'
-import type { GroupOptions } from './replica-options.ts'
+import type { NodeGroupOptions } from './replica-options.ts'
 import { IDLE_TICKS_MAX, Ticker } from './ticker.ts'
 import { ApplySlice, SlicedQueue } from './time-slice.ts'
 
-type ReplicaLoopOptions = Pick<GroupOptions, 'clock' | 'transport' | 'log'>
+type ReplicaLoopOptions = Pick<NodeGroupOptions, 'clock' | 'transport' | 'log'>
 
 interface LoopMember {
   readonly replica: Replica

@@ -1,4 +1,6 @@
 /** What a group's replica is given by its node: its dependencies, its settings and the node's callbacks. */
+
+import type { NodeReports } from '../api/node-reports.ts'
 import type { Engine } from '../engine/types.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -9,7 +11,7 @@ import type { DamageRegistry } from '../storage/damage.ts'
 import type { Disk } from '../storage/disk.ts'
 import type { Store } from '../storage/lsm/types.ts'
 import type { Log } from '../storage/wal/types.ts'
-import type { DialledPeer, Transport } from '../transport/types.ts'
+import type { DialledPeer, GroupTransport, Transport } from '../transport/types.ts'
 import type { ApplyTrace } from './apply-trace.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import type { SpaceMonitor } from './guards/space-monitor.ts'
@@ -17,16 +19,19 @@ import type { AddressBookOptions } from './members/address-book.ts'
 import type { Configuration } from './members/configuration.ts'
 import type { ReplicaLoop } from './replica-loop.ts'
 import type { MetaCatalog } from './shards/catalog-order.ts'
+import type { CopyThrottle } from './shards/copy-throttle.ts'
 import type { Timing } from './timing.ts'
 
 /** What is known from the start of the process. */
 export interface GroupOptions {
   readonly group: number
+  /** The replica. In a shard, its peer id can differ from the node's (M25). */
   readonly self: Member
   readonly bootId: string
   readonly clock: Clock
   readonly logger: Logger
-  readonly transport: Transport
+  readonly transport: GroupTransport
+  readonly nodeReports: NodeReports
   readonly disk: Disk
   /** The data directory. */
   readonly folder: string
@@ -52,6 +57,13 @@ export interface GroupOptions {
   readonly onLeaderChange?: () => void
 }
 
+/** The same in terms of the node, from which a group derives its replica's view. */
+export interface NodeGroupOptions extends GroupOptions {
+  readonly transport: Transport
+  /** M25: that of the replica; FIRST_GENERATION in the meta group. */
+  readonly generation: number
+}
+
 /** What is known once the cluster is bootstrapped. */
 export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRemedy'> {
   readonly clusterId: string
@@ -74,8 +86,9 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
 export interface MetaReplica extends MetaCatalog {
   readonly configuration: Configuration
   readonly space: SpaceMonitor
-  /** M5: the shards that this node has not finished copying since it joined. */
+  /** M5: the shards that this node has not finished copying. */
   readonly copying: Set<number>
+  readonly copyThrottle: CopyThrottle
   readonly loop: ReplicaLoop
   /** R4: the disk of the shared log is not responding. */
   readonly isDiskStalled: () => boolean

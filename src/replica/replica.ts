@@ -32,6 +32,7 @@ import { RecordPrefetcher } from './prefetcher.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { bufferShare } from './shards/buffer-share.ts'
 import { CatalogOrder } from './shards/catalog-order.ts'
+import { ShardTransport } from './shards/shard-transport.ts'
 import { LogTime } from './time/log-time.ts'
 import { coreTicks } from './timing.ts'
 import { Wire, type WireHandlers } from './wire.ts'
@@ -161,6 +162,8 @@ export class Replica {
     this.#stopped = true
     this.leaderSide.commitNotifier.stop()
     this.applier.stop()
+    this.order?.stop()
+    this.installer.receiver.stop()
     this.clients.stop()
   }
 
@@ -460,9 +463,10 @@ export class Replica {
 
   /** It takes no Ready, so it is safe in the middle of a command. */
   takeHeartbeats(): HeartbeatFrame[] {
-    const { group } = this.#options
+    const { group, transport } = this.#options
     const messages = this.#stopped ? [] : this.core.takeHeartbeats()
-    return messages.map((message) => ({ to: message.to, group, chunks: encodeMessage(message) }))
+    const frames = messages.map((message) => ({ to: message.to, group, chunks: encodeMessage(message) }))
+    return transport instanceof ShardTransport ? frames.flatMap((frame) => transport.forNode(frame)) : frames
   }
 
   #makeInstaller(): SnapshotInstaller {

@@ -2,6 +2,7 @@
 
 import type { GroupStatus, HealthCheck, NodePosition, NodeStatus, PeerStatus } from '../api/execute.ts'
 import type { MachineMetrics } from '../api/machine-metrics.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import type { Engine } from '../engine/types.ts'
 import { connectableAddress, isWildcardHost } from '../lib/host-port.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
@@ -9,7 +10,7 @@ import type { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
 import type { DamageRegistry } from '../storage/damage.ts'
 import { hostOf } from '../transport/address.ts'
-import type { ConnectedPeer, Transport } from '../transport/types.ts'
+import type { ConnectedPeer, GroupTransport } from '../transport/types.ts'
 import { type CounterSources, nodeCounters } from './counters.ts'
 import { READY_LAG_MS, shardChecks } from './group-status.ts'
 import type { Configuration } from './members/configuration.ts'
@@ -31,10 +32,11 @@ export interface NodeIdentity {
 export interface StatusSources extends CounterSources {
   readonly group: number
   readonly identity: NodeIdentity
-  readonly transport: Transport
+  readonly transport: GroupTransport
   readonly timing: Timing
   readonly nowMs: number
   readonly leaving: boolean
+  readonly shardMap: ShardMap
   readonly groups: readonly GroupStatus[]
 }
 
@@ -120,18 +122,19 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
 }
 
 function healthChecks(sources: StatusSources): HealthCheck[] {
-  const { replica, identity, damage, leaving, nowMs } = sources
+  const { replica, identity, damage, leaving, nowMs, shardMap } = sources
   const { core, configuration, applier } = replica
   const lag = replica.lag.commitIndex - applier.index
   const lagMs = replica.lag.ms(nowMs)
   // No other node has the data that is still intact here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
-  const { placement, reports } = sources.engine.sharding
-  const { peerId } = identity.self
-  // A leaving node serves until a shard has dropped it. While its replacement is being copied, it may be the only one.
-  const isRemoved =
-    placement.leaving.includes(peerId) &&
-    reports.some((report) => !report.configuration.voters.includes(peerId))
+  const { placement, count } = sources.engine.sharding
+  const serving = sources.groups.slice(1).filter(({ id }) => shardMap.localState(id) === 'serving')
+  const unreachable = Array.from({ length: count }, (_, at) => at + 1).filter(
+    (shard) => shardMap.localState(shard) === 'absent' && shardMap.gateways(shard).length === 0,
+  )
+  // A leaving node serves until its last replica departs. Until its replacement is ready, it may be the only one.
+  const isRemoved = placement.leaving.includes(identity.self.peerId) && serving.length === 0
   return [
     check(
       'node',
@@ -163,7 +166,9 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     // The stall guard withholds them (R4). Unlike the age of a sync, it discounts time in which this node was blocked.
     check('log', core.heartbeatsWithheld, 'the log disk is not responding'),
     { ...check('data', damage.count > 0, damageOf(damage)), isWarning: isNeeded },
-    ...shardChecks(sources.groups.slice(1), identity.self.name, replica.reachability.isStarting),
+    ...(count === 0
+      ? []
+      : shardChecks(serving, unreachable, identity.self.name, replica.reachability.isStarting)),
   ]
 }
 

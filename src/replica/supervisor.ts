@@ -15,6 +15,7 @@ import { AddressBook, type AddressBookOptions } from './members/address-book.ts'
 import { Membership } from './members/membership.ts'
 import { Replica } from './replica.ts'
 import type { MetaReplica, ReplicaOptions } from './replica-options.ts'
+import { CopyThrottle } from './shards/copy-throttle.ts'
 import { PlacementReconciler } from './shards/placement-reconciler.ts'
 import { Placer } from './shards/placer.ts'
 
@@ -43,7 +44,7 @@ export class Supervisor {
   readonly #damageGuard = new DamageGuard()
   /** A replica that waits for the meta replica avoids leading in the same way as a damaged one (M10). */
   #behindGuard: DamageGuard | null = null
-  /** In a shard: this replica is behind, or its node is joining and still copies a shard. */
+  /** In a shard: this replica is behind, or it has no vote and its node still copies a shard. */
   #isLagging = false
   readonly #spaceGuard: SpaceGuard
   /** Null in the meta group. */
@@ -79,6 +80,7 @@ export class Supervisor {
       sharding: engine.sharding,
       waiting: new Set(),
       copying: new Set(),
+      copyThrottle: new CopyThrottle(clock, () => engine.sharding.placement.settings.moveRate),
     }
   }
 
@@ -87,7 +89,7 @@ export class Supervisor {
     const { hasShards, isShard } = this.#options.engine.sharding
     return new Membership({
       ...this.#options,
-      replacedInShard: isShard ? (learner) => this.#reconciler?.replacedBy(learner) ?? null : null,
+      promotionInShard: isShard ? (learner) => this.#reconciler?.promotionOf(learner) ?? [] : null,
       placer: hasShards ? new Placer({ ...this.#options, configuration: replica.configuration }) : null,
       core: replica.core,
       configuration: replica.configuration,
@@ -145,6 +147,7 @@ export class Supervisor {
 
   stop(): void {
     this.#options.loop.remove(this.replica)
+    this.#options.meta?.copying.delete(this.#options.group)
     this.replica.stop()
   }
 

@@ -8,7 +8,7 @@ import type { PeerId } from '../protocol/members.ts'
 import { decodeMessage, encodeMessage } from '../raft/message-codec.ts'
 import { isBulk, type Message } from '../raft/messages.ts'
 import { decodeJsonFrame, encodeJsonFrame } from '../transport/json-frame.ts'
-import { FrameType, type Lane, type PeerInfo, type Transport } from '../transport/types.ts'
+import { FrameType, type GroupTransport, type Lane, type PeerInfo } from '../transport/types.ts'
 import type { SnapshotReply, SnapshotRequest } from './durable/snapshot-frames.ts'
 import {
   decodeReadIndexRequest,
@@ -40,7 +40,7 @@ export interface WireHandlers {
 export interface WireOptions {
   readonly group: number
   readonly self: PeerId
-  readonly transport: Transport
+  readonly transport: GroupTransport
   readonly logger: Logger
   readonly handlers: WireHandlers
 }

@@ -17,7 +17,6 @@ import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import { KeyRecord } from '../engine/keyspace/records.ts'
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
 import { itemOf } from '../engine/kv/kv-item.ts'
-import { must } from '../lib/assert.ts'
 import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
@@ -26,13 +25,12 @@ import { META_GROUP } from '../protocol/shards.ts'
 import type { PinnedState, Row, ScanRange } from '../storage/lsm/types.ts'
 
 export class Listings {
-  readonly #groups: () => readonly Group[]
+  readonly #groupOf: (id: number) => Group | undefined
   readonly #scheduler: Scheduler
   readonly #open = new AccountPool({ node: limits.openSnapshots })
 
-  /** `groups` returns the node's groups, indexed by their ids. */
-  constructor(groups: () => readonly Group[], scheduler: Scheduler) {
-    this.#groups = groups
+  constructor(groupOf: (id: number) => Group | undefined, scheduler: Scheduler) {
+    this.#groupOf = groupOf
     this.#scheduler = scheduler
   }
 
@@ -42,9 +40,10 @@ export class Listings {
   }
 
   open(options: ListingOptions, done: ListingDone): void {
+    const group = this.#groupOf(options.session.shard ?? META_GROUP)
+    if (group === undefined) return done(null, 'NOT_READY')
     const claim = this.#open.claim(options.principal, 1)
     if (claim === null) return done(null, 'OVERLOADED')
-    const group = must(this.#groups()[options.session.shard ?? META_GROUP], 'group')
     group.snapshot(options, (pinned) => {
       if (typeof pinned !== 'string') return done(this.#listing(group, pinned, options, claim), null)
       claim.release()

@@ -7,11 +7,9 @@
  *   u8  flags            0; ignored when received
  *   u16 extension bytes
  *   u32 group            Raft group; 0 when the frame concerns none
- *   extensions           {u8 tag, u8 length, value}*: generations (1), trace id (2), deadline (3) are reserved;
+ *   extensions           {u8 tag, u8 length, value}*: trace id (2) and deadline (3) are reserved;
  *                        a receiver skips them all by the field above, so a newer sender may add any (R7)
  *   payload
- *
- * A frame without the extension `generations` is from and for replicas of the first generation (M25).
  *
  * The checksum fully covers headers and small payloads. Large payloads (entries, snapshot chunks) have their own
  * end-to-end checksums, and checking them again here would cost both ends a pass over all data. Forwarded commands have

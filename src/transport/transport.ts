@@ -162,6 +162,10 @@ class NodeTransport implements Transport, PeerLinkOwner {
     }))
   }
 
+  isConnected(peerId: PeerId): boolean {
+    return this.#peers.get(peerId)?.out('control') != null
+  }
+
   lastHeardMs(peerId: PeerId): number {
     return this.#peers.get(peerId)?.heardMs ?? -Infinity
   }

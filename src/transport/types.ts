@@ -38,6 +38,8 @@ export const FrameType = {
   invite: 67,
   /** Cancellation of a PostgreSQL client's statement through another node (P24). */
   backends: 68,
+  /** What a node of a cluster with shards reports about itself (M24). */
+  nodeReport: 69,
 } as const
 export type FrameType = (typeof FrameType)[keyof typeof FrameType]
 
@@ -131,6 +133,12 @@ export interface HeartbeatFrame {
   readonly chunks: readonly Buffer[]
 }
 
+/** The part of the transport that one Raft group uses. Its peers are the group's replicas. */
+export type GroupTransport = Pick<
+  Transport,
+  'send' | 'peers' | 'peerAt' | 'lastHeardMs' | 'rttMs' | 'bulkBytesIn' | 'connections' | 'queuedBytes'
+>
+
 export interface Transport {
   /** Replaces the set of peers to stay connected to. An address whose node is unknown (bootstrap) has the name ''. */
   setPeers(peers: readonly DialledPeer[]): void
@@ -151,6 +159,8 @@ export interface Transport {
   accept(connection: Connection): void
   /** Peers with an authenticated connection now, and when each was last heard (monotonic ms). */
   peers(): readonly ConnectedPeer[]
+  /** Whether control frames can be sent to the peer. */
+  isConnected(peerId: PeerId): boolean
   lastHeardMs(peerId: PeerId): number
   /** Smoothed round trip of pings; NaN before the first. */
   rttMs(peerId: PeerId): number

@@ -216,7 +216,7 @@ export class OfflineNode implements OfflineKeys {
   }
 
   #keys(session: Session, database: number): Promise<Listing> {
-    const listings = new Listings(() => this.#node.groups.all, this.#node.scheduler)
+    const listings = new Listings((id) => this.#node.groups.get(id), this.#node.scheduler)
     return this.#request((resolve, reject) =>
       listings.open({ ...this.#optionsWithDeadline(), session, database }, (snapshot, error) => {
         if (snapshot !== null) resolve(snapshot)

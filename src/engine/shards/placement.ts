@@ -1,10 +1,11 @@
-/** Placement (M5): the nodes that should hold each shard, and the Raft configuration that a shard reports having. */
+/** Placement (M24): the nodes that should hold each shard, and the Raft configuration that a shard reports having. */
 
+import { must } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { PeerId } from '../../protocol/members.ts'
 
-/** M25: the generation of a node's first replica of a shard, whose peer id is that of the node. */
+/** M25: the generation of the replicas with which a cluster begins. Their peer ids are those of their nodes. */
 export const FIRST_GENERATION = 1
 
 export interface PlacedReplica {
@@ -13,24 +14,84 @@ export interface PlacedReplica {
   readonly generation: number
 }
 
+/** The positions are stored. A repair adds a missing replica, or takes one from a node that is being removed. */
+const MOVE_KINDS = ['balance', 'repair', 'cancelled'] as const
+
+/** A replica's move. One that only adds or only removes a replica lacks the other end. */
+export interface ShardMove {
+  readonly kind: (typeof MOVE_KINDS)[number]
+  readonly from: PlacedReplica | null
+  readonly to: PlacedReplica | null
+}
+
 export interface ShardPlacement {
+  /** The voters as they were before `move`. */
   readonly replicas: readonly PlacedReplica[]
+  readonly move: ShardMove | null
+  /** The highest generation that any replica of the shard has had. */
+  readonly generation: number
   /** The node that should lead. */
   readonly preferredLeader: PeerId
 }
 
+export interface PlacedNode {
+  readonly node: PeerId
+  /** Its failure domain; '' until it has reported one. */
+  readonly domain: string
+}
+
+export interface PlacementSettings {
+  /** The number of voters of each shard, if there are that many nodes; 0 gives every node every shard. */
+  readonly replicas: number
+  /** No further move begins, except repairs. */
+  readonly isPaused: boolean
+  /** The bytes per second at which one node copies new replicas; 0 for no limit. */
+  readonly moveRate: number
+}
+
 export interface Placement {
-  /** The cluster whose nodes it names. A restored cluster has another id, and ignores it. */
+  /** The cluster whose nodes it names. A restored cluster has another id, and keeps only the settings. */
   readonly clusterId: string
   /** The number of the record that stored it; 0 before the first placement. */
   readonly version: number
-  /** Shard K is at index K - 1. The list is empty before the first placement. */
-  readonly shards: readonly ShardPlacement[]
+  readonly settings: PlacementSettings
+  /** The nodes that may hold replicas. */
+  readonly nodes: readonly PlacedNode[]
   /** The nodes that are being removed from the cluster. */
   readonly leaving: readonly PeerId[]
+  /** Shard K is at index K - 1. The list is empty before the first placement. */
+  readonly shards: readonly ShardPlacement[]
 }
 
-export const NO_PLACEMENT: Placement = { clusterId: '', version: 0, shards: [], leaving: [] }
+export const NO_PLACEMENT: Placement = {
+  clusterId: '',
+  version: 0,
+  settings: { replicas: 0, isPaused: false, moveRate: 0 },
+  nodes: [],
+  leaving: [],
+  shards: [],
+}
+
+/** M25: a replica's peer id in its shard. Node ids are 48-bit hashes, so the sums are as unlikely to collide. */
+export function replicaId({ node, generation }: PlacedReplica): PeerId {
+  return node + generation - FIRST_GENERATION
+}
+
+/** Every replica that must exist, including both ends of the move. */
+export function allReplicas({ replicas, move }: ShardPlacement): readonly PlacedReplica[] {
+  return move?.to == null ? replicas : [...replicas, move.to]
+}
+
+/** The voters once the move has succeeded. */
+export function movedReplicas(shard: ShardPlacement): readonly PlacedReplica[] {
+  return allReplicas(shard).filter(({ node }) => node !== shard.move?.from?.node)
+}
+
+/** Whether the shard has changed its voters. From then on, even a cancelled move is completed. */
+export function isSwapped({ from, to }: ShardMove, voters: readonly PeerId[]): boolean {
+  if (to !== null) return voters.includes(replicaId(to))
+  return voters.length > 0 && !voters.includes(replicaId(must(from, 'source of a move')))
+}
 
 /** A shard's applied Raft configuration. */
 export interface ShardConfiguration {
@@ -42,28 +103,60 @@ export interface ShardConfiguration {
 
 export const NO_CONFIGURATION: ShardConfiguration = { index: 0, voters: [], learners: [] }
 
-export function writePlacement(writer: ByteWriter, { clusterId, version, shards, leaving }: Placement): void {
+export function writePlacement(writer: ByteWriter, placement: Placement): void {
+  const { clusterId, version, settings, nodes, leaving, shards } = placement
   writer.text(clusterId)
   writer.u64(version)
-  writer.list(shards, ({ replicas, preferredLeader }) => {
-    writer.list(replicas, ({ node, generation }) => {
-      writer.u64(node)
-      writer.u64(generation)
-    })
-    writer.u64(preferredLeader)
+  writer.u8(settings.replicas)
+  writer.u8(Number(settings.isPaused))
+  writer.u64(settings.moveRate)
+  writer.list(nodes, ({ node, domain }) => {
+    writer.u64(node)
+    writer.text(domain)
   })
   writer.list(leaving, (node) => writer.u64(node))
+  writer.list(shards, (shard) => writeShard(writer, shard))
 }
 
 export function readPlacement(reader: ByteReader): Placement {
   return {
     clusterId: reader.text(),
     version: reader.u64(),
-    shards: reader.list(() => ({
-      replicas: reader.list(() => ({ node: reader.u64(), generation: reader.u64() })),
-      preferredLeader: reader.u64(),
-    })),
+    settings: { replicas: reader.u8(), isPaused: reader.u8() === 1, moveRate: reader.u64() },
+    nodes: reader.list(() => ({ node: reader.u64(), domain: reader.text() })),
     leaving: reader.list(() => reader.u64()),
+    shards: reader.list(() => readShard(reader)),
+  }
+}
+
+/** An optional part is a list of at most one item. */
+function writeShard(writer: ByteWriter, shard: ShardPlacement): void {
+  const writeReplica = ({ node, generation }: PlacedReplica): void => {
+    writer.u64(node)
+    writer.u32(generation)
+  }
+  writer.list(shard.replicas, writeReplica)
+  writer.list(shard.move === null ? [] : [shard.move], ({ kind, from, to }) => {
+    writer.u8(MOVE_KINDS.indexOf(kind))
+    for (const end of [from, to]) writer.list(end === null ? [] : [end], writeReplica)
+  })
+  writer.u32(shard.generation)
+  writer.u64(shard.preferredLeader)
+}
+
+function readShard(reader: ByteReader): ShardPlacement {
+  const replicas = (): PlacedReplica[] =>
+    reader.list(() => ({ node: reader.u64(), generation: reader.u32() }))
+  const readMove = (): ShardMove => ({
+    kind: must(MOVE_KINDS[reader.u8()], 'kind of a move'),
+    from: replicas()[0] ?? null,
+    to: replicas()[0] ?? null,
+  })
+  return {
+    replicas: replicas(),
+    move: reader.list(readMove)[0] ?? null,
+    generation: reader.u32(),
+    preferredLeader: reader.u64(),
   }
 }
 

@@ -37,6 +37,11 @@ export class LiveService implements EffectsListener, LiveQueries, SubscriptionOw
     host.group.listen(hub)
   }
 
+  removeShard(host: QueryHost): void {
+    this.#hubs.get(host)?.reset()
+    this.#hubs.delete(host)
+  }
+
   open(requested: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription {
     // Resuming from 0 means reading everything.
     const request = requested.from === 0 ? { ...requested, from: null, lastRows: null } : requested

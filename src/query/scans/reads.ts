@@ -83,11 +83,11 @@ export class SqlReads {
   readonly schemaIds: SchemaIdPool
   readonly #host: QueryHost
   /** By group. They differ only in their host and their ids. */
-  readonly #ofGroups: Map<QueryHost, SqlReads>
+  readonly #ofGroups: WeakMap<QueryHost, SqlReads>
 
   constructor(host: QueryHost, sibling?: SqlReads) {
     this.#host = host
-    this.#ofGroups = (sibling === undefined ? new Map() : sibling.#ofGroups).set(host, this)
+    this.#ofGroups = (sibling === undefined ? new WeakMap() : sibling.#ofGroups).set(host, this)
     this.paused = sibling?.paused ?? new PausedQueries(host.clock)
     this.memory = sibling?.memory ?? queryMemoryPool(host.clientBytes, this.paused)
     this.ids = new NodeIds(host.group)

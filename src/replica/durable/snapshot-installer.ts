@@ -42,8 +42,8 @@ export class SnapshotInstaller {
   constructor(options: ReplicaOptions, parts: SnapshotInstallerParts) {
     this.#options = options
     this.#parts = parts
-    const { store, transport, clock, logger } = options
-    const { core, request } = parts
+    const { store, transport, clock, logger, meta, self } = options
+    const { core, configuration, request } = parts
     this.receiver = new SnapshotReceiver({
       store,
       transport,
@@ -51,6 +51,11 @@ export class SnapshotInstaller {
       request,
       isLaneShared: options.engine.sharding.count > 0,
       chunkBytesMax: bufferShare(limits.snapshotChunkBytesMax, options.engine.sharding),
+      // A voter that has fallen behind is needed, so only new replicas are throttled.
+      pace: (bytes, proceed) =>
+        meta === null || configuration.isVoter(self.peerId)
+          ? proceed()
+          : meta.copyThrottle.pace(bytes, proceed),
       leader: () => core.leader,
       complete: (snapshot) => this.#received(snapshot),
       abandoned: () => core.snapshotAbandoned(),

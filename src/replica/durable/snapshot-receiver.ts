@@ -44,6 +44,8 @@ export interface SnapshotReceiverOptions {
   /** The node has shards, so the bulk bytes may belong to other groups. */
   readonly isLaneShared: boolean
   readonly chunkBytesMax?: number
+  /** M24: delays the request for the next chunk. */
+  readonly pace?: (bytes: number, proceed: () => void) => void
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly complete: (snapshot: ReceivedSnapshot) => void
   /** The transfer in progress has failed. The leader may offer another. */
@@ -130,6 +132,11 @@ export class SnapshotReceiver {
     if (transfer !== null) this.#options.request(transfer.from, { kind: 'end', transfer: transfer.id, ok })
     if (ok) this.received++
     this.#state = 'idle'
+    this.#transfer = null
+  }
+
+  /** The store is about to be closed, so whatever is under way must not continue. */
+  stop(): void {
     this.#transfer = null
   }
 
@@ -256,7 +263,7 @@ export class SnapshotReceiver {
     bytes: Buffer,
     nowMs: number,
   ): void {
-    const { store, transport } = this.#options
+    const { store, transport, pace } = this.#options
     const file = transfer.missing?.[0]
     if (this.#isWriting || file?.name !== name || store.receivedBytes(name) !== offset) return
     // An older sender whose file is too short.
@@ -264,12 +271,16 @@ export class SnapshotReceiver {
     if (bytes.length === 0 || offset + bytes.length > file.size) return
     this.#chunkSizer.onChunk(bytes.length, nowMs - this.#askedMs, transport.rttMs(transfer.from))
     this.#isWriting = true
-    store.receive(name, offset, bytes, (error) => {
+    const proceed = (): void => {
       this.#isWriting = false
-      if (error === null) this.bytesReceived += bytes.length
-      else if (this.#transfer === transfer) return this.#failedHere(error)
       const present = this.#transfer
       if (this.#state === 'pulling' && present !== null && present.missing !== null) this.#next(present)
+    }
+    store.receive(name, offset, bytes, (error) => {
+      if (error === null) this.bytesReceived += bytes.length
+      else if (this.#transfer === transfer) this.#failedHere(error)
+      if (error === null && pace !== undefined) pace(bytes.length, proceed)
+      else proceed()
     })
   }
 
@@ -277,6 +288,7 @@ export class SnapshotReceiver {
     assert(this.#state === 'pulling', () => `Snapshot ${transfer.id} is complete in state ${this.#state}`)
     this.#state = 'finishing'
     this.#options.store.receiveComplete(transfer.snapshot.manifest, (error) => {
+      if (this.#transfer !== transfer) return
       if (error !== null) return this.#failedHere(error)
       this.#options.complete(transfer.snapshot)
     })

@@ -11,7 +11,7 @@ import { isLoopbackHost } from '../../lib/host-port.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import { atHost, isConnectable, parseAddress } from '../../transport/address.ts'
-import type { DialledPeer, Transport } from '../../transport/types.ts'
+import type { DialledPeer, GroupTransport } from '../../transport/types.ts'
 import type { Configuration } from './configuration.ts'
 
 const POLL_MS = 200
@@ -37,7 +37,7 @@ export interface AddressBookOptions {
   /** Advice for the operator about members that have moved and cannot be found. */
   readonly movedRemedy: () => string
   readonly configuration: Configuration
-  readonly transport: Transport
+  readonly transport: GroupTransport
   readonly logger: Logger
   readonly hasLeader: () => boolean
   readonly reportMove: (move: Move, done: (error: string | null) => void) => void

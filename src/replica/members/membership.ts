@@ -3,8 +3,9 @@
  * incarnation of its name (or a named member) in one joint consensus change (section 6 of the Raft paper). Each stage
  * is derived from the committed configuration, so that a new leader continues where the old one stopped.
  *
- * With shards (M5), the meta group promotes or removes a node only after every shard has. In a shard, this class
- * promotes learners and transfers leadership, and the placement decides the rest.
+ * With shards (M5, M24), the meta group promotes or removes a node only when no shard waits for it, and may keep it as
+ * a permanent learner. In a shard, this class promotes learners and transfers leadership, and the placement
+ * decides the rest.
  */
 
 import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
@@ -38,8 +39,8 @@ export interface MembershipOptions
   readonly configuration: Configuration
   /** Only the meta group of a sharded cluster has one. */
   readonly placer?: Placer | null
-  /** In a shard: the voters to remove together with a learner's promotion, or null if that must wait. */
-  readonly replacedInShard?: ((learner: PeerId) => readonly PeerId[] | null) | null
+  /** In a shard: the change that promotes a learner, which is empty if that must wait. */
+  readonly promotionInShard?: ((learner: PeerId) => readonly ConfChangeStep[]) | null
   readonly leads: () => boolean
   /** The highest cluster version that is applied or proposed (R7). */
   readonly level: () => number
@@ -78,8 +79,11 @@ export class Membership {
     return this.#commits[0]
   }
 
-  request(request: MemberChange | MoveRequest, done: (error: string | null) => void): void {
-    if (!this.#options.leads()) return done(LEADS_NO_MORE)
+  request(request: Exclude<AdminRequest, { kind: 'rebalance' }>, done: (error: string | null) => void): void {
+    const { leads, placer } = this.#options
+    if (!leads()) return done(LEADS_NO_MORE)
+    if (request.kind === 'setPlacement')
+      return placer ? placer.configure(request.settings, done) : done('the cluster has no shards')
     if (request.kind === 'moveNode') return done(this.#move(request))
     const nowMs = this.#options.clock.monotonicMs()
     const same = this.#operations.find((operation) => operation.isSame(request))
@@ -99,7 +103,7 @@ export class Membership {
     if (isDone && request.kind !== 'replaceNode') return done(null)
     const refusal = isDone ? null : this.#check(request)
     if (refusal !== null) return done(refusal)
-    const operation = new MembershipOperation(request, nowMs, this.#options.configuration.confState.voters)
+    const operation = new MembershipOperation(request, nowMs, this.#joined)
     operation.wait(request, done, nowMs)
     this.#operations = [...this.#operations, operation]
     this.#options.peersChanged()
@@ -138,7 +142,16 @@ export class Membership {
   }
 
   #isDone(request: MemberChange, sinceMs: number): boolean {
-    return isDone(request, this.#options.configuration, this.#connected(sinceMs))
+    return isDone(request, this.#options.configuration, this.#connected(sinceMs), this.#joined)
+  }
+
+  /** The members that have finished joining. A learner has not while an older incarnation of it remains. */
+  get #joined(): PeerId[] {
+    const { configuration, placer } = this.#options
+    const { voters, learners } = configuration.confState
+    const isPermanent = (peer: PeerId): boolean =>
+      placer?.isPermanentLearner(peer) === true && this.#replacedBy(peer).length === 0
+    return [...voters, ...learners.filter(isPermanent)]
   }
 
   /**
@@ -159,19 +172,19 @@ export class Membership {
     this.#nextMs = nowMs + INTERVAL_MS
     if (!this.#options.leads()) {
       for (const operation of this.#operations) this.#finishAsFollower(operation, nowMs)
-      return
+      return this.#options.placer?.stepDown()
     }
     for (const operation of this.#operations) this.#advance(operation, nowMs)
     this.#noteCommit(nowMs)
     this.#promoteLearners()
     this.#removeLeaving()
+    this.#options.placer?.tick(nowMs)
   }
 
   /** Completes the removals that have lost their request. A member that is being replaced goes with the promotion. */
   #removeLeaving(): void {
     const { configuration, placer = null } = this.#options
     if (placer === null) return
-    placer.prune()
     const joining = configuration.confState.learners.filter((peer) => !placer.leaving.includes(peer))
     const replaced = joining.flatMap((learner) => this.#replacedBy(learner))
     for (const peer of placer.leaving)
@@ -218,7 +231,9 @@ export class Membership {
     const { configuration } = this.#options
     const member = configuration.named(name)
     if (member === undefined) return this.#unknown(name)
-    return configuration.isVoter(member.peerId) ? null : `${name} is not a voter yet`
+    return configuration.isVoter(member.peerId)
+      ? null
+      : `${name} is not a voter${this.#joined.includes(member.peerId) ? '' : ' yet'}`
   }
 
   #advance(operation: MembershipOperation, nowMs: number): void {
@@ -275,7 +290,7 @@ export class Membership {
     if (configuration.contains(peerId))
       operation.onProgress(info.name, peerId, this.#catchUpProgress(peerId), nowMs)
     const settled = configuration.confState.votersOutgoing.length === 0
-    if (configuration.isVoter(peerId)) {
+    if (this.#joined.includes(peerId)) {
       const old = this.#replaced(request, peerId)
       if (settled && old === null) this.#finish(operation, null)
       else if (settled && old !== null) this.#proposeRemoval(old.peerId)
@@ -304,7 +319,7 @@ export class Membership {
     const copied = this.#options.copied(peer)
     if (copied !== null) return { ...copied, unit: 'bytes' }
     const { core, placer } = this.#options
-    const placed = placer?.progressOf(peer) ?? null
+    const placed = placer?.progressOf(peer, this.#replacedBy(peer)) ?? null
     if (placed !== null) return { ...placed, unit: 'shards' }
     const match = core.status().progress.find((progress) => progress.peer === peer)?.match ?? 0
     return { done: match, total: core.commitIndex, unit: 'entries' }
@@ -361,30 +376,46 @@ export class Membership {
   }
 
   #promoteLearners(): void {
-    const { core, configuration, placer, replacedInShard } = this.#options
-    if (configuration.confState.votersOutgoing.length > 0) return
-    for (const learner of configuration.confState.learners) {
-      const progress = core.status().progress.find(({ peer }) => peer === learner)
+    const { core, configuration, placer, promotionInShard } = this.#options
+    const { learners, votersOutgoing } = configuration.confState
+    if (votersOutgoing.length > 0) return
+    const all = learners.length === 0 ? [] : core.status().progress
+    for (const learner of learners) {
+      const progress = all.find(({ peer }) => peer === learner)
       if (progress === undefined || !progress.recentActive) continue
       if (progress.match === 0 || progress.match + CAUGHT_UP_ENTRIES < this.#commits[0]) continue
-      const replaced = replacedInShard ? replacedInShard(learner) : this.#replacedBy(learner)
-      if (replaced === null || placer?.place(learner, replaced) === false) continue
-      const steps: ConfChangeStep[] = [{ kind: 'addVoter', peer: learner }]
-      for (const old of replaced) steps.push({ kind: 'remove', peer: old })
-      this.propose(steps, [])
-      return
+      const steps = promotionInShard ? promotionInShard(learner) : this.#promotionOf(learner)
+      if (steps.length > 0) return void this.propose(steps, [])
     }
+    const demotion = placer?.voterSteps([], []) ?? []
+    if (demotion.length > 0) this.propose(demotion, [])
   }
 
-  /** Older incarnations of the learner's name, and the member that an operation under way names. */
+  #promotionOf(learner: PeerId): ConfChangeStep[] {
+    const { placer } = this.#options
+    const replaced = this.#replacedBy(learner)
+    if (placer?.place(learner, replaced) === false) return []
+    const votes = placer?.voterSteps([learner], replaced) ?? [{ kind: 'addVoter', peer: learner }]
+    return [...votes, ...replaced.map((peer) => ({ kind: 'remove', peer }) as const)]
+  }
+
+  /**
+   * Older incarnations of the learner's name, and the member that an operation under way names. A permanent learner
+   * may itself be the older one: it has a place then, and the other is not leaving.
+   */
   #replacedBy(learner: PeerId): PeerId[] {
-    const { configuration } = this.#options
+    const { configuration, placer } = this.#options
     const name = configuration.member(learner)?.name
+    const isNewer = (other: Member): boolean =>
+      other.name === name && placer?.isPlaced(learner) === true && !placer.leaving.includes(other.peerId)
     const replaced = this.#operations.flatMap(({ request }) =>
       request.kind === 'replaceNode' && request.name === name ? [request.old] : [],
     )
     return configuration.members
-      .filter((member) => member.peerId !== learner && [name, ...replaced].includes(member.name))
+      .filter(
+        (member) =>
+          member.peerId !== learner && [name, ...replaced].includes(member.name) && !isNewer(member),
+      )
       .map((member) => member.peerId)
   }
 

@@ -16,20 +16,25 @@ export interface NamedPeer {
 }
 
 /** The requests that administrators make. */
-export type MemberChange = Exclude<AdminRequest, { kind: 'moveNode' | 'rebalance' }>
+export type MemberChange = Exclude<AdminRequest, { kind: 'moveNode' | 'rebalance' | 'setPlacement' }>
 type Named = Pick<JoinRequest, 'name' | 'peerAddress'>
 
-/** True when nothing of `request` is left to be done. */
+/** True when nothing of `request` is left to be done. `joined` are the voters and the permanent learners (M24). */
 export function isDone(
   request: MemberChange,
   configuration: Configuration,
   connected: readonly NamedPeer[],
+  joined: readonly PeerId[] = configuration.confState.voters,
 ): boolean {
+  const hasJoined =
+    isJoin(request) &&
+    configuration.confState.votersOutgoing.length === 0 &&
+    joined.includes(memberThere(request, configuration, connected) ?? 0)
   switch (request.kind) {
     case 'addNode':
-      return isVoterThere(request, configuration, connected)
+      return hasJoined
     case 'replaceNode':
-      return hasTakenOver(request, configuration, connected)
+      return hasJoined && hasTakenOver(request, configuration, connected)
     case 'removeNode':
       return (
         configuration.named(request.name) === undefined &&
@@ -62,16 +67,6 @@ export function memberThere(
   return isOther ? undefined : member.peerId
 }
 
-function isVoterThere(
-  request: Named,
-  configuration: Configuration,
-  connected: readonly NamedPeer[],
-): boolean {
-  const { confState } = configuration
-  const peer = memberThere(request, configuration, connected)
-  return peer !== undefined && confState.voters.includes(peer) && confState.votersOutgoing.length === 0
-}
-
 /** The new node must be heard: one that is down may come back with an empty directory, to be replaced again. */
 function hasTakenOver(
   request: Extract<MemberChange, { kind: 'replaceNode' }>,
@@ -80,7 +75,6 @@ function hasTakenOver(
 ): boolean {
   const { old, name } = request
   const peer = memberThere(request, configuration, connected)
-  if (!isVoterThere(request, configuration, connected)) return false
   if (!connected.some(({ peerId, isHeard }) => peerId === peer && isHeard)) return false
   if (old !== name && configuration.named(old) !== undefined) return false
   return configuration.former.some((former) => former.name === old && (old !== name || former.by === peer))

@@ -29,6 +29,7 @@ export class CatalogHold {
   readonly #held = new Map<HeldCommand, number>()
   /** The number of held writes of each session. */
   readonly #writes = new Map<Session, number>()
+  readonly #stopListening: () => void
   #bytes = 0
 
   constructor(meta: Catalog, shard: Catalog, clock: Pick<Clock, 'defer'>) {
@@ -37,7 +38,7 @@ export class CatalogHold {
     const onChange = (): void => {
       if (this.#held.size > 0) clock.defer(() => this.#release())
     }
-    meta.onChange(onChange)
+    this.#stopListening = meta.onChange(onChange)
     shard.onChange(onChange)
   }
 
@@ -66,6 +67,7 @@ export class CatalogHold {
   }
 
   stop(): void {
+    this.#stopListening()
     this.#refuseUntil(Number.POSITIVE_INFINITY, 'SHUTTING_DOWN')
   }
 

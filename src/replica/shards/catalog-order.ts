@@ -16,7 +16,7 @@ const STALLED_TICKS = 1_000 / TICK_MS
 
 /** A node's meta replica, as all its shards see it. */
 export interface MetaCatalog {
-  readonly sharding: Pick<ShardingView, 'version' | 'onChange' | 'reportOf'>
+  readonly sharding: Pick<ShardingView, 'version' | 'onChange' | 'reportOf' | 'placement'>
   /** For each replica that waits, the size of its unapplied entries. */
   readonly waiting: Set<() => number>
 }
@@ -34,12 +34,13 @@ export class CatalogOrder {
   /** The highest catalog version that the replica has had to wait for. */
   #needed = 0
   #waitedTicks = 0
+  readonly #stopListening: () => void
 
   constructor(options: CatalogOrderOptions) {
     const { meta, shard, unappliedBytes, onProgress } = options
     this.#options = options
     this.mayReach(shard.version)
-    meta.sharding.onChange(() => {
+    this.#stopListening = meta.sharding.onChange(() => {
       if (!meta.waiting.has(unappliedBytes)) return
       if (!this.isWaiting) {
         meta.waiting.delete(unappliedBytes)
@@ -78,6 +79,11 @@ export class CatalogOrder {
   /** The wait precedes the whole entry, so that the store can be pinned and flushed meanwhile. */
   mayApply(entry: Entry): boolean {
     return this.mayReach(Math.max(this.#options.shard.version, highestRecordIn(entry)))
+  }
+
+  stop(): void {
+    this.#stopListening()
+    this.#options.meta.waiting.delete(this.#options.unappliedBytes)
   }
 
   tick(ticks: number): void {

@@ -14,6 +14,7 @@ export class DeliveryWait {
   readonly #shard: Pick<Engine, 'sharding' | 'returned'>
   readonly #clock: Clock
   readonly #waiters = new AppliedWaiters()
+  readonly #stopListening: () => void
 
   constructor(
     meta: Pick<ShardingView, 'reportOf' | 'onChange'>,
@@ -24,7 +25,7 @@ export class DeliveryWait {
     this.#shard = shard
     this.#clock = clock
     let seen = 0
-    meta.onChange(() => {
+    this.#stopListening = meta.onChange(() => {
       if (seen === this.#delivered) return
       seen = this.#delivered
       clock.defer(() => this.#waiters.applied())
@@ -55,6 +56,7 @@ export class DeliveryWait {
   }
 
   stop(): void {
+    this.#stopListening()
     this.#waiters.close()
   }
 

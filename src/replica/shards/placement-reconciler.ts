@@ -1,11 +1,12 @@
 /**
  * Placement reconciler (M5): makes a shard's members and its leader match the placement in the shard's own catalog.
- * It adds replicas as learners, which Membership promotes. A voter goes together with a promotion, or when all placed
- * replicas vote.
+ * A move adds a learner, which Membership promotes when it has caught up. The same joint change demotes the old replica
+ * to a learner, so that it can still answer its clients' requests in progress. It is removed a little later.
  */
-import type { Placement, ShardPlacement } from '../../engine/shards/placement.ts'
+import { isSwapped, type Placement, replicaId, type ShardPlacement } from '../../engine/shards/placement.ts'
 import { must } from '../../lib/assert.ts'
 import type { PeerId } from '../../protocol/members.ts'
+import type { ConfChangeStep } from '../../raft/types.ts'
 import type { Membership } from '../members/membership.ts'
 import type { Replica } from '../replica.ts'
 import type { MetaReplica, ReplicaOptions } from '../replica-options.ts'
@@ -14,6 +15,8 @@ import { type PlacementSource, placementIn } from './shard-placement.ts'
 const INTERVAL_MS = 100
 /** How long the preferred replica must have been healthy before it gets the leadership back. */
 const HEALTHY_MS = 10_000
+/** How long a demoted replica stays a member, while its node sends new requests elsewhere. */
+export const DEPARTURE_MS = 5_000
 /** The pause between the preferred replica's first campaigns, which are lost while the other replicas are starting. */
 const CAMPAIGN_TICKS = 3
 
@@ -34,6 +37,8 @@ export class PlacementReconciler {
   /** The preferred replica and since when it has been healthy; null while it is not, or this node does not lead. */
   #healthy: { readonly peer: PeerId; readonly sinceMs: number } | null = null
   #hasTransferred = false
+  /** The demoted replica, and since when this node has known it as such. */
+  #departing = { peer: 0, sinceMs: 0 }
 
   constructor(options: PlacementReconcilerOptions) {
     this.#options = options
@@ -41,22 +46,27 @@ export class PlacementReconciler {
     this.#headStartMs = options.clock.monotonicMs() + options.timing.electionMs
   }
 
+  /** The node, not its replica. */
   get preferredLeader(): PeerId {
     return this.#wanted.preferredLeader
   }
 
   /**
-   * The voter, if any, whose place a learner takes; null if it must not be promoted now. If the quorum would depend on
-   * it, its node must first have copied every shard, because that may take hours and then fail for good.
+   * The change that promotes a learner; empty if it must not be promoted now. If the quorum would depend on it, its
+   * node must first have copied all its shards, because that may take hours and then fail for good.
    */
-  replacedBy(learner: PeerId): PeerId[] | null {
-    if (!this.#isPlaced(learner)) return null
+  promotionOf(learner: PeerId): ConfChangeStep[] {
+    const { move } = this.#wanted
+    if (move?.to == null || move.kind === 'cancelled' || replicaId(move.to) !== learner) return []
     const { core, configuration } = this.#options.replica
-    const { voters } = configuration.confState
-    const replaced = this.#surplusAmong(voters).slice(0, 1)
-    const others = voters.filter((peer) => !replaced.includes(peer))
+    const replaced = move.from === null ? [] : [replicaId(move.from)]
+    const others = configuration.confState.voters.filter((peer) => !replaced.includes(peer))
     const isSpare = others.filter((peer) => this.#isHeard(peer)).length > (others.length + 1) / 2
-    return isSpare || core.spaceOf(learner) === 0 ? replaced : null
+    if (core.spaceOf(learner) !== 0 && (move.kind === 'balance' || !isSpare)) return []
+    return [
+      { kind: 'addVoter', peer: learner },
+      ...replaced.map((peer) => ({ kind: 'addLearner', peer }) as const),
+    ]
   }
 
   /** Records whether this replica is being copied. Returns true if it has no vote, and its node copies any shard. */
@@ -71,12 +81,12 @@ export class PlacementReconciler {
 
   tick(nowMs: number): void {
     const { replica, self } = this.#options
-    if (nowMs < this.#headStartMs && this.preferredLeader === self.peerId)
+    if (nowMs < this.#headStartMs && this.#preferredReplica === self.peerId)
       replica.core.campaignSoon(CAMPAIGN_TICKS)
     if (!replica.leading) this.#healthy = null
     if (!replica.leading || nowMs < this.#nextMs) return
     this.#nextMs = nowMs + INTERVAL_MS
-    this.#changeMembers()
+    this.#changeMembers(nowMs)
     this.#returnLeadership(nowMs)
   }
 
@@ -84,33 +94,45 @@ export class PlacementReconciler {
     return must(this.#placement().shards[this.#options.group - 1], 'placement of a shard')
   }
 
-  #isPlaced(peer: PeerId): boolean {
-    return this.#wanted.replicas.some(({ node }) => node === peer)
+  /** 0 while it is being copied. */
+  get #preferredReplica(): PeerId {
+    const { replicas, preferredLeader } = this.#wanted
+    const preferred = replicas.find(({ node }) => node === preferredLeader)
+    return preferred === undefined ? 0 : replicaId(preferred)
   }
 
-  /** Silent replicas come first, because removing a running one before them could cost the quorum. */
-  #surplusAmong(peers: readonly PeerId[]): PeerId[] {
-    const surplus = peers.filter((peer) => !this.#isPlaced(peer))
-    return surplus.sort((a, b) => Number(this.#isHeard(a)) - Number(this.#isHeard(b)))
-  }
-
-  #changeMembers(): void {
+  #changeMembers(nowMs: number): void {
     const { replica, membership, meta } = this.#options
-    const { configuration } = replica
-    const { voters, learners } = configuration.confState
-    const wanted = this.#wanted.replicas.map(({ node }) => node)
-    const [missing] = wanted.flatMap((node) =>
-      configuration.contains(node) ? [] : (meta.configuration.member(node) ?? []),
+    const { voters, learners } = replica.configuration.confState
+    const { move } = this.#wanted
+    const isPending = move !== null && move.kind !== 'cancelled' && !isSwapped(move, voters)
+    const from = move?.from == null ? 0 : replicaId(move.from)
+    const to = isPending && move.to !== null ? replicaId(move.to) : 0
+    const surplus = learners.find((peer) => peer !== to)
+    if (surplus !== undefined) {
+      if (surplus !== from || this.#hasDeparted(from, nowMs))
+        membership.propose([{ kind: 'remove', peer: surplus }], [])
+    } else if (isPending && move.to === null) {
+      membership.propose([{ kind: 'addLearner', peer: from }], [])
+    } else if (isPending && !learners.includes(to)) {
+      const node = meta.configuration.member(move.to?.node ?? 0)
+      if (node !== undefined)
+        membership.propose([{ kind: 'addLearner', peer: to }], [{ ...node, peerId: to }])
+    }
+  }
+
+  #hasDeparted(peer: PeerId, nowMs: number): boolean {
+    const { transport, timing } = this.#options
+    if (this.#departing.peer !== peer) this.#departing = { peer, sinceMs: nowMs }
+    return (
+      nowMs - this.#departing.sinceMs >= DEPARTURE_MS ||
+      nowMs - transport.lastHeardMs(peer) > timing.silenceMs
     )
-    const removable = wanted.every((node) => voters.includes(node)) ? [...learners, ...voters] : learners
-    const [peer] = this.#surplusAmong(removable)
-    if (missing !== undefined) membership.propose([{ kind: 'addLearner', peer: missing.peerId }], [missing])
-    else if (peer !== undefined) membership.propose([{ kind: 'remove', peer }], [])
   }
 
   #returnLeadership(nowMs: number): void {
     const { core } = this.#options.replica
-    const peer = this.preferredLeader
+    const peer = this.#preferredReplica
     if (!this.#isHealthy(peer)) {
       this.#healthy = null
       return

@@ -1,29 +1,54 @@
 /**
- * Placer (M5): the shards' part of a membership change, on the leader of the meta group. It changes the placement and
- * compares it with what the shards report. The meta group changes last, so its configuration shows when a change is
- * complete, and no node is disconnected while a shard needs its vote. Every step follows from replicated state.
+ * Placer (M5, M24): maintains the placement, on the leader of the meta group. It admits and evicts nodes for
+ * membership changes, and proposes what the balancer plans. The meta group removes a node last, so that none is
+ * disconnected while a shard needs its vote. Every step follows from replicated state, so any later leader continues.
  */
 import type { OwnCommand } from '../../api/group.ts'
-import type { Placement, ShardConfiguration } from '../../engine/shards/placement.ts'
+import {
+  allReplicas,
+  type Placement,
+  type PlacementSettings,
+  replicaId,
+  type ShardPlacement,
+} from '../../engine/shards/placement.ts'
 import { placementCommand } from '../../engine/shards/set-placement.ts'
+import { lowest } from '../../lib/lowest.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
+import { LEADS_NO_MORE } from '../../protocol/membership-answers.ts'
+import type { ConfChangeStep } from '../../raft/types.ts'
 import type { Configuration } from '../members/configuration.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import { planShards, wantedReplicas } from './balancer.ts'
+import { chooseMetaVoters } from './meta-voters.ts'
+import { MoveWatchdog } from './move-watchdog.ts'
 import { shardList } from './shard-list.ts'
-import { type PlacementSource, placementIn, placeShards } from './shard-placement.ts'
+import { type PlacementSource, placementIn } from './shard-placement.ts'
 
-export interface PlacerOptions extends PlacementSource {
+/** How often the balancer runs while nothing changes. */
+const IDLE_MS = 1_000
+
+export interface PlacerOptions extends PlacementSource, Pick<ReplicaOptions, 'self' | 'nodeReports'> {
   readonly configuration: Configuration
   readonly submit: (command: OwnCommand, done: () => void) => void
+}
+
+interface SettingsRequest {
+  readonly settings: Partial<PlacementSettings>
+  readonly done: (error: string | null) => void
 }
 
 export class Placer {
   readonly #options: PlacerOptions
   readonly #placement: () => Placement
+  readonly #watchdog: MoveWatchdog
+  readonly #requests: SettingsRequest[] = []
   #isProposing = false
+  #nextMs = 0
 
   constructor(options: PlacerOptions) {
     this.#options = options
     this.#placement = placementIn(options)
+    this.#watchdog = new MoveWatchdog(options.nodeReports)
   }
 
   /** A node that is leaving is never placed again. */
@@ -31,38 +56,70 @@ export class Placer {
     return this.#placement().leaving
   }
 
+  isPlaced(peer: PeerId): boolean {
+    return this.#placement().nodes.some(({ node }) => node === peer)
+  }
+
   /**
-   * Gives the node a replica of every shard. Returns true once all of them vote, and no shard has a replaced node. One
-   * placement makes both changes: a shard that kept a dead voter until the others had been copied would not survive the
-   * loss of the new node.
+   * Lets the node hold replicas. Returns true once no shard waits for it, and none has a replaced node. One placement
+   * makes both changes, so that the shards swap the two nodes and never have fewer replicas.
    */
   place(node: PeerId, replaced: readonly PeerId[]): boolean {
-    const { leaving } = this
+    const { leaving, nodes } = this.#placement()
     if (leaving.includes(node)) return false
-    const progress = this.progressOf(node)
     const unmarked = replaced.filter((old) => !leaving.includes(old))
-    if (progress !== null && unmarked.length === 0)
-      return progress.done === progress.total && replaced.every((old) => this.#holding(old).length === 0)
-    const others = this.#nodes.filter((other) => other !== node && !replaced.includes(other))
-    this.#propose([...others, node], [...leaving, ...unmarked])
+    const progress = this.progressOf(node, replaced)
+    if (progress !== null && unmarked.length === 0) return progress.done === progress.total
+    const domain = this.#options.nodeReports.of(node)?.domain
+    const others = nodes.filter((other) => other.node !== node && !replaced.includes(other.node))
+    if (domain !== undefined)
+      this.#propose({ nodes: [...others, { node, domain }], leaving: [...leaving, ...unmarked] })
     return false
   }
 
-  /** The number of shards in which the node votes; null if it is not in the placement. */
-  progressOf(node: PeerId): { readonly done: number; readonly total: number } | null {
-    if (!this.#nodes.includes(node)) return null
+  /** Whether the learner has finished joining, and the meta group does not need its vote. */
+  isPermanentLearner(node: PeerId): boolean {
+    return this.isPlaced(node) && this.#waitingFor(node).length === 0 && !this.#wantedVoters().includes(node)
+  }
+
+  /** The number of shards that place() does not wait for; null if the node is not in the placement. */
+  progressOf(
+    node: PeerId,
+    replaced: readonly PeerId[],
+  ): { readonly done: number; readonly total: number } | null {
     const total = this.#options.engine.sharding.count
-    return { done: total - this.#pending(({ voters }) => voters.includes(node)).length, total }
+    const pending = new Set([...this.#waitingFor(node), ...replaced.flatMap((old) => this.#holding(old))])
+    return this.isPlaced(node) ? { done: total - pending.size, total } : null
   }
 
   /** Marks the node as leaving. Returns true once no shard has it. */
   evict(node: PeerId): boolean {
-    if (this.leaving.includes(node)) return this.#holding(node).length === 0
-    this.#propose(
-      this.#nodes.filter((other) => other !== node),
-      [...this.leaving, node],
-    )
+    const { leaving, nodes } = this.#placement()
+    if (leaving.includes(node)) return this.#holding(node).length === 0
+    this.#propose({ nodes: nodes.filter((other) => other.node !== node), leaving: [...leaving, node] })
     return false
+  }
+
+  /**
+   * The next change of the meta group's voters, if any. It promotes one of the learners that are `ready`, demotes a
+   * voter, or does both at once, so that no failure domain has too many votes in between.
+   */
+  voterSteps(ready: readonly PeerId[], removed: readonly PeerId[]): ConfChangeStep[] {
+    const { configuration, nodeReports } = this.#options
+    const voters = configuration.confState.voters.filter((node) => !removed.includes(node))
+    const wanted = this.#wantedVoters()
+    const promoted = ready.filter((node) => wanted.includes(node)).slice(0, 1)
+    const isComplete = wanted.every((node) => voters.includes(node))
+    const mayDemote = promoted.length > 0 ? voters.length >= wanted.length : isComplete
+    // Unless another node takes its place, a leaving voter keeps its vote until it is removed.
+    const surplus = voters.filter(
+      (node) => !wanted.includes(node) && (promoted.length > 0 || this.isPlaced(node)),
+    )
+    const demoted = mayDemote ? lowest(surplus, (node) => [Number(nodeReports.isReachable(node))]) : undefined
+    const rest = [...voters.filter((node) => node !== demoted), ...promoted]
+    const keepsQuorum = rest.filter((node) => nodeReports.isReachable(node)).length > rest.length / 2
+    const steps = promoted.map((peer): ConfChangeStep => ({ kind: 'addVoter', peer }))
+    return demoted !== undefined && keepsQuorum ? [...steps, { kind: 'addLearner', peer: demoted }] : steps
   }
 
   /** What the removal of a leaving member waits for; null if it is not the shards. */
@@ -77,55 +134,112 @@ export class Placer {
 
   /** Why the member cannot be removed, or null. */
   checkRemoval({ name, peerId }: Member, isForced: boolean): string | null {
-    if (this.#nodes.every((node) => node === peerId))
+    if (this.#placement().nodes.every(({ node }) => node === peerId))
       return `no other node would keep the shards; add one first, or replace ${name}`
     if (!isForced) return null
-    const { engine, configuration } = this.#options
-    const stays = (node: PeerId): boolean =>
-      node !== peerId && configuration.contains(node) && !this.leaving.includes(node)
-    const holding = this.#holding(peerId)
+    const { sharding } = this.#options.engine
     // Since its report, a shard may have promoted the member, and may have removed any node that is leaving.
-    const lost = engine.sharding.reports.flatMap(({ configuration: { voters } }, at) => {
-      const mayVote = this.#nodes.includes(peerId) || holding.includes(at + 1)
-      const count = new Set(mayVote ? [...voters, peerId] : voters).size
-      return voters.filter(stays).length > count / 2 ? [] : [at + 1]
+    const lost = this.#shardsWhere((shard, id) => {
+      const { voters } = sharding.reportOf(id).configuration
+      const voting = allReplicas(shard).filter(
+        (one) => one.node === peerId || voters.includes(replicaId(one)),
+      )
+      const staying = voting.filter(({ node }) => node !== peerId && this.isPlaced(node))
+      return voting.some(({ node }) => node === peerId) && staying.length <= voting.length / 2
     })
     if (lost.length === 0) return null
     return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; remove it without --force`
   }
 
-  /** Takes former members out of the placement. */
-  prune(): void {
-    const isMember = (node: PeerId): boolean => this.#options.configuration.contains(node)
-    const nodes = this.#nodes
-    if (![...nodes, ...this.leaving].every(isMember))
-      this.#propose(nodes.filter(isMember), this.leaving.filter(isMember))
+  /** `done` is called when the placement has the settings. */
+  configure(settings: SettingsRequest['settings'], done: SettingsRequest['done']): void {
+    this.#requests.push({ settings, done })
+    this.#nextMs = 0
   }
 
-  get #nodes(): PeerId[] {
-    return this.#placement().shards[0]?.replicas.map(({ node }) => node) ?? []
+  /** Proposes the next placement, which also loses former members and gains changed domains. */
+  tick(nowMs: number): void {
+    const { configuration, engine, nodeReports } = this.#options
+    if (this.#isProposing || nowMs < this.#nextMs || engine.sharding.version === 0) return
+    const placement = this.#placement()
+    if (placement.shards.every(({ move }) => move === null)) this.#nextMs = nowMs + IDLE_MS
+    const nodes = placement.nodes
+      .filter(({ node }) => configuration.contains(node))
+      .map(({ node, domain }) => ({ node, domain: nodeReports.of(node)?.domain ?? domain }))
+    if (nodes.length === 0) return
+    const leaving = placement.leaving.filter((node) => configuration.contains(node))
+    const next = { ...placement, settings: this.#nextSettings(), nodes, leaving }
+    const reachable = [
+      ...nodes.filter(({ domain }) => domain !== '').map(({ node }) => node),
+      ...leaving,
+    ].filter((node) => nodeReports.isReachable(node))
+    const shards = planShards(next, {
+      reports: engine.sharding.reports,
+      stalled: placement.shards.map((shard, at) => this.#watchdog.isStalled(at + 1, shard, nowMs)),
+      reachable: new Set(reachable),
+      eligible: new Set(reachable.filter((node) => nodeReports.of(node)?.isEligible)),
+    })
+    // While every node has every shard, a changed domain alone is not worth a record.
+    const ignoresDomains = next.settings.replicas === 0 && nodes.length === placement.nodes.length
+    if (!isSame({ ...next, shards }, ignoresDomains ? { ...placement, nodes } : placement))
+      this.#propose({ ...next, shards })
   }
 
-  #holding(node: PeerId): number[] {
-    return this.#pending(({ voters, learners }) => !voters.includes(node) && !learners.includes(node))
+  /** This node does not lead. */
+  stepDown(): void {
+    this.#watchdog.reset()
+    for (const { done } of this.#requests.splice(0)) done(LEADS_NO_MORE)
   }
 
-  /** The shards that are not done. One that lacks the current placement may still act on an earlier one. */
-  #pending(isDone: (configuration: ShardConfiguration) => boolean): number[] {
-    const { version } = this.#placement()
-    return this.#options.engine.sharding.reports.flatMap((report, at) =>
-      report.version >= version && isDone(report.configuration) ? [] : [at + 1],
+  /** Answers the requests that have taken effect, and returns the settings of the next one. */
+  #nextSettings(): PlacementSettings {
+    const wanted = { ...this.#placement().settings, ...this.#requests[0]?.settings }
+    if (this.#requests.length === 0 || !isSame(wanted, this.#placement().settings)) return wanted
+    this.#requests.shift()?.done(null)
+    return this.#nextSettings()
+  }
+
+  /** This leader and the other voters come first, so that as few votes move as possible. */
+  #wantedVoters(): PeerId[] {
+    const { configuration, nodeReports, self } = this.#options
+    const { nodes, settings } = this.#placement()
+    if (settings.replicas === 0) return nodes.map(({ node }) => node)
+    const voters = nodes.filter(({ node }) => configuration.confState.voters.includes(node))
+    return chooseMetaVoters([
+      ...voters.filter(({ node }) => node === self.peerId),
+      ...voters.filter(({ node }) => node !== self.peerId),
+      ...nodes.filter((one) => !voters.includes(one) && nodeReports.isReachable(one.node)),
+    ])
+  }
+
+  /** The shards that lack a replica, and may get it on this node. */
+  #waitingFor(peer: PeerId): number[] {
+    const wanted = wantedReplicas(this.#placement())
+    return this.#shardsWhere(
+      ({ replicas }) => replicas.length < wanted && replicas.every(({ node }) => node !== peer),
     )
   }
 
+  #holding(peer: PeerId): number[] {
+    return this.#shardsWhere((shard) => allReplicas(shard).some(({ node }) => node === peer))
+  }
+
+  #shardsWhere(isWanted: (shard: ShardPlacement, id: number) => boolean): number[] {
+    return this.#placement().shards.flatMap((shard, at) => (isWanted(shard, at + 1) ? [at + 1] : []))
+  }
+
   /** The callers repeat this until the placement shows the change. */
-  #propose(nodes: readonly PeerId[], leaving: readonly PeerId[]): void {
-    if (this.#isProposing || nodes.length === 0) return
-    const { engine, submit } = this.#options
-    const shards = placeShards(nodes, engine.sharding.count)
+  #propose(change: Pick<Placement, 'nodes'> & Partial<Placement>): void {
+    if (this.#isProposing || change.nodes.length === 0) return
     this.#isProposing = true
-    submit(placementCommand({ ...this.#placement(), shards, leaving }), () => {
+    this.#options.submit(placementCommand({ ...this.#placement(), ...change }), () => {
       this.#isProposing = false
+      this.#nextMs = 0
     })
   }
+}
+
+/** For a value and a changed copy of it, whose fields have the same order. */
+function isSame(a: object, b: object): boolean {
+  return JSON.stringify(a) === JSON.stringify(b)
 }

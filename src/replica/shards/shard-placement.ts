@@ -1,34 +1,22 @@
-/** Shard placement (M5): every node has every shard, and the nodes take turns as preferred leaders. */
+/** Initial placement (M24): a bootstrapped or restored cluster begins with every shard on every initial member. */
 import { FIRST_GENERATION, type Placement, type ShardPlacement } from '../../engine/shards/placement.ts'
 import { must } from '../../lib/assert.ts'
-import type { PeerId } from '../../protocol/members.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
 export type PlacementSource = Pick<ReplicaOptions, 'engine' | 'clusterId' | 'initialMembers'>
 
-/** The turns start at the second node, because the first one often leads the meta group. */
-export function placeShards(nodes: readonly PeerId[], count: number): ShardPlacement[] {
-  const replicas = nodes.map((node) => ({ node, generation: FIRST_GENERATION }))
-  return Array.from({ length: count }, (_, at) => ({
-    replicas,
-    preferredLeader: must(nodes[(at + 1) % nodes.length], 'node for a shard'),
-  }))
-}
-
-/**
- * Returns a function for the placement in a group's catalog. Until the members of a cluster first change, none is
- * stored, and it follows from the initial members.
- */
+/** Returns a function for the placement in a group's catalog, which is the initial one until another is stored. */
 export function placementIn({ engine, clusterId, initialMembers }: PlacementSource): () => Placement {
   const { sharding } = engine
-  const shards = placeShards(
-    initialMembers.map(({ peerId }) => peerId),
-    sharding.count,
-  )
+  const nodes = initialMembers.map(({ peerId }) => ({ node: peerId, domain: '' }))
+  const replicas = nodes.map(({ node }) => ({ node, generation: FIRST_GENERATION }))
+  const shards = Array.from({ length: sharding.count }, (_, at): ShardPlacement => {
+    // The leaders start at the second node, because the first one often leads the meta group.
+    const preferredLeader = must(nodes[(at + 1) % nodes.length], 'node for a shard').node
+    return { replicas, move: null, generation: FIRST_GENERATION, preferredLeader }
+  })
   return () => {
     const stored = sharding.placement
-    return stored.clusterId === clusterId
-      ? stored
-      : { clusterId, version: stored.version, shards, leaving: [] }
+    return stored.clusterId === clusterId ? stored : { ...stored, clusterId, nodes, leaving: [], shards }
   }
 }

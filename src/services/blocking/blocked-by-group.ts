@@ -11,8 +11,7 @@ import { blockingHost } from './host.ts'
 
 export class BlockedByGroup implements BlockingApi {
   readonly #clock: Clock
-  /** Indexed by group. */
-  readonly #groups: BlockedClients[] = []
+  readonly #byGroup = new Map<number, BlockedClients>()
   readonly #memory = new BlockedMemory()
   #held: Parameters<BlockingApi['hold']>[0] = null
 
@@ -20,12 +19,20 @@ export class BlockedByGroup implements BlockingApi {
     this.#clock = clock
   }
 
-  /** Groups must be added in their order. */
   add(group: Group): void {
     const clients = new BlockedClients(blockingHost(group, this.#clock), this.#memory)
     clients.hold(this.#held)
-    this.#groups.push(clients)
+    this.#byGroup.set(group.id, clients)
     group.listen(clients)
+  }
+
+  remove({ id }: Group): void {
+    this.#byGroup.get(id)?.close(() => {})
+    this.#byGroup.delete(id)
+  }
+
+  get #groups(): BlockedClients[] {
+    return [...this.#byGroup.values()]
   }
 
   get count(): number {
@@ -39,15 +46,15 @@ export class BlockedByGroup implements BlockingApi {
   }
 
   begin(request: BlockedCommand, done: BlockedDone): void {
-    this.#of(request.session).begin(request, done)
+    must(this.#of(request.session), 'blocked clients of a group').begin(request, done)
   }
 
   unblock(session: Session, withError: boolean): void {
-    this.#of(session).unblock(session, withError)
+    this.#of(session)?.unblock(session, withError)
   }
 
   leave(session: Session): void {
-    this.#of(session).leave(session)
+    this.#of(session)?.leave(session)
   }
 
   hold(what: Parameters<BlockingApi['hold']>[0]): void {
@@ -63,7 +70,7 @@ export class BlockedByGroup implements BlockingApi {
       })
   }
 
-  #of({ shard = META_GROUP }: Session): BlockedClients {
-    return must(this.#groups[shard], 'blocked clients of a group')
+  #of({ shard = META_GROUP }: Session): BlockedClients | undefined {
+    return this.#byGroup.get(shard)
   }
 }

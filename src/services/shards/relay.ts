@@ -40,6 +40,10 @@ export class Relay {
     this.#timer ??= this.#clock.setTimer(RETRY.initialMs, this.#poll)
   }
 
+  removeShard(shard: RelayedGroup): void {
+    this.#shards.delete(shard)
+  }
+
   stop(): void {
     this.#timer?.cancel()
     this.#shards.clear()

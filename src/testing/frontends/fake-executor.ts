@@ -79,6 +79,12 @@ export class FakeExecutor implements Executor {
   readonly fileStore: FileService
   readonly accounts: AccountService
   readonly waiting: BlockingApi
+  readonly shardMap: Executor['shardMap'] = {
+    localState: () => 'serving',
+    gateways: () => [],
+    onChange: () => () => {},
+    status: () => null,
+  }
   readonly backends = new BackendRegistry({
     clock: realClock,
     random: new SeededRandom(2),
@@ -135,6 +141,7 @@ export class FakeExecutor implements Executor {
       passwordRules: options.passwordRules,
       watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
       backends: this.backends,
+      shardMap: this.shardMap,
       status: () => this.status(),
       files: () => null,
       onBug: (error) => {

@@ -37,9 +37,9 @@ function during<T>(undo: Undo, work: () => T): T {
 function withMeta(inject: (metas: ReadonlyMap<AppliedState, RaftGroup>) => Undo): Undo {
   const metas = new Map<AppliedState, RaftGroup>()
   return undoAll(
-    intercept(Groups.prototype, 'addShards', ({ self, original }, shards) => {
-      for (const { state } of shards) metas.set(state, self.meta)
-      original(shards)
+    intercept(Groups.prototype, 'add', ({ self, original }, shard) => {
+      metas.set(shard.state, self.meta)
+      original(shard)
     }),
     inject(metas),
   )

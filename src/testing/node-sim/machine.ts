@@ -121,6 +121,8 @@ export class Machine {
   confirmOutageUntil = 0
   /** The --shards of its next process. */
   shards: number
+  /** Its failure domain. */
+  domain: string
   /** The groups whose frames it does not receive, which stalls single replicas. */
   readonly deafGroups = new Set<number>()
   /** Its disk had faults that may still cause an exit. */
@@ -139,6 +141,7 @@ export class Machine {
     const { network, name, params } = options
     this.name = name
     this.shards = params.shards
+    this.domain = name
     this.version = options.version ?? params.engineLevel
     this.newestVersion = this.version
     this.#options = options
@@ -269,7 +272,7 @@ export class Machine {
 
   /** Sends an admin request to the node or to one of its shards, in an event of its own. */
   ask(request: AdminRequest, done: (error: string | null) => void, shard = 0): void {
-    const target = shard === 0 ? this.node : this.node?.groups.all[shard]
+    const target = shard === 0 ? this.node : this.node?.groups.get(shard)
     if (target == null) return
     this.sim.process.schedule(0, 'admin', () =>
       target.admin(request, (error) => {
@@ -331,6 +334,7 @@ export class Machine {
       peerAddress: addressOf(this.name),
       cluster: cluster.map((name) => ({ name, address: addressOf(name) })),
       shards: this.shards,
+      failureDomain: this.domain,
       redisAddress: `${this.name}:6379`,
       httpAddress: `${this.name}:8080`,
       clusterSecret: '',

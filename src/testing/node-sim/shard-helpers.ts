@@ -10,17 +10,13 @@ import type { Machine } from './machine.ts'
 import type { SmallCluster } from './small-cluster.ts'
 
 export function groupOn(machine: Machine, group: number): RaftGroup {
-  return must(machine.node?.groups.all[group], `group ${group} on ${machine.name}`)
+  return must(machine.node?.groups.get(group), `group ${group} on ${machine.name}`)
 }
 
-/** Visits each group of a node that has just opened. A new node gets its shards only at bootstrap. */
+/** Visits each group of a node that has just opened, and every shard that it gets later. */
 export function eachGroup({ groups }: Node, visit: (group: RaftGroup) => void): void {
-  const addShards = groups.addShards.bind(groups)
-  for (const group of groups.all) visit(group)
-  groups.addShards = (shards) => {
-    addShards(shards)
-    for (const shard of shards) visit(shard)
-  }
+  visit(groups.meta)
+  groups.listen({ added: visit, removed() {} })
 }
 
 export function storeOf({ stores }: Node, group: number): Store {

@@ -111,7 +111,7 @@ export class SmallCluster {
 
   leaderOf(group: number): Machine {
     return must(
-      this.machines.find(({ node }) => node?.groups.all[group]?.replica?.core.role === 'leader'),
+      this.machines.find(({ node }) => node?.groups.get(group)?.replica?.core.role === 'leader'),
       'leader',
     )
   }

@@ -1,0 +1,57 @@
+/** ShardMap (M24): where the shards' replicas are, as far as this node knows. It may lag. */
+
+import type { PlacementSettings, ShardMove } from '../engine/shards/placement.ts'
+import type { Member } from '../protocol/members.ts'
+
+/**
+ * What a node can do for the clients of a group.
+ * - `serving`: its replica votes. The meta group is always in this state.
+ * - `departing`: its replica still works, but is deleted within seconds. New requests should go to another node.
+ * - `absent`: it has no replica, or one that is still being copied.
+ */
+export type LocalShardState = 'serving' | 'departing' | 'absent'
+
+export interface ShardMap {
+  localState(group: number): LocalShardState
+  /** The other reachable nodes that serve the shard, with its leader first. */
+  gateways(shard: number): readonly Member[]
+  /** Calls `listener` shortly after the local state of a shard has changed. The returned function removes it. */
+  onChange(listener: (shard: number, state: LocalShardState) => void): () => void
+  /** Null without shards, and before bootstrap. */
+  status(): PlacementStatus | null
+}
+
+/** Nodes are given by name, which is '' for one that was removed by force. */
+export interface PlacementStatus {
+  readonly settings: PlacementSettings
+  readonly nodes: readonly NodePlacementStatus[]
+  readonly shards: readonly ShardPlacementStatus[]
+}
+
+export interface NodePlacementStatus {
+  readonly name: string
+  readonly domain: string
+  readonly isMetaVoter: boolean
+  readonly isLeaving: boolean
+  readonly isReachable: boolean
+}
+
+export interface ShardPlacementStatus {
+  readonly id: number
+  /** '' if no reachable node has reported that it leads. */
+  readonly leader: string
+  readonly preferredLeader: string
+  readonly replicas: readonly { readonly node: string; readonly isVoter: boolean; readonly bytes: number }[]
+  readonly move: ShardMoveStatus | null
+}
+
+export interface ShardMoveStatus {
+  readonly kind: ShardMove['kind']
+  readonly from: string | null
+  readonly to: string | null
+  /** The voters have changed, and only the old replica's removal remains. */
+  readonly isSwapped: boolean
+  /** Both are estimates, because replicas compact their files independently. */
+  readonly copiedBytes: number
+  readonly totalBytes: number
+}

@@ -1,0 +1,158 @@
+/** Tests of moving replicas (M24, M25). */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { must } from '../../lib/assert.ts'
+import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
+import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
+import { compact } from '../../testing/node-sim/shard-helpers.ts'
+import { MOVE_STALL_MS } from './move-watchdog.ts'
+
+const KEYS = Array.from({ length: 24 }, (_, at) => `key${at}`)
+
+/** Afterward, a new replica needs a snapshot. */
+function fill(cluster: PlacedCluster, bytes = 100) {
+  const random = cluster.nodes.world.random.fork('values')
+  const values = KEYS.map(() => random.bytes(bytes / 2).toString('hex'))
+  for (const [at, key] of KEYS.entries())
+    assert.equal(cluster.runOnKey('set', key, values[at] ?? ''), '+OK\r\n')
+  for (const machine of cluster.machines)
+    for (const { id } of machine.node?.groups.shards ?? [])
+      cluster.nodes.ask(machine, (_node, answer) => compact(machine, answer, id))
+  return () =>
+    assert.deepEqual(
+      KEYS.map((key) => cluster.runOnKey('get', key).split('\r\n')[1]),
+      values,
+    )
+}
+
+function storedShards({ sim }: Machine): number[] {
+  const shards = sim.disk.folders.paths().flatMap((path) => /\/shards\/(\d+)/.exec(path)?.[1] ?? [])
+  return [...new Set(shards)].map(Number).sort()
+}
+
+const counts = (cluster: PlacedCluster) => cluster.machines.map((machine) => storedShards(machine).length)
+const metaVoters = ({ placement }: PlacedCluster) =>
+  placement.nodes.filter(({ isMetaVoter }) => isMetaVoter).length
+
+test('M24: a cluster grows to six nodes, survives the loss of a domain, and shrinks to three', () => {
+  const cluster = new PlacedCluster(6)
+  const check = fill(cluster)
+  cluster.add('a2')
+  assert.equal(metaVoters(cluster), 3)
+  for (const name of ['b2', 'c2']) cluster.add(name)
+  cluster.settle()
+  assert.deepEqual([counts(cluster), metaVoters(cluster)], [[3, 3, 3, 3, 3, 3], 5])
+  for (const nodes of cluster.layout) assert.match(nodes, /^a\d b\d c\d$/)
+  cluster.await(
+    'each node leads a shard',
+    () => new Set(cluster.placement.shards.map(({ leader }) => leader)).size === 6,
+  )
+  for (const name of ['a1', 'a2']) cluster.named(name).crash()
+  check()
+  cluster.nodes.startAll()
+  for (const name of ['a2', 'b1', 'c2']) cluster.remove(name)
+  cluster.settle()
+  assert.deepEqual([new Set(cluster.layout), metaVoters(cluster)], [new Set(['a1 b2 c1']), 3])
+  check()
+})
+
+test('M24: the number of replicas can shrink and grow, and they stay spread over the domains', () => {
+  const cluster = new PlacedCluster(3, { names: ['a1', 'a2', 'a3', 'b1', 'b2', 'b3'] })
+  cluster.request({ kind: 'setPlacement', settings: { replicas: 2 } })
+  cluster.settle()
+  const check = fill(cluster)
+  assert.deepEqual([counts(cluster), metaVoters(cluster)], [[1, 1, 1, 1, 1, 1], 5])
+  for (const nodes of cluster.layout) assert.match(nodes, /^a\d b\d$/)
+  cluster.request({ kind: 'setPlacement', settings: { replicas: 4 } })
+  cluster.settle()
+  for (const nodes of cluster.layout) assert.match(nodes, /^a\d a\d b\d b\d$/)
+  check()
+})
+
+test('M24: a permanent learner can be replaced by an empty node of its name', () => {
+  const cluster = new PlacedCluster(2)
+  const check = fill(cluster)
+  const a2 = cluster.add('a2')
+  cluster.settle()
+  a2.wipe()
+  a2.start()
+  cluster.request({ kind: 'replaceNode', old: 'a2', name: 'a2', peerAddress: addressOf('a2') })
+  cluster.settle()
+  assert.deepEqual([counts(cluster), cluster.placement.nodes.length], [[1, 2, 2, 1], 4])
+  check()
+})
+
+test('M24: moves can be paused, are throttled, and show their progress', () => {
+  const cluster = new PlacedCluster(2)
+  fill(cluster, 40_000)
+  cluster.request({ kind: 'setPlacement', settings: { isPaused: true, moveRate: 30_000 } })
+  cluster.add('a2')
+  cluster.nodes.pass(5_000)
+  assert.deepEqual(counts(cluster), [2, 2, 2, 0])
+  cluster.request({ kind: 'setPlacement', settings: { isPaused: false } })
+  cluster.nodes.pass(5_000)
+  const [move] = cluster.placement.shards.flatMap(({ move }) => move ?? [])
+  assert.deepEqual([move?.from, move?.to, move?.isSwapped], ['a1', 'a2', false])
+  assert.ok(move && move.copiedBytes > 0 && move.copiedBytes < move.totalBytes, JSON.stringify(move))
+  cluster.settle()
+  assert.deepEqual(counts(cluster), [1, 2, 2, 1])
+})
+
+test('M24: a move without progress is reverted, and its node deletes the partial copy', () => {
+  const cluster = new PlacedCluster(2)
+  const a2 = cluster.add('a2', ({ deafGroups }) => deafGroups.add(1).add(2))
+  cluster.await('the new replica', () => a2.node?.groups.shards.length === 1)
+  cluster.request({ kind: 'setPlacement', settings: { isPaused: true } })
+  const sinceMs = cluster.nodes.world.nowMs
+  cluster.await('its deletion', () => a2.node?.groups.shards.length === 0, MOVE_STALL_MS + 10_000)
+  assert.ok(cluster.nodes.world.nowMs - sinceMs > MOVE_STALL_MS - 2_000)
+  cluster.settle()
+  assert.deepEqual([cluster.layout, storedShards(a2)], [['a1 b1 c1', 'a1 b1 c1'], []])
+})
+
+const copyOn = (cluster: PlacedCluster) => cluster.named('a2').node?.groups.shards[0]?.replica
+const records = (cluster: PlacedCluster, name: string) => [
+  ...(cluster.named(name).node?.storage.log.replicas().values() ?? []),
+]
+const onB1 = (cluster: PlacedCluster) =>
+  cluster.named('b1').node?.groups.shards.map(({ replica }) => must(replica, 'replica').core.confState) ?? []
+
+/** In the move of one replica from a1 to a2. */
+const STAGES: Record<string, (cluster: PlacedCluster) => boolean | undefined> = {
+  planned: ({ machines }) =>
+    machines.some(({ node }) => node?.group.placement.shards.some(({ move }) => move)),
+  recorded: (cluster) => records(cluster, 'a2').length > 0,
+  'added as a learner': (cluster) => onB1(cluster).some(({ learners }) => learners.length > 0),
+  'being copied': (cluster) => (copyOn(cluster)?.installer.receiver.bytesReceived ?? 0) > 0,
+  'being installed': (cluster) => copyOn(cluster)?.installer.isInstalling,
+  'in a joint configuration': (cluster) =>
+    onB1(cluster).some(({ votersOutgoing }) => votersOutgoing.length > 0),
+  departing: (cluster) =>
+    [1, 2].some((shard) => cluster.named('a1').node?.shardMap.localState(shard) === 'departing'),
+  removed: (cluster) =>
+    cluster.named('b1').node?.groups.shards.some(({ replica }) => replica?.configuration.removed.length),
+  stopped: (cluster) => cluster.named('a1').node?.groups.shards.length === 1,
+  'marked as deleted': (cluster) => records(cluster, 'a1').some(({ isDeleted }) => isDeleted),
+}
+
+for (const [stage, isReached] of Object.entries(STAGES)) {
+  test(`M25: a move survives a power loss of either end, or of all nodes, when the replica is ${stage}`, () => {
+    for (const [seed, victims] of [/a1/, /a2/, /./].entries()) {
+      const cluster = new PlacedCluster(2, { seed })
+      const check = fill(cluster)
+      cluster.request({ kind: 'setPlacement', settings: { isPaused: true } })
+      cluster.add('a2')
+      cluster.nodes.leader.ask({ kind: 'setPlacement', settings: { isPaused: false } }, () => {})
+      cluster.nodes.until(stage, () => isReached(cluster) === true)
+      for (const machine of cluster.machines) if (victims.test(machine.name)) machine.crash()
+      cluster.nodes.startAll()
+      cluster.settle()
+      // The second start replays the old placements.
+      for (const machine of cluster.machines) machine.crash()
+      cluster.nodes.startAll()
+      assert.deepEqual(counts(cluster), [1, 2, 2, 1])
+      cluster.named('b1').crash()
+      check()
+    }
+  })
+}
