@@ -37,7 +37,8 @@ export function beginLog(
   { group: id = META_GROUP, log, store, clock, attempt }: BeginLogOptions,
   done: Callback,
 ): void {
-  if (id !== META_GROUP && !log.replicas().has(id))
+  // M25: a new cluster begins with the first generation, whichever a survivor's replica had.
+  if (id !== META_GROUP && log.replicas().get(id)?.generation !== FIRST_GENERATION)
     log.setReplica(id, { generation: FIRST_GENERATION, isDeleted: false }, () => {})
   const group = log.group(id)
   const snapshot = store.snapshot()

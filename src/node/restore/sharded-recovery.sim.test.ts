@@ -9,9 +9,9 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import { inShard, type LogPosition } from '../../replica/apply-trace.ts'
 import { GroupLog } from '../../storage/wal/group-log.ts'
-import { addressOf } from '../../testing/node-sim/machine.ts'
+import { addressOf, addressOf } from '../../testing/node-sim/machine.ts'
 import { ShardDisaster } from '../../testing/node-sim/shard-disaster.ts'
-import { administer, appendRecord, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
+import { administer, administer, appendRecord, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
 import { askSql } from '../../testing/node-sim/sql-client.ts'
 import { intercept, patch } from '../../testing/patch.ts'
 import { ReplayCrash } from './replay.ts'
@@ -168,6 +168,23 @@ for (const [at, name] of (Object.keys(DISASTERS) as DisasterName[]).entries())
       it.verify()
     }
   })
+
+test('M23, M25: a survivor that joined later, and so has later generations, is recovered', () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const it = new ShardDisaster(seed)
+    const { cluster, survivor, others } = it
+    const { name } = survivor
+    it.stopWriting()
+    survivor.wipe()
+    survivor.start()
+    const request = { kind: 'replaceNode', old: name, name, peerAddress: addressOf(name) } as const
+    assert.equal(administer(cluster, must(others[0], 'member'), request), null)
+    it.pause()
+    it.strike()
+    it.recoverThroughCrashes()
+    it.verify()
+  }
+})
 
 test('M23: a recovery that is declined leaves a member of the old cluster', () => {
   const it = struck('an uncommitted record has the number of another', 1)

@@ -230,6 +230,8 @@ class UnsafeRecovery {
     if (isFormed && found(META_GROUP).lastIndex > 0) {
       const empty = this.#groupIds.find((group) => found(group).lastIndex === 0)
       if (empty === undefined) return null
+      if (found(empty).replica?.isDeleted)
+        return codedError('SHARD_UNFIT', `this node has deleted its replica of shard ${empty}`)
       return codedError('SHARD_UNFIT', `this node has not received any data of shard ${empty}`)
     }
     const what = isFormed

@@ -171,8 +171,10 @@ export class GroupLog implements LogGroup, Appender {
   setReplica(replica: ReplicaRecord, done: () => void): void {
     const { state } = this
     const { generation, isDeleted } = state.replica ?? { generation: -1, isDeleted: true }
+    // An unsafe recovery (M23) renumbers a live replica, but a deleted one never returns.
+    const isNew = isDeleted ? replica.generation > generation : replica.generation !== generation
     assert(
-      replica.isDeleted ? !isDeleted && replica.generation === generation : replica.generation > generation,
+      replica.isDeleted ? !isDeleted && replica.generation === generation : isNew,
       () => `Generation ${replica.generation} of shard ${state.id} cannot follow generation ${generation}`,
     )
     const batch = this.#host.batchFor(RECORDS_BYTES)
