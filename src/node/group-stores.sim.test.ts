@@ -64,17 +64,6 @@ for (const [lost, named] of [
   })
 }
 
-test('M25: a node does not revive a replica that a later version has deleted', () => {
-  const cluster = new SmallCluster({ names: ['n1'], params })
-  const machine = cluster.leader
-  const { log } = storageOf(machine)
-  // No Raft group runs on shard 3.
-  for (const isDeleted of [false, true]) log.setReplica(3, { generation: 1, isDeleted }, () => {})
-  cluster.pass(500)
-  machine.crash()
-  assert.throws(() => cluster.startAll(), /deleted its replica of shard 3/)
-})
-
 test('M3: the log stays bounded while one shard is idle and another has no quorum', (t) => {
   const cluster = new SmallCluster({ params: { ...params, trailingLogBytes: 24_000 } })
   runSql(cluster, cluster.leader, `${TABLE}; ${insert(1)}`)

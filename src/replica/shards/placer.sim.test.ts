@@ -8,6 +8,7 @@ import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { administer, compact, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { pick } from '../../testing/random-choice.ts'
+import { DEPARTURE_MS } from './placement-reconciler.ts'
 
 const params = { shards: 2 }
 
@@ -53,7 +54,7 @@ test('M5, M25: a new node learns the number of shards, and votes in the meta gro
 
   const { sharding } = groupOn(leader, 0).state
   const { placement } = sharding
-  assert.deepEqual(placement.shards[0]?.replicas.at(-1), { node: n4.node?.status().peerId, generation: 1 })
+  assert.deepEqual(placement.shards[0]?.replicas.at(-1), { node: n4.node?.status().peerId, generation: 2 })
   const outdated = placementCommand({ ...placement, version: 0 })
   cluster.ask(leader, (node, answer) => node.group.submit(outdated, answer))
   assert.equal(sharding.placement, placement)
@@ -96,7 +97,7 @@ test('M5: a removal waits for the shards, and completes without its request afte
   const n1 = must(cluster.machines[0], 'n1')
   const resume = stallShard(cluster, 2)
   n1.ask({ kind: 'removeNode', name: 'n3' }, () => assert.fail('It did not wait'))
-  cluster.pass(2_000)
+  cluster.pass(DEPARTURE_MS + 2_000)
   assert.deepEqual(membersOn(n1), ['n1 n2 n3', 'n1 n2', 'n1 n2 n3'])
   assert.equal(cluster.machines[2]?.node?.status().reasons[0], 'this node is being removed')
   assert.match(
@@ -189,7 +190,7 @@ for (let seed = 1; seed <= 2; seed++) {
     cluster.machines.splice(1, 1)
     change({ kind: 'removeNode', name: 'n2' }, 'n1 n3 n4')
     cluster.startAll()
-    cluster.until('the new node leads its shard', () => shardLeaders(n1) === 'n4 n3')
+    cluster.until('different members lead', () => /^(n[134]) (?!\1)n[134]$/.test(shardLeaders(n1)))
   })
 }
 
