@@ -296,6 +296,11 @@ export class Membership {
       else if (settled && old !== null) this.#proposeRemoval(old.peerId)
       return
     }
+    if (this.#options.placer?.isUnfit(peerId))
+      return this.#finish(
+        operation,
+        `${info.name} is low on disk space or has damaged files; it finishes joining once that is fixed`,
+      )
     if (configuration.isLearner(peerId) || !settled) return
     const member: Member = {
       peerId,

@@ -82,8 +82,24 @@ class Balancer {
     // Until the shard has applied the cancellation, it may still add and promote the replica.
     if (move.kind === 'cancelled')
       return version >= this.#placement.version && isOut(move.to) ? { ...shard, move: null } : shard
-    const hasFailed = move.to !== null && (!this.#domains.has(move.to.node) || this.#inputs.stalled[at])
-    return hasFailed ? { ...shard, move: { ...move, kind: 'cancelled' } } : shard
+    if (this.#hasFailed(shard, move, at)) return { ...shard, move: { ...move, kind: 'cancelled' } }
+    // A new replica takes the place of a dead one that is being removed, or the quorum would grow to depend on it.
+    const dead = shard.replicas.find(
+      ({ node }) => !this.#domains.has(node) && !this.#inputs.reachable.has(node),
+    )
+    return move.from === null && dead !== undefined ? { ...shard, move: { ...move, from: dead } } : shard
+  }
+
+  /** A repair does not wait for a silent node if another can take the replica. */
+  #hasFailed(shard: ShardPlacement, { kind, to }: ShardMove, at: number): boolean {
+    if (to === null) return false
+    const { stalled, reachable, eligible } = this.#inputs
+    if (!this.#domains.has(to.node) || stalled[at]) return true
+    return (
+      kind === 'repair' &&
+      !reachable.has(to.node) &&
+      this.#nodesWithout(shard).some((node) => eligible.has(node))
+    )
   }
 
   #isCopying({ move }: ShardPlacement, at: number): boolean {

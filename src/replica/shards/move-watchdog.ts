@@ -14,12 +14,13 @@ export class MoveWatchdog {
     this.#reports = reports
   }
 
-  /** A node that has run out of space, or has found damage, counts as stalled at once. */
+  /** A finished copy may wait for the node's others (M5), so their progress counts. An unfit node makes none. */
   isStalled(shard: number, { move }: ShardPlacement, nowMs: number): boolean {
     if (move?.to == null) return false
-    if (this.#reports.of(move.to.node)?.isEligible === false) return true
-    const report = this.#reports.replicaOf(shard, move.to)
-    const state = `${replicaId(move.to)} ${report?.receivedBytes} ${report?.appliedIndex}`
+    const node = this.#reports.of(move.to.node)
+    const bytes = node?.replicas.reduce((sum, { receivedBytes }) => sum + receivedBytes, 0)
+    const progress = node?.isEligible ? [bytes, this.#reports.replicaOf(shard, move.to)?.appliedIndex] : []
+    const state = [replicaId(move.to), ...progress].join()
     const seen = this.#seen.get(shard)
     if (seen?.state === state) return nowMs - seen.sinceMs >= MOVE_STALL_MS
     this.#seen.set(shard, { state, sinceMs: nowMs })

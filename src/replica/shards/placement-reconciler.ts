@@ -112,7 +112,8 @@ export class PlacementReconciler {
     if (surplus !== undefined) {
       if (surplus !== from || this.#hasDeparted(from, nowMs))
         membership.propose([{ kind: 'remove', peer: surplus }], [])
-    } else if (isPending && move.to === null) {
+    } else if (move !== null && voters.includes(from) && (move.to === null || isSwapped(move, voters))) {
+      // Either nothing replaces it, or the move got its source only after the promotion.
       membership.propose([{ kind: 'addLearner', peer: from }], [])
     } else if (isPending && !learners.includes(to)) {
       const node = meta.configuration.member(move.to?.node ?? 0)

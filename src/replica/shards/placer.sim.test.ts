@@ -7,7 +7,9 @@ import { must } from '../../lib/assert.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { administer, compact, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { patchGetter } from '../../testing/patch.ts'
 import { pick } from '../../testing/random-choice.ts'
+import { RaftGroup } from '../raft-group.ts'
 import { DEPARTURE_MS } from './placement-reconciler.ts'
 
 const params = { shards: 2 }
@@ -160,6 +162,61 @@ test('M5: a single node keeps its shards if a second one is lost while it copies
     assert.equal(administer(cluster, n1, { kind: 'addNode', name, peerAddress: addressOf(name) }), null)
   }
   untilMembers(cluster, n1, 'n1 n3 n4')
+})
+
+test('M5: a forced removal does not count on a node that has just been removed', () => {
+  const cluster = new SmallCluster({ params })
+  const n1 = must(cluster.machines[0], 'n1')
+  administer(cluster, n1, { kind: 'transferLeader', to: 'n1' })
+  cluster.pass(200)
+  assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n3', force: true }), null)
+  assert.match(
+    administer(cluster, n1, { kind: 'removeNode', name: 'n2', force: true }) ?? '',
+    /never have a quorum/,
+  )
+})
+
+/** The shards are being copied to n4, and n3 is dead. */
+function copyingWithoutN3() {
+  const cluster = new SmallCluster({ params })
+  const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
+  const n4 = startNew(cluster, 'n4')
+  n4.deafGroups.add(1).add(2)
+  administer(cluster, n1, { kind: 'addNode', name: 'n4', peerAddress: addressOf('n4'), waitMs: 2_000 })
+  n3.kill()
+  cluster.pass(2_000)
+  return { cluster, n1, n4 }
+}
+
+test('M24: a joining node that dies does not block the replacement of a voter', () => {
+  const { cluster, n1, n4 } = copyingWithoutN3()
+  n4.kill()
+  startNew(cluster, 'n5')
+  assert.equal(
+    administer(cluster, n1, { kind: 'replaceNode', old: 'n3', name: 'n5', peerAddress: addressOf('n5') }),
+    null,
+  )
+})
+
+test('M24: a joining node takes the place of a dead voter that is removed meanwhile', () => {
+  const { cluster, n1, n4 } = copyingWithoutN3()
+  assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n3', force: true }), null)
+  cluster.pass(1_000)
+  n4.deafGroups.clear()
+  const voters = () => n1.node?.group.statuses()[1]?.voters
+  cluster.until('n4 votes', () => voters()?.includes('n4') === true)
+  assert.deepEqual(voters(), ['n1', 'n2', 'n4'])
+})
+
+test('M24: a join says that the node lacks disk space, and goes on when it has some', () => {
+  const cluster = new SmallCluster({ params })
+  const undo = patchGetter(RaftGroup.prototype, 'isEligible', () => false)
+  startNew(cluster, 'n4')
+  const request = { kind: 'addNode', name: 'n4', peerAddress: addressOf('n4'), waitMs: 3_000 } as const
+  const answer = administer(cluster, cluster.leader, request)
+  undo()
+  assert.match(answer ?? '', /low on disk space/)
+  untilMembers(cluster, cluster.leader, 'n1 n2 n3 n4')
 })
 
 for (let seed = 1; seed <= 2; seed++) {

@@ -92,6 +92,12 @@ export class Placer {
     return this.isPlaced(node) ? { done: total - pending.size, total } : null
   }
 
+  /** Whether the node has been placed, but can take no replica. */
+  isUnfit(node: PeerId): boolean {
+    const isEligible = this.#options.nodeReports.of(node)?.isEligible ?? true
+    return !isEligible && this.isPlaced(node) && this.#holding(node).length === 0
+  }
+
   /** Marks the node as leaving. Returns true once no shard has it. */
   evict(node: PeerId): boolean {
     const { leaving, nodes } = this.#placement()
@@ -137,6 +143,7 @@ export class Placer {
     if (this.#placement().nodes.every(({ node }) => node === peerId))
       return `no other node would keep the shards; add one first, or replace ${name}`
     if (!isForced) return null
+    const { configuration } = this.#options
     const { sharding } = this.#options.engine
     // Since its report, a shard may have promoted the member, and may have removed any node that is leaving.
     const lost = this.#shardsWhere((shard, id) => {
@@ -144,7 +151,9 @@ export class Placer {
       const voting = allReplicas(shard).filter(
         (one) => one.node === peerId || voters.includes(replicaId(one)),
       )
-      const staying = voting.filter(({ node }) => node !== peerId && this.isPlaced(node))
+      const staying = voting.filter(
+        ({ node }) => node !== peerId && this.isPlaced(node) && configuration.contains(node),
+      )
       return voting.some(({ node }) => node === peerId) && staying.length <= voting.length / 2
     })
     if (lost.length === 0) return null
