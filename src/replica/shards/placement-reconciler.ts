@@ -1,5 +1,5 @@
 /**
- * Placement reconciler (M5): makes a shard's members and its leader match the placement in the shard's own catalog.
+ * Placement reconciler (M5, M24): makes a shard's members and leader match the placement in the shard's own catalog.
  * A move adds a learner, which Membership promotes when it has caught up. The same joint change demotes the old replica
  * to a learner, so that it can still answer its clients' requests in progress. It is removed a little later.
  */
