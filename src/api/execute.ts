@@ -178,6 +178,8 @@ export interface NodeStatus {
   readonly counters: Readonly<Record<string, number>>
   /** The meta group, which the fields above describe, and then this node's shards. Empty before bootstrap. */
   readonly groups: readonly GroupStatus[]
+  /** The number of shards in the cluster. Older binaries omit it, so use groupCount(). */
+  readonly shardCount?: number
 }
 
 /** This node's position in the log, cheap enough to compute for the headers of every reply. */
@@ -339,7 +341,7 @@ export interface Executor {
   setRedisClusterAddress(address: string): void
   openSession(shard?: number): Session
   closeSession(session: Session): void
-  /** Every replica's effects of every command of a group, in log order; the returned function ends it. */
+  /** Reports a group's effects in log order, whenever this node has a replica. The returned function ends it. */
   listen(listener: EffectsListener, group?: number): () => void
   /** Sets the keyspace notification classes (protocol/notification-classes.ts) that effects include; none at first. */
   wantNotifications(classes: number): void

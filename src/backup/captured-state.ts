@@ -8,6 +8,7 @@
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { Checkpoint, Group, RetainedLog } from '../api/group.ts'
 import type { Groups } from '../api/groups.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import { emptyRecordCommand } from '../engine/shards/commands.ts'
 import { type StateSummary, summarize, summarizeGroups, summarizeState } from '../engine/state-summary.ts'
 import { must } from '../lib/assert.ts'
@@ -18,7 +19,7 @@ import { logTailName } from '../storage/backup/names.ts'
 import { encodeShardedManifest } from '../storage/backup/sharded-manifest.ts'
 import type { BackupHeader, BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import { type CallbackStep, eachInSeries, steps } from '../storage/steps.ts'
+import { type CallbackStep, steps } from '../storage/steps.ts'
 import { LogTailSource } from './log-tail-source.ts'
 
 /** How long the local replicas may take to apply the restore point's record. */
@@ -28,6 +29,7 @@ const POLL_MS = 10
 export interface CaptureOptions {
   readonly clock: Clock
   readonly groups: Groups
+  readonly shardMap: ShardMap
   readonly identity: () => Pick<BackupHeader, 'clusterId' | 'node' | 'version'>
   readonly barrier: ExecuteOptions
 }
@@ -36,9 +38,24 @@ export interface CaptureOptions {
 export function captureState(options: CaptureOptions, done: Callback<BackupSource>): void {
   // A node that is still starting knows its shards only when the meta group answers.
   passBarrier(options.groups.meta, options.barrier, (error) => {
-    if (error === null) new StateCapture(options).run(done)
-    else done(error, undefined as never)
+    const refusal = error ?? checkShards(options)
+    if (refusal === null) new StateCapture(options).run(done)
+    else done(refusal, undefined as never)
   })
+}
+
+/** Backups and archived logs come from local replicas, so the node must serve every shard. */
+export function checkShards({ groups, shardMap }: Pick<CaptureOptions, 'groups' | 'shardMap'>): Error | null {
+  for (let shard = 1; shard <= groups.shardCount; shard++)
+    if (shardMap.localState(shard) !== 'serving') return missingShard(shard)
+  return null
+}
+
+export function missingShard(shard: number): Error {
+  return backupRefusal(
+    'NOT_READY',
+    `it does not serve shard ${shard}, and backups require a node that has every shard`,
+  )
 }
 
 function passBarrier(group: Group, options: ExecuteOptions, done: Callback): void {
@@ -80,6 +97,8 @@ class StateCapture {
   readonly #marks: RecordMark[] = []
   readonly #tails: LogTailSource[] = []
   #restorePoint = 0
+  /** Set when a replica is deleted. No further step runs. */
+  #lost: Error | null = null
 
   constructor(options: CaptureOptions) {
     this.#options = options
@@ -92,9 +111,22 @@ class StateCapture {
       inGroups(groups.shards, (group, next) => passBarrier(group, barrier, next)),
       checkpoints,
       (next) => this.#markRestorePoint(next),
-      (next) => eachInSeries(groups.all, ({ id }, then) => this.#measureTail(id, then), next),
+      ...groups.all.map(
+        ({ id }) =>
+          (next: Callback) =>
+            this.#measureTail(id, next),
+      ),
     ]
-    steps(groups.shards.length === 0 ? [checkpoints] : withShards, (error) => {
+    const stop = groups.listen({
+      added: () => {},
+      removed: ({ id }) => {
+        this.#lost = missingShard(id)
+        this.#release()
+      },
+    })
+    const unlessLost = (step: CallbackStep) => (next: Callback) => step((error) => next(this.#lost ?? error))
+    steps(groups.shardCount === 0 ? [checkpoints] : withShards.map(unlessLost), (error) => {
+      stop()
       if (error === null) return done(null, this.#source())
       this.#release()
       done(error, undefined as never)
@@ -194,8 +226,8 @@ class StateCapture {
 
   /** After an error, some groups have no checkpoint. */
   #release(): void {
-    for (const checkpoint of this.#checkpoints) checkpoint?.snapshot.release()
-    for (const log of this.#logs) log.release()
+    for (const checkpoint of this.#checkpoints.splice(0)) checkpoint?.snapshot.release()
+    for (const log of this.#logs.splice(0)) log.release()
   }
 }
 

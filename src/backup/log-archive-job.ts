@@ -19,6 +19,8 @@ export interface LogArchiveJobOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly leads: () => boolean
+  /** Fails unless this node serves every shard. */
+  readonly checkShards: () => Error | null
   readonly archiver: NodeArchiver
   readonly backups: BackupJob
   readonly destination: (done: Callback<LeaderDestination>) => void
@@ -93,10 +95,11 @@ export class LogArchiveJob {
   }
 
   #archive(baseBackups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
-    const { destination: open, archiver } = this.#options
+    const { destination: open, archiver, checkShards } = this.#options
     open((error, destination) => {
-      if (error === null) archiver.archive(destination, baseBackups, done)
-      else done(error, 'unknown')
+      const refusal = error ?? checkShards()
+      if (refusal === null) archiver.archive(destination, baseBackups, done)
+      else done(refusal, 'unknown')
     })
   }
 }

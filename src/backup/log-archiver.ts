@@ -34,7 +34,7 @@ export interface LogArchiverOptions {
   /** The cluster's number of shards. */
   readonly shards?: number
   readonly log: Pick<Log, 'group' | 'bytesSince' | 'engineLevel'>
-  /** The last applied entry: it and all before it are committed. */
+  /** The last applied entry: it and all before it are committed. It is 0 while this node has no replica. */
   readonly appliedIndex: () => number
   /** Converts a log time to the wall-clock time of that moment. */
   readonly toWall: (logMs: number) => number
@@ -69,6 +69,7 @@ export class LogArchiver {
 
   /** The size of the log that is not archived yet. */
   get waitingBytes(): number {
+    if (this.#lacks(1)) return 0
     const { log, group } = this.#options
     return log.bytesSince(group, Math.max((this.#index ?? 0) + 1, log.group(group).firstIndex()))
   }
@@ -137,7 +138,12 @@ export class LogArchiver {
 
   /** This node need not lead a shard, so only the entries that it has applied can be compared with the archive. */
   #isBehind(segments: readonly ArchiveSegment[]): boolean {
-    return this.#isShard && segments.some(({ last }) => last > this.#options.appliedIndex())
+    return segments.some(({ last }) => this.#lacks(last))
+  }
+
+  /** This can become true during any call to the destination, because a replica is deleted with its log (M25). */
+  #lacks(index: number): boolean {
+    return this.#isShard && index > this.#options.appliedIndex()
   }
 
   /** Resumes at the first of `ends` that belongs to this cluster's history. */
@@ -179,6 +185,7 @@ export class LogArchiver {
       if (this.#isBehind(segments)) return done(null, null)
       readSummary(target, newest, (failure, summary) => {
         if (failure !== null) return done(failure, [])
+        if (this.#isBehind(segments)) return done(null, null)
         this.#isOurs(summary, (isOurs) => done(isOurs ? null : otherLog(target, newest), segments))
       })
     })
@@ -205,6 +212,7 @@ export class LogArchiver {
     this.#needsRecheck = false
     // forget() was called meanwhile.
     if (index === null) return done(null, 'unknown')
+    if (this.#lacks(until.index)) return done(null, 'behind')
     if (index + 1 < groupLog.firstIndex()) return this.#gap(done)
     if (index >= until.index) {
       if (!this.#isShard) this.untilMs = until.wallMs
@@ -217,7 +225,10 @@ export class LogArchiver {
     const first = small?.first ?? Math.max(index, groupLog.firstIndex())
     const bytes = log.bytesSince(group, first) - log.bytesSince(group, last + 1)
     const range = { first, last, sinceMs: small?.fromMs ?? this.untilMs }
-    const read = groupLog.read.bind(groupLog)
+    const read: typeof groupLog.read = (low, high, maxBytes, then) => {
+      if (!this.#lacks(last)) log.group(group).read(low, high, maxBytes, then)
+      else then(codedError('COMPACTED', 'the replica was deleted'), [])
+    }
     const source = { ...this.#identity, engineLevel: log.engineLevel, read }
     const timeOf = this.#isShard ? restorePointMs : undefined
     writeArchiveSegment({ target, toWall, timeOf, ...source, ...range }, (error, summary) => {

@@ -28,6 +28,8 @@ export interface BackupPlanRunnerOptions extends Omit<BackupJobOptions, 'destina
   /** Indexed by group. */
   readonly logs: readonly LogArchiverOptions[]
   readonly clock: Clock
+  /** Fails unless this node serves every shard. */
+  readonly checkShards: () => Error | null
   /** Fails if the destinations of earlier plans hang: each blocks one of this process's four I/O threads. */
   readonly mayOpen: () => Error | null
   /** Fails if this node needs the space on the destination's disk itself. */

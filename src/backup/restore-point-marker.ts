@@ -49,7 +49,7 @@ export class RestorePointMarker {
   }
 
   get #isResponsible(): boolean {
-    const { meta, shards } = this.#groups
-    return shards.length > 0 && meta.leaderTimeMs() !== null
+    const { meta, shardCount } = this.#groups
+    return shardCount > 0 && meta.leaderTimeMs() !== null
   }
 }

@@ -8,6 +8,7 @@ import type { BackupPlan } from '../api/backup-plan.ts'
 import type { BackupApi } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { Groups } from '../api/groups.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -15,6 +16,7 @@ import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { Log } from '../storage/wal/types.ts'
+import { checkShards } from './captured-state.ts'
 import { checkRoom, type DataDisk } from './free-space.ts'
 import { BackupPlanRunner } from './plan-runner.ts'
 import { RestorePointMarker } from './restore-point-marker.ts'
@@ -30,6 +32,7 @@ export interface BackupScheduleOptions extends DataDisk {
   readonly clusterId: string
   readonly group: Group
   readonly groups: Groups
+  readonly shardMap: ShardMap
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -120,15 +123,15 @@ export class BackupSchedule {
   #makeRunner(plan: BackupPlan): BackupPlanRunner {
     const { group, groups, clusterId, clock, random, logger, log, sources } = this.#options
     const { wallTime, sharding } = group.state
-    const logs = groups.all.map((each) => ({
+    const logs = Array.from({ length: sharding.count + 1 }, (_, id) => ({
       clusterId,
       log,
-      group: each.id,
+      group: id,
       shards: sharding.count,
       wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),
       // Backups are dated in the meta group's log time, and a shard's segments by their catalog records.
       toWall: (logMs: number) => wallTime.pastToWall(logMs),
-      appliedIndex: () => each.cluster.appliedIndex,
+      appliedIndex: () => groups.get(id)?.cluster.appliedIndex ?? 0,
     }))
     return new BackupPlanRunner({
       clusterId,
@@ -142,6 +145,7 @@ export class BackupSchedule {
       appliedIndex: () => group.cluster.appliedIndex,
       openSource: (done) => sources.open(group.ownReadOptions('linearizable'), done),
       confirm: (done) => this.#confirm(done),
+      checkShards: () => checkShards(this.#options),
       mayOpen: () => this.#refusal(),
       hasRoom: (done) => (plan.folder === null ? done(null) : checkRoom(this.#options, plan.folder, done)),
     })

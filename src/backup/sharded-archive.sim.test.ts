@@ -384,3 +384,20 @@ test('M21: retention removes the log before the oldest backup in every group, an
   assert.equal(it.check(t, it.wallMs).count, it.writes.length)
   assert.deepEqual(it.warnings, [])
 })
+
+test('M21: a leader that has joined later archives every shard', (t) => {
+  const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
+  const { cluster } = it
+  const late = cluster.machine('late', [cluster.leader.name, 'late'])
+  cluster.machines.push(late)
+  late.start()
+  cluster.leader.ask({ kind: 'addNode', name: 'late', peerAddress: addressOf('late') }, () => {})
+  cluster.until('its replicas', () => GROUPS.every((id) => late.node?.groups.get(id)?.isVoter))
+  it.pass(2_000)
+  cluster.leader.ask({ kind: 'transferLeader', to: 'late' }, () => {})
+  it.pass(4_000)
+  assert.equal(cluster.leader, late)
+  it.burst()
+  it.stop()
+  assert.equal(it.check(t, it.wallMs, it.ids().at(-1)).count, it.writes.length)
+})

@@ -5,18 +5,20 @@
 
 import type { BackupApi, ExecuteOptions } from '../api/execute.ts'
 import type { Groups } from '../api/groups.ts'
+import type { ShardMap } from '../api/shard-map.ts'
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { limits } from '../protocol/limits.ts'
 import type { BackupHeader, BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 import { SnapshotGoneError } from '../storage/lsm/errors.ts'
-import { backupRefusal, captureState } from './captured-state.ts'
+import { backupRefusal, captureState, missingShard } from './captured-state.ts'
 import { ReadThrottle } from './read-throttle.ts'
 
 export interface BackupSourcesOptions {
   readonly clock: Clock
   readonly groups: Groups
+  readonly shardMap: ShardMap
   /** This node and its cluster, for the backup's header. */
   readonly identity: () => Pick<BackupHeader, 'clusterId' | 'node' | 'version'>
 }
@@ -30,6 +32,7 @@ export class BackupSources implements BackupApi {
   constructor(options: BackupSourcesOptions) {
     this.#options = options
     this.#throttle = new ReadThrottle(options.clock)
+    options.groups.listen({ added: () => {}, removed: ({ id }) => this.#endAll(missingShard(id)) })
   }
 
   /** The number of open sources. */
@@ -50,7 +53,11 @@ export class BackupSources implements BackupApi {
 
   /** Disk space is short (R6), so backups must release their files. They fail, but a new one may succeed. */
   releaseAll(): void {
-    for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is low on disk space'))
+    this.#endAll(codedError('GONE', 'the node is low on disk space'))
+  }
+
+  #endAll(reason: Error): void {
+    for (const source of [...this.#held]) source.end(reason)
   }
 
   #hold(captured: BackupSource): BackupSource {

@@ -39,6 +39,7 @@ import type { Scheduler } from '../lib/scheduler.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { Member } from '../protocol/members.ts'
+import { errorCodeReply } from '../protocol/reply.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { RaftGroup } from '../replica/raft-group.ts'
 import { BackendRegistry } from '../services/backend-registry.ts'
@@ -167,6 +168,7 @@ export class Node implements Executor {
     this.backups = new BackupSources({
       clock,
       groups: this.groups,
+      shardMap: this.shardMap,
       identity: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
     })
     const { discovery = null } = settings
@@ -234,12 +236,21 @@ export class Node implements Executor {
     else this.#startListeners.push(listener)
   }
 
-  #groupOf(id = META_GROUP): RaftGroup {
-    return must(this.groups.get(id), 'group')
+  /** A replica that is being copied or is departing may lack writes. One that has yet to start holds its commands. */
+  #servingGroup({ shard }: Session): RaftGroup | undefined {
+    if (shard === undefined) return this.group
+    const group = this.groups.get(shard)
+    return group?.isStarted && this.shardMap.localState(shard) !== 'serving' ? undefined : group
   }
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    this.#groupOf(options.session.shard).execute(command, options, done)
+    const group = this.#servingGroup(options.session)
+    if (group !== undefined) return group.execute(command, options, done)
+    const reply = errorCodeReply(
+      'NOT_READY',
+      `it does not serve shard ${options.session.shard}; use another node`,
+    )
+    done({ reply, error: 'NOT_READY' })
   }
 
   openSession(shard?: number): Session {
@@ -251,8 +262,21 @@ export class Node implements Executor {
     this.#services.waiting.leave(session)
   }
 
-  listen(listener: EffectsListener, group?: number): () => void {
-    return this.#groupOf(group).listen(listener)
+  listen(listener: EffectsListener, group = META_GROUP): () => void {
+    if (group === META_GROUP) return this.group.listen(listener)
+    let detach: (() => void) | null = null
+    const stop = this.groups.listen({
+      added: (shard) => {
+        if (shard.id === group) detach = shard.listen(listener)
+      },
+      removed: ({ id }) => {
+        if (id === group) detach = null
+      },
+    })
+    return () => {
+      stop()
+      detach?.()
+    }
   }
 
   wantNotifications(classes: number): void {
@@ -279,7 +303,8 @@ export class Node implements Executor {
       redisClusterAddress: this.#redisClusterAddress,
       ...this.#addresses,
     }
-    return this.group.status(identity, this.shardMap, () => this.#bootstrap.status().reasons)
+    const status = this.group.status(identity, this.shardMap, () => this.#bootstrap.status().reasons)
+    return { ...status, shardCount: this.shardCount }
   }
 
   position(): NodePosition {
@@ -292,15 +317,17 @@ export class Node implements Executor {
   }
 
   openListing(options: ListingOptions, done: ListingDone): void {
-    this.#services.listings.open(options, done)
+    if (this.#servingGroup(options.session) === undefined) done(null, 'NOT_READY')
+    else this.#services.listings.open(options, done)
   }
 
   watch(options: WatchRequest, onReady: () => void, principal?: Principal): WatchCursor | null {
     return this.#services.watches.open(options, onReady, principal)
   }
 
-  randomKeyRange(database: number, fraction: number, shard?: number): RandomKeyRange {
-    return this.#groupOf(shard).randomKeyPosition(database, fraction)
+  randomKeyRange(database: number, fraction: number, shard = META_GROUP): RandomKeyRange {
+    // Without the replica any range will do, because the command that reads it is refused.
+    return (this.groups.get(shard) ?? this.group).randomKeyPosition(database, fraction)
   }
 
   get oldestWatchRevision(): number {
@@ -343,7 +370,7 @@ export class Node implements Executor {
   }
 
   replicasHolding(session: Session): number {
-    return this.#groupOf(session.shard).replicasHolding(session)
+    return this.groups.get(session.shard ?? META_GROUP)?.replicasHolding(session) ?? 0
   }
 
   shutdown(now: boolean): void {
@@ -505,7 +532,8 @@ export class Node implements Executor {
     if (settings.backups === undefined) return
     this.#schedule = new BackupSchedule({
       ...backups,
-      groups: this.#replicas.groups,
+      groups: this.groups,
+      shardMap: this.shardMap,
       plan: settings.backups,
       random: seams.random.fork('backups'),
       log: this.storage.log,

@@ -147,9 +147,12 @@ const subcommands = [
     ...row,
     summary: 'Lists the replicas of all shards.',
     run: (client, _args, { topology, clock }) => {
-      const lines = topology.shards.flatMap((shard) =>
-        nodesOf(shard).map((node) => `${nodeLine(client, shard, node, clock.wallMs())}\n`),
-      )
+      const lines = topology.shards.flatMap((shard) => {
+        const nodes = new Set(nodesOf(shard))
+        // Clients expect a line with `myself`, even from a port without a replica.
+        if (isMyself(client, shard, shard.self)) nodes.add(shard.self)
+        return [...nodes].map((node) => `${nodeLine(client, shard, node, clock.wallMs())}\n`)
+      })
       return verbatimReply('txt', lines.join(''))
     },
   }),

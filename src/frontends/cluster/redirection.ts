@@ -9,10 +9,11 @@ import type { RedisClient } from '../connection/client.ts'
 import { addressFor, type ClusterTopology } from './topology.ts'
 
 export const CROSS_SLOT = errorReply("CROSSSLOT Keys in request don't hash to the same slot")
+const NOT_SERVED = errorReply('CLUSTERDOWN Hash slot not served')
 
 /** All of these have had no effect. A detail may follow the part before the semicolon. */
-const UNAVAILABLE = (['NO_LEADER', 'NO_QUORUM', 'SHUTTING_DOWN', 'BEHIND'] as const).map((code) =>
-  Buffer.from(`-${errors[code].resp.split(';')[0]}`),
+const UNAVAILABLE = (['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'SHUTTING_DOWN', 'BEHIND'] as const).map(
+  (code) => Buffer.from(`-${errors[code].resp.split(';')[0]}`),
 )
 const CLUSTER_DOWN = Buffer.from('-CLUSTERDOWN')
 
@@ -27,7 +28,7 @@ export function commonSlot(keys: readonly Buffer[]): number | null | undefined {
   return slot
 }
 
-/** CROSSSLOT or MOVED, or null if the client's shard can run the command. */
+/** Null if the command goes to the client's shard. The node refuses keyless ones itself if it does not serve that. */
 export function redirection(
   client: RedisClient,
   spec: CommandSpec,
@@ -38,8 +39,11 @@ export function redirection(
   if (slot === undefined) return null
   if (slot === null) return CROSS_SLOT
   const shard = shardOfSlot(slot, topology.shardCount)
-  if (shard === client.session.shard) return null
-  return errorReply(`MOVED ${slot} ${addressFor(client, topology.shard(shard).master)}`)
+  const isServed = topology.serves(shard)
+  if (isServed && shard === client.session.shard) return null
+  const { master, replicas } = topology.shard(shard)
+  const target = isServed ? master : [master, ...replicas].find(({ isSelf }) => !isSelf)
+  return target === undefined ? NOT_SERVED : errorReply(`MOVED ${slot} ${addressFor(client, target)}`)
 }
 
 /** Cluster clients retry CLUSTERDOWN, and most of them first read the topology again. */

@@ -34,8 +34,15 @@ async function listen(frontend: FrontendContext, first: number, add: AddListener
   // The topology needs the address before the first client arrives.
   executor.setRedisClusterAddress(config.advertiseRedisCluster || formatHostPort(host, first))
   const ports: number[] = []
-  for (let shard = 1; shard <= executor.shardCount && !frontend.isClosing; shard++)
-    ports.push(await add({ commands, shard, takeHttp: null }).listen(config.host, first + shard - 1))
+  for (let shard = 1; shard <= executor.shardCount && !frontend.isClosing; shard++) {
+    const listener = add({ commands, shard, takeHttp: null })
+    // M18: subscribers and tracking clients would otherwise wait for messages that no longer come.
+    const stop = executor.shardMap.onChange((changed, state) => {
+      if (changed === shard && state === 'absent') listener.finish()
+    })
+    frontend.stopHooks.push(stop)
+    ports.push(await listener.listen(config.host, first + shard - 1))
+  }
   frontend.redisClusterPorts = ports
   log('info', 'Listening for Redis Cluster clients. Their keyspace is separate from that of the Redis port', {
     event: 'redis_cluster_listening',

@@ -4,6 +4,7 @@
  */
 
 import type { Executor, GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
+import type { ShardPlacementStatus } from '../../api/shard-map.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'
@@ -24,12 +25,23 @@ export interface ClusterNode {
   readonly isSelf: boolean
 }
 
+/** What a port reports about a shard that this node does not serve. */
+const NO_REPLICA = {
+  ...{ term: 0, firstIndex: 0, lastIndex: 0, commitIndex: 0, appliedIndex: 0 },
+  keyspace: [],
+  libraryTotals: { libraries: 0, functions: 0 },
+}
+
+type ShardView = Pick<GroupStatus, 'id' | 'preferredLeader' | 'voters' | 'quorum' | keyof typeof NO_REPLICA>
+
 export interface ClusterShard {
-  readonly group: GroupStatus
+  readonly group: ShardView
   readonly firstSlot: number
   readonly lastSlot: number
   readonly master: ClusterNode
   readonly replicas: readonly ClusterNode[]
+  /** This node's port, whether or not it serves the shard. */
+  readonly self: ClusterNode
 }
 
 export class ClusterTopology {
@@ -57,6 +69,10 @@ export class ClusterTopology {
 
   get shardCount(): number {
     return this.#executor.shardCount
+  }
+
+  serves(shard: number): boolean {
+    return this.#executor.shardMap.localState(shard) === 'serving'
   }
 
   ownId(shard: number): string {
@@ -98,7 +114,19 @@ export class ClusterTopology {
         reachable ? redisClusterAddress : (known.get(peerId) ?? redisClusterAddress),
       ]),
     )
-    return shardsOf(status, this.#addresses)
+    const groups = (this.#executor.shardMap.status()?.shards ?? []).map((placed) =>
+      this.#viewOf(placed, status),
+    )
+    return shardsOf(status, groups, this.#addresses)
+  }
+
+  /** A serving replica knows its voters before the placement does. This node is among them only if it serves. */
+  #viewOf({ id, preferredLeader, replicas }: ShardPlacementStatus, status: NodeStatus): ShardView {
+    const { name, groups, quorum } = status
+    const own = groups.find((group) => group.id === id)
+    if (own !== undefined && this.serves(id)) return { ...own, voters: [...own.voters, name] }
+    const voters = replicas.flatMap(({ node, isVoter }) => (isVoter && node !== name ? node : []))
+    return { ...NO_REPLICA, id, preferredLeader, voters, quorum }
   }
 }
 
@@ -116,8 +144,11 @@ function nodeId(clusterId: string, peerId: number, shard: number): string {
   return runId(`${clusterId} ${peerId} ${shard}`)
 }
 
-function shardsOf(status: NodeStatus, addresses: ReadonlyMap<number, string>): ClusterShard[] {
-  const groups = status.groups.slice(1)
+function shardsOf(
+  status: NodeStatus,
+  groups: readonly ShardView[],
+  addresses: ReadonlyMap<number, string>,
+): ClusterShard[] {
   // The order of the members must be the same on every node.
   const served = status.peers
     .flatMap((peer) => {
@@ -131,31 +162,32 @@ function shardsOf(status: NodeStatus, addresses: ReadonlyMap<number, string>): C
       id: nodeId(status.clusterId, node.peer.member.peerId, group.id),
       port: node.port + group.id - 1,
     }))
-    const master = masterOf(group, nodes)
+    const self = must(
+      nodes.find(({ isSelf }) => isSelf),
+      'address of the Redis Cluster ports',
+    )
+    const voters = nodes.filter(({ peer }) => group.voters.includes(peer.member.name))
+    const master = masterOf(group, voters) ?? self
     return {
       group,
       firstSlot: firstSlotOf(group.id, groups.length),
       lastSlot: firstSlotOf(group.id + 1, groups.length) - 1,
       master,
-      replicas: nodes.filter(
-        (node) => node !== master && (node.isSelf || group.voters.includes(node.peer.member.name)),
-      ),
+      replicas: voters.filter((node) => node !== master),
+      self,
     }
   })
 }
 
 function masterOf(
-  { id, preferredLeader, voters, quorum }: GroupStatus,
+  { id, preferredLeader, quorum }: ShardView,
   nodes: readonly ClusterNode[],
-): ClusterNode {
+): ClusterNode | undefined {
   // The shards of a lost node go to different nodes.
   const start = id % Math.max(1, nodes.length)
   const rotated = [...nodes.slice(start), ...nodes.slice(0, start)]
-  const candidates = [
-    ...rotated.filter(({ peer }) => peer.member.name === preferredLeader),
-    ...rotated.filter(({ peer }) => voters.includes(peer.member.name)),
-  ]
+  const candidates = [...rotated.filter(({ peer }) => peer.member.name === preferredLeader), ...rotated]
   // A node that is cut off cannot serve, but its clients may well reach the others.
   const usable = candidates.find(({ peer, isSelf }) => (quorum ? peer.reachable : !isSelf))
-  return must(usable ?? nodes.find(({ isSelf }) => isSelf), 'address of the Redis Cluster ports')
+  return usable ?? candidates[0]
 }

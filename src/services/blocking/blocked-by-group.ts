@@ -3,7 +3,6 @@
 import type { BlockedCommand, BlockedDone, BlockingApi } from '../../api/blocking.ts'
 import type { Session } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
-import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { BlockedClients, BlockedMemory } from './blocked-clients.ts'
@@ -46,7 +45,9 @@ export class BlockedByGroup implements BlockingApi {
   }
 
   begin(request: BlockedCommand, done: BlockedDone): void {
-    must(this.#of(request.session), 'blocked clients of a group').begin(request, done)
+    const clients = this.#of(request.session)
+    if (clients === undefined) done(null, this.#clock.monotonicMs())
+    else clients.begin(request, done)
   }
 
   unblock(session: Session, withError: boolean): void {
