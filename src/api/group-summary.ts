@@ -4,9 +4,17 @@ import { META_GROUP } from '../protocol/shards.ts'
 import type { GroupStatus, NodeStatus } from './execute.ts'
 
 /** The name that operators see. The only group of an unsharded cluster is called `data`. */
-export function groupName(id: number, groupCount: number): string {
+export function groupName(id: number, count: number): string {
   if (id !== META_GROUP) return `shard${id}`
-  return groupCount > 1 ? 'meta' : 'data'
+  return count > 1 ? 'meta' : 'data'
+}
+
+/** The number of groups in the cluster, including those of which the node has no replica. */
+export function groupCount({
+  groups = [],
+  shardCount = 0,
+}: Partial<Pick<NodeStatus, 'groups' | 'shardCount'>>): number {
+  return Math.max(groups.length, shardCount + 1)
 }
 
 /** The group can commit writes, as far as the reporting node knows. */
@@ -15,9 +23,9 @@ export function isGroupAvailable({ leader, quorum }: GroupStatus): boolean {
 }
 
 /** KalamDB's fields for a member. Before bootstrap, a node knows only that there will be a meta group. */
-export function groupCountFields({ groups }: NodeStatus, member: string) {
+export function groupCountFields(status: NodeStatus, member: string) {
   return {
-    total_groups: Math.max(1, groups.length),
-    groups_leading: groups.filter(({ leader }) => leader === member).length,
+    total_groups: groupCount(status),
+    groups_leading: status.groups.filter(({ leader }) => leader === member).length,
   }
 }

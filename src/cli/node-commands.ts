@@ -4,7 +4,7 @@
  */
 
 import type { Command } from 'commander'
-import { groupName, isGroupAvailable } from '../api/group-summary.ts'
+import { groupCount, groupName, isGroupAvailable } from '../api/group-summary.ts'
 import type { Argument } from '../client/connection.ts'
 import { parseHostPort } from '../lib/host-port.ts'
 import { type StatusReport, statusOf } from './cluster/probe.ts'
@@ -77,10 +77,10 @@ function describe(report: StatusReport): string {
 }
 
 /** The lines about the Raft groups of a sharded cluster. */
-function groupTable({ groups = [] }: StatusReport): string[] {
-  if (groups.length < 2) return []
-  const rows = groups.map((group) => [
-    groupName(group.id, groups.length),
+function groupTable(report: StatusReport): string[] {
+  if (groupCount(report) < 2) return []
+  const rows = (report.groups ?? []).map((group) => [
+    groupName(group.id, groupCount(report)),
     isGroupAvailable(group) ? group.leader : 'none',
     String(group.term),
     String(group.lagEntries),

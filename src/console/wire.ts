@@ -89,7 +89,7 @@ export interface ConsoleMetrics {
   /** The number of keys in each shard that the node serves as Redis Cluster. Older versions omit it. */
   readonly shardKeys?: readonly number[]
   readonly peers: readonly ConsolePeerMetrics[]
-  /** The meta group and then the shards. Absent from binaries that do not support shards. */
+  /** The meta group and then the node's shards. Absent from binaries that do not support shards. */
   readonly groups?: readonly ConsoleGroupMetrics[]
   readonly freeBytes: number | null
   readonly tableBytes: number

@@ -1,7 +1,6 @@
 /** The check of `kvorum doctor` for shards (M6). It reports nothing about an unsharded cluster. */
 import type { GroupStatus } from '../../api/execute.ts'
-import { groupName, isGroupAvailable } from '../../api/group-summary.ts'
-import { META_GROUP } from '../../protocol/shards.ts'
+import { groupCount, groupName, isGroupAvailable } from '../../api/group-summary.ts'
 import { bytesText } from '../progress.ts'
 import {
   type CheckResult,
@@ -23,38 +22,31 @@ export const shardCheck: DoctorCheck = ({ nodes }) => {
   const replicas = nodes.flatMap(({ name, status }) =>
     (status?.groups ?? []).map((group) => ({ ...group, name })),
   )
-  const ids = new Set(replicas.map(({ id }) => id))
-  const voters = nodes.filter(({ peer }) => peer.voter).map(({ name }) => name)
-  const results = [...ids]
-    .filter((id) => id !== META_GROUP)
-    .map((shard) =>
-      checkShard(
-        groupName(shard, ids.size),
-        replicas.filter(({ id }) => id === shard),
-        voters,
-      ),
-    )
+  const count = Math.max(1, ...nodes.map(({ status }) => groupCount(status ?? {})))
+  const results = Array.from({ length: count - 1 }, (_, at) =>
+    checkShard(
+      groupName(at + 1, count),
+      replicas.filter(({ id }) => id === at + 1),
+    ),
+  )
   const unseen = nodes.filter(({ status }) => status === null)
   if (results.length === 0 || unseen.length === 0) return results
   return [...results, unchecked(`could not check the replicas on ${namesOf(unseen)}`)]
 }
 
-/** `voters` are those of the cluster. */
-function checkShard(
-  shard: string,
-  replicas: readonly NamedReplica[],
-  voters: readonly string[],
-): CheckResult {
+function checkShard(shard: string, replicas: readonly NamedReplica[]): CheckResult {
   const [best] = replicas
     .filter(isGroupAvailable)
     .sort((a, b) => b.term - a.term || b.appliedIndex - a.appliedIndex)
   const network =
     'An election may be in progress, so check again. If this persists, start the nodes that are down, and check the network between the peer ports'
   if (best === undefined) return fail(`${shard} has no leader with a quorum`, network, RUNBOOK)
-  const cutOff = replicas.filter((replica) => !isGroupAvailable(replica))
+  const cutOff = replicas.filter(
+    (replica) => best.voters.includes(replica.name) && !isGroupAvailable(replica),
+  )
   if (cutOff.length > 0)
     return fail(`${best.leader} leads ${shard}, but ${namesOf(cutOff)} cannot serve it`, network, RUNBOOK)
-  const missing = voters.filter((name) => !best.voters.includes(name))
+  const missing = replicas.map(({ name }) => name).filter((name) => !best.voters.includes(name))
   if (missing.length > 0) {
     const remedy = `This is normal while a node is added or removed. If it persists, check the log of ${best.leader}`
     return warn(`the voters of ${shard} do not include ${missing.join(', ')}`, remedy)

@@ -40,8 +40,11 @@ export function bestMetrics({ members }: PolledCluster): ConsoleMetrics | null {
 
 /** Each Raft group as its best-informed replica knows it, with the largest lag of the members that respond. */
 export function groupRows(view: PolledCluster): ConsoleGroupMetrics[] {
-  return (bestMetrics(view)?.groups ?? []).map((group, id) => {
-    const replicas = view.members.flatMap(({ figures }) => figures?.groups?.[id] ?? [])
+  const all = view.members.flatMap(({ figures }) => figures?.groups ?? [])
+  const byName = new Map([...all, ...(bestMetrics(view)?.groups ?? [])].map((group) => [group.name, group]))
+  const groups = [...byName.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  return groups.map((group) => {
+    const replicas = all.filter(({ name }) => name === group.name)
     const [best = group] = replicas
       .filter(({ leader }) => leader !== '')
       .sort((a, b) => b.term - a.term || a.lag - b.lag)

@@ -1,6 +1,6 @@
 /** Node metrics for the web console: a subset of /metrics and INFO, small enough to poll every second. */
 import type { NodeStatus } from '../../api/execute.ts'
-import { groupName, isGroupAvailable } from '../../api/group-summary.ts'
+import { groupCount, groupName, isGroupAvailable } from '../../api/group-summary.ts'
 import type { ConsoleGroupMetrics, ConsoleMetrics, ConsolePeerMetrics } from '../../console/wire.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import type { FrontendContext } from '../context.ts'
@@ -21,7 +21,9 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
     uptimeMs: frontend.clock.monotonicMs() - frontend.startedAtMs,
     peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
     groups: groupsOf(status),
-    shardKeys: frontend.redisClusterPorts.map((_port, at) => status.groups[at + 1]?.keyspace[0]?.keys ?? 0),
+    shardKeys: frontend.redisClusterPorts.map(
+      (_port, at) => status.groups.find(({ id }) => id === at + 1)?.keyspace[0]?.keys ?? 0,
+    ),
     freeBytes: free === Number.MAX_SAFE_INTEGER ? null : free,
     tableBytes: counters.table_bytes ?? 0,
     logBytes: counters.log_bytes ?? 0,
@@ -36,11 +38,11 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
   }
 }
 
-function groupsOf({ groups }: NodeStatus): ConsoleGroupMetrics[] {
-  return groups.map((group) => {
+function groupsOf(status: NodeStatus): ConsoleGroupMetrics[] {
+  return status.groups.map((group) => {
     const { id, term, lagEntries, storeBytes, logBytes } = group
     const leader = isGroupAvailable(group) ? group.leader : ''
-    return { name: groupName(id, groups.length), leader, term, lag: lagEntries, storeBytes, logBytes }
+    return { name: groupName(id, groupCount(status)), leader, term, lag: lagEntries, storeBytes, logBytes }
   })
 }
 

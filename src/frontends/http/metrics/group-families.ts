@@ -1,6 +1,6 @@
 /** Metrics of this node's replica of each Raft group (M6). */
 import type { GroupStatus } from '../../../api/execute.ts'
-import { groupName, isGroupAvailable } from '../../../api/group-summary.ts'
+import { groupCount, groupName, isGroupAvailable } from '../../../api/group-summary.ts'
 import { flag, gauges, type MetricFamily } from './family.ts'
 
 export const groupFamilies: readonly MetricFamily[] = [
@@ -42,7 +42,7 @@ export const groupFamilies: readonly MetricFamily[] = [
 ]
 
 function perGroup(name: string, help: string, read: (group: GroupStatus) => number): MetricFamily {
-  return gauges(name, help, ['group'], ({ status: { groups } }) =>
-    groups.map((group) => [[groupName(group.id, groups.length)], read(group)]),
+  return gauges(name, help, ['group'], ({ status }) =>
+    status.groups.map((group) => [[groupName(group.id, groupCount(status))], read(group)]),
   )
 }
