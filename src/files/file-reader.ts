@@ -16,6 +16,8 @@ import {
   parseLinkKey,
 } from '../engine/files/file-records.ts'
 import type { ByteString } from '../lib/bytes.ts'
+import { errorCode } from '../lib/coded-error.ts'
+import { absentShard } from '../query/runtime/outcome.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { TableKeyspace } from '../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../sql/schema/definition.ts'
@@ -38,7 +40,7 @@ export function openStoredFile(
     linksOfFile(TableKeyspace.visibleTo(owner, table), id),
     table.columns.length,
     (error, links) => {
-      if (error !== null) return done(readError(error))
+      if (error !== null) return done(readError(group, error))
       const now = group.state.tables.definitions.tableByOid(table.oid ?? 0)
       // A rewrite moves the links to the table's new id.
       if (now !== null && now.id !== table.id) return openStoredFile(group, now, owner, id, done)
@@ -70,10 +72,11 @@ function readValue(
   done: (value: Buffer | null) => void,
 ): void {
   group.readRange({ from: key, to: `${key}\0` }, 1, (error, rows) =>
-    error === null ? done(rows[0]?.value ?? null) : fail(readError(error)),
+    error === null ? done(rows[0]?.value ?? null) : fail(readError(group, error)),
   )
 }
 
-function readError({ message }: Error): StatementError {
-  return { ...clusterError('INTERNAL', message), effect: 'none' }
+function readError(group: Group, error: Error): StatementError {
+  if (errorCode(error) === 'CLOSED' && group.state.sharding.isShard) return absentShard(group.id).error
+  return { ...clusterError('INTERNAL', error.message), effect: 'none' }
 }

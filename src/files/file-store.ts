@@ -28,6 +28,7 @@ import type { QueryHost } from '../query/host.ts'
 import { withGrants } from '../query/privileges/holders.ts'
 import { authorizeAccess } from '../query/privileges/object-access.ts'
 import { refuseUnderPolicies } from '../query/privileges/row-security.ts'
+import { absentShard } from '../query/runtime/outcome.ts'
 import { errorOfReply } from '../query/runtime/write-errors.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
@@ -103,7 +104,8 @@ export class FileStore implements FileService {
         this.#host.clock.defer(() => {
           this.#inFlight.splice(this.#inFlight.indexOf(chunk.group), 1)
           this.#sendChunks()
-          chunk.done(failure)
+          if (failure === null) chunk.done(null)
+          else this.#host.hosts.explain(failure, chunk.done)
         })
       })
     }
@@ -166,7 +168,9 @@ export class FileStore implements FileService {
     id: string,
     done: OpenDone,
   ): void {
-    const { group } = this.#host.hosts.ofTable(table, owner)
+    const home = this.#host.hosts.idOfTable(table, owner)
+    const group = this.#host.hosts.serving(home)?.group
+    if (group === undefined) return done(absentShard(home).error)
     if (group === this.#host.group) return openStoredFile(group, table, owner, id, done)
     group.readBarrier(options, (code) =>
       code === null ? openStoredFile(group, table, owner, id, done) : done(refusal(code)),

@@ -13,19 +13,22 @@ import {
 } from '../parquet/user-exports/user-archives.ts'
 import { filesOf } from '../query/export-statements/storages.ts'
 import type { QueryHost } from '../query/host.ts'
+import { absentShard } from '../query/runtime/outcome.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 
 type Done = (file: FileReader | StatementError) => void
 
 export function openExport(
-  { hosts }: QueryHost,
+  { hosts, clock }: QueryHost,
   { user, id }: ExportRequest,
   options: ExecuteOptions,
   done: Done,
 ): void {
-  const host = hosts.ofOwner(user)
-  const { group, clock } = host
   const answer: Done = (file) => clock.defer(() => done(file))
+  const home = hosts.idOfOwner(user)
+  const host = hosts.serving(home)
+  if (host === undefined) return answer(absentShard(home).error)
+  const { group } = host
   group.readBarrier({ ...options, consistency: 'linearizable' }, (code) => {
     const caller = actorOf(options.principal)
     if (code !== null || caller === null)

@@ -9,10 +9,11 @@ import type { Group, OwnCommand } from '../api/group.ts'
 import type { StatementError } from '../api/sql.ts'
 import { fileCommands, STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
 import { CHUNK_BYTES } from '../engine/files/file-records.ts'
-import { must } from '../lib/assert.ts'
 import type { Timer } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
+import { META_GROUP } from '../protocol/shards.ts'
 import type { QueryHost } from '../query/host.ts'
+import { absentShard } from '../query/runtime/outcome.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { FILE_SUBFOLDER, type FileRef, fileRefText } from '../sql/types/file-ref.ts'
 
@@ -33,19 +34,17 @@ export class StagedUpload implements Upload {
   readonly #parts = new Set<string>()
   /** The ids of the files that may have a chunk in the store. */
   readonly #staged = new Set<string>()
-  #group: Group
+  #group = META_GROUP
   #renewal: Timer | null = null
   #isClosed = false
 
   constructor(host: UploadHost) {
     this.#host = host
-    this.#group = host.hosts.meta.group
   }
 
   add(file: UploadedFile): FileWriter {
     const refusal = this.#refusalOf(file)
-    if (this.#parts.size === 0 && file.group !== undefined)
-      this.#group = must(this.#host.hosts.all[file.group], 'group of an upload').group
+    if (this.#parts.size === 0 && file.group !== undefined) this.#group = file.group
     this.#parts.add(file.part)
     const id = this.#host.newId()
     const sink: ChunkSink = {
@@ -81,7 +80,10 @@ export class StagedUpload implements Upload {
       return true
     }
     const command = { code: fileCommands.storeFileChunk.code, args: [Buffer.from(id), ...args] }
-    this.#host.sendChunk(this.#group, command, isWanted, (error) => {
+    const home = this.#host.hosts.serving(this.#group)
+    if (home === undefined)
+      return this.#host.clock.defer(() => this.#isClosed || done(absentShard(this.#group).error))
+    this.#host.sendChunk(home.group, command, isWanted, (error) => {
       if (!this.#isClosed) done(error)
     })
   }
@@ -95,7 +97,9 @@ export class StagedUpload implements Upload {
 
   /** The outcome does not matter: the TTL covers a lost discard, and the next renewal a lost one. */
   #submit(code: number): void {
-    this.#group.submit({ code, args: [...this.#staged].map((id) => Buffer.from(id)) }, () => {})
+    this.#host.hosts
+      .serving(this.#group)
+      ?.group.submit({ code, args: [...this.#staged].map((id) => Buffer.from(id)) }, () => {})
   }
 }
 

@@ -61,8 +61,8 @@ export function findUsableParts(
   options: ExecuteOptions,
   answer: (usable: UsableParts) => void,
 ): void {
-  const done = (parts: UsableParts['parts'], home = host): void =>
-    answer({ parts, group: host.hosts.hasShards ? home.group.id : undefined })
+  const done = (parts: UsableParts['parts'], home = host.group.id): void =>
+    answer({ parts, group: host.hosts.hasShards ? home : undefined })
   const readings = readingsOf(preview)
   const names = readings.map(({ parsed }) => impersonatedName(parsed)).filter((name) => name !== '')
   const check = (then: typeof done): void => {
@@ -115,7 +115,7 @@ function likelyHome(
   { dialect, parsed: given, hasValues }: Reading,
   caller: Actor,
   users: ImpersonatedUsers,
-): QueryHost | null {
+): number | null {
   const {
     tables: { definitions },
     engineLevel,
@@ -153,7 +153,7 @@ function likelyHome(
         return true
       }),
   )
-  return found === undefined ? null : host.hosts.ofTable(found.table, actor.owner)
+  return found === undefined ? null : host.hosts.idOfTable(found.table, actor.owner)
 }
 
 function mayNameOthers(statement: StatementSyntax): boolean {

@@ -118,7 +118,8 @@ export class NodeServices {
     this.#relay.removeShard(group)
     this.live.removeShard(host)
     this.waiting.remove(group)
-    host.holders.close(() => {})
+    host.holders.abandon()
+    host.files()?.stop()
   }
 
   #addShard(group: Group): void {

@@ -69,6 +69,7 @@ export class ParquetExport {
   readonly #offers: FileOffers
   readonly bucket: BucketDestination
   readonly archives: UserArchives
+  readonly #jobs: ParquetExportJob[] = []
   readonly #lanes: readonly ExportLane[]
 
   constructor(options: ParquetExportOptions) {
@@ -124,7 +125,13 @@ export class ParquetExport {
       markDirty: (folder) => this.markDirty(folder),
     })
     group.addLeaderJob(exportJob)
+    this.#jobs.push(exportJob)
     return { destination, shared: new SharedReconciler(host), owners: new OwnersReconciler(host) }
+  }
+
+  /** For a replica that was deleted. Its jobs must give up their turns in the node's queues. */
+  stop(): void {
+    for (const job of [...this.#jobs, this.archives.job]) job.stop()
   }
 
   tick(nowMs: number): void {

@@ -105,7 +105,14 @@ export class GatewayContext implements StatementContext {
 
   get catalogs(): CatalogLookup | undefined {
     this.#catalogs ??=
-      this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter), () => this.accounts)
+      this.gateway &&
+      new SchemaLookup(
+        new CatalogObjects(
+          this.#host.hosts.missingShard() ? { ...this.gateway, lacksShard: true } : this.gateway,
+          this.meter,
+        ),
+        () => this.accounts,
+      )
     return this.#catalogs
   }
 

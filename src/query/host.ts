@@ -3,23 +3,25 @@
 import type { Accounts } from '../api/accounts.ts'
 import { actorOf } from '../api/actor.ts'
 import type { Backends } from '../api/backends.ts'
+import { NestedError } from '../api/command-error.ts'
 import type { ExecuteOptions, NodeStatus, Principal } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
 import type { ShardMap } from '../api/shard-map.ts'
+import type { StatementError } from '../api/sql.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { SerialQueue } from '../lib/serial-queue.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
-import type { ErrorCode } from '../protocol/errors.ts'
-import { groupOfOwner } from '../protocol/shards.ts'
+import { groupOfOwner, META_GROUP } from '../protocol/shards.ts'
 import type { EstimateSource } from '../sql/planner/statistics.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { NodeCrypto } from './runtime/node-crypto.ts'
+import { absentShard, type FailedOutcome, refusedWith } from './runtime/outcome.ts'
 import type { SqlMemoryPool } from './runtime/query-memory.ts'
 import { StatisticsCache } from './statistics/statistics-cache.ts'
 
@@ -55,7 +57,7 @@ export interface QueryHost extends TopicHost {
 /** The schema, the sequences and the row counts. Whatever counts in `_seq` must come from the state of one group. */
 export type CatalogView = Pick<TablesView, 'definitions' | 'rowsOf' | 'sequences' | 'parquet'>
 
-/** The meta group's catalog, with the rows of all groups. The count of a sharded table is only an estimate. */
+/** The meta group's catalog, with the rows of local groups. The count of a sharded table is only an estimate. */
 class ClusterTables implements CatalogView {
   readonly #meta: Group
   readonly #all: readonly QueryHost[]
@@ -95,7 +97,8 @@ export class GroupHosts {
   readonly startedMs: number
   readonly #all: QueryHost[]
   /** A statement asks for the shard of its owner several times. */
-  #last: { readonly owner: string; readonly host: QueryHost } | null = null
+  #last: { readonly owner: string; readonly id: number } | null = null
+  #lastRemoved: number | null = null
 
   constructor(meta: Omit<QueryHost, 'hosts'>) {
     this.meta = { ...meta, hosts: this }
@@ -123,18 +126,62 @@ export class GroupHosts {
     return this.meta.group.state.sharding.count > 0
   }
 
-  /** The host of the owner's rows in USER and STREAM tables. */
-  ofOwner(owner: string): QueryHost {
-    const { count } = this.meta.group.state.sharding
-    if (count === 0) return this.meta
-    if (this.#last?.owner !== owner)
-      this.#last = { owner, host: must(this.get(groupOfOwner(owner, count)), 'shard of an owner') }
-    return this.#last.host
+  /** Like get(), but without a replica that is still being copied. */
+  serving(id: number): QueryHost | undefined {
+    return id !== META_GROUP && this.meta.shardMap.localState(id) === 'absent' ? undefined : this.get(id)
   }
 
-  /** The host of the rows that `owner` sees in a table. */
-  ofTable(table: Pick<TableDefinition, 'kind'>, owner: string): QueryHost {
-    return isOwned(table) ? this.ofOwner(owner) : this.meta
+  /** Throws NestedError unless this node serves the group. */
+  require(id: number): QueryHost {
+    const host = this.serving(id)
+    if (host === undefined) throw new NestedError(absentShard(id).error)
+    return host
+  }
+
+  /** Those of all groups of the cluster, indexed by id. Throws like require(). */
+  requireAll(): readonly QueryHost[] {
+    const refusal = this.missingShard()
+    if (refusal !== null) throw new NestedError(refusal.error)
+    return [...this.#all]
+  }
+
+  /** The refusal of whatever needs every shard; null if this node serves them all. */
+  missingShard(): FailedOutcome | null {
+    const { count } = this.meta.group.state.sharding
+    for (let id = 1; id <= count; id++) if (this.serving(id) === undefined) return absentShard(id)
+    return null
+  }
+
+  /** The group of the owner's rows in USER and STREAM tables. */
+  idOfOwner(owner: string): number {
+    const { count } = this.meta.group.state.sharding
+    if (count === 0) return META_GROUP
+    if (this.#last?.owner !== owner) this.#last = { owner, id: groupOfOwner(owner, count) }
+    return this.#last.id
+  }
+
+  /** The group of the rows that `owner` sees in a table. */
+  idOfTable(table: Pick<TableDefinition, 'kind'>, owner: string): number {
+    return isOwned(table) ? this.idOfOwner(owner) : META_GROUP
+  }
+
+  /** Throws like require(). */
+  ofOwner(owner: string): QueryHost {
+    return this.require(this.idOfOwner(owner))
+  }
+
+  /**
+   * A replica that is being deleted refuses its work as if the node were stopping. `done` gets the real reason, which
+   * is known only after the current event.
+   */
+  explain(error: StatementError, done: (error: StatementError) => void): void {
+    const isStop =
+      error.kind === 'cluster' && !error.detail && ['SHUTTING_DOWN', 'NOT_READY'].includes(error.code)
+    if (!isStop || !this.hasShards || this.meta.holders.isLeaving) return done(error)
+    this.meta.clock.defer(() => {
+      const id = this.#lastRemoved
+      done(id === null || this.serving(id) ? error : { ...error, ...absentShard(id).error })
+    })
   }
 
   /**
@@ -145,22 +192,26 @@ export class GroupHosts {
     const { group } = this.meta
     const nowMs = group.logTimeMs()
     if (!this.hasShards) return nowMs
-    const shard = this.ofOwner(actorOf(principal)?.owner ?? '').group
+    const shard = this.serving(this.idOfOwner(actorOf(principal)?.owner ?? ''))?.group
+    if (shard === undefined) return nowMs
     const aheadMs = shard.state.wallTime.toWall(shard.logTimeMs()) - group.state.wallTime.toWall(nowMs)
     return nowMs + Math.max(0, aheadMs)
   }
 
-  /** The groups that may have rows of the table. */
+  /** The groups that may have rows of the table. Throws like require(). */
   withRowsOf(table: TableDefinition): readonly QueryHost[] {
-    return this.hasShards && isOwned(table) ? this.#all.slice(1) : [this.meta]
+    return this.hasShards && isOwned(table) ? this.requireAll().slice(1) : [this.meta]
   }
 
-  /** A read barrier in every group. `done` gets the first error. */
-  readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
-    const codes: (ErrorCode | null)[] = []
-    for (const { group } of this.#all) {
+  /** A read barrier in every group of the cluster. `done` gets the first failure. Throws like require(). */
+  readBarrier(options: ExecuteOptions, done: (failure: FailedOutcome | null) => void): void {
+    const all = this.requireAll()
+    let left = all.length
+    let failure: FailedOutcome | null = null
+    for (const { group } of all) {
       group.readBarrier(options, (code) => {
-        if (codes.push(code) === this.#all.length) done(codes.find((each) => each !== null) ?? null)
+        failure ??= code && refusedWith(code)
+        if (--left === 0) done(failure ?? this.missingShard())
       })
     }
   }
@@ -175,7 +226,7 @@ export class GroupHosts {
   removeShard(id: number): QueryHost {
     const host = must(this.get(id), 'host of a shard')
     this.#all.splice(this.#all.indexOf(host), 1)
-    this.#last = null
+    this.#lastRemoved = id
     return host
   }
 }

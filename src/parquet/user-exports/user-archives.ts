@@ -37,6 +37,7 @@ export function isDownloadable(job: TableJob): job is DownloadableExport {
 export class UserArchives {
   readonly fetcher: FileFetcher
   readonly offers: FileOffers
+  readonly job: UserExportJob
   readonly #options: UserArchivesOptions
   /** The jobs whose local archive had the right checksum. */
   readonly #verified = new Set<number>()
@@ -50,9 +51,8 @@ export class UserArchives {
     this.#options = options
     this.fetcher = options.fetcher
     this.offers = options.offers
-    options.group.addLeaderJob(
-      new UserExportJob({ ...options, markDirty: () => this.markDirty() }, options.self),
-    )
+    this.job = new UserExportJob({ ...options, markDirty: () => this.markDirty() }, options.self)
+    options.group.addLeaderJob(this.job)
   }
 
   /** An archive was added to the directory and may have become an orphan. */

@@ -64,7 +64,7 @@ import { isUnderPolicies } from '../privileges/row-security.ts'
 export type CatalogReader = Pick<
   StatementCall,
   'definitions' | 'environment' | 'actor' | 'session' | 'tables'
-> & { readonly estimates?: EstimateSource }
+> & { readonly estimates?: EstimateSource; readonly lacksShard?: boolean }
 
 /** Root owns the built-in objects. */
 export const ROOT_OID = ROOT_AUTHOR
@@ -224,11 +224,12 @@ export class CatalogObjects {
     return constraintsOf(member).filter((each) => each.kind !== 'f' || this.owner(each.key.parent) !== null)
   }
 
-  /** Null if the count would tell the user about the rows of others. */
+  /** Null if the count would tell the user about the rows of others, or would leave out a shard. */
   rowCount(table: TableDefinition): number | null {
     const { actor, tables } = this.reader
     if (table.kind === 'system') return 0
     if (isUnderPolicies(actor, this.reader.definitions, table)) return null
+    if (table.kind !== 'shared' && this.reader.lacksShard) return null
     return table.kind === 'shared' || isAtLeast(actor.role, 'dba') ? tables.rowsOf(table.id) : null
   }
 

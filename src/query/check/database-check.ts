@@ -12,7 +12,7 @@ import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
-import { refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
+import { absentShard, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
@@ -24,8 +24,8 @@ import { checkView } from './view-check.ts'
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
 export const check: RunnerOf<'check', ReadDeps> = (host, call, { table }, done, { reads }) => {
-  host.hosts.readBarrier(call.options, (code) =>
-    code === null ? new DatabaseCheck(host, reads, call, done).start(table) : done(refusedWith(code)),
+  host.hosts.readBarrier(call.options, (failure) =>
+    failure === null ? new DatabaseCheck(host, reads, call, done).start(table) : done(failure),
   )
 }
 
@@ -109,9 +109,10 @@ class DatabaseCheck implements CheckProgress {
         for (const each of this.#table?.problems ?? []) found.push({ ...each, problem: each.problem + where })
         this.#earlierRows = this.checkedRows
         this.#table = null
-        const next = host.hosts.all[sharding.group + 1]
-        if (outcome.kind === 'done' && next !== undefined) this.#checkTable(definition, next, found)
-        else this.#report(outcome, found)
+        if (outcome.kind !== 'done' || sharding.group === sharding.count) return this.#report(outcome, found)
+        const next = host.hosts.serving(sharding.group + 1)
+        if (next === undefined) this.#end(absentShard(sharding.group + 1))
+        else this.#checkTable(definition, next, found)
       },
     )
   }

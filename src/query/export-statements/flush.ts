@@ -86,8 +86,8 @@ function beginJobs(
     group.execute({ spec, database: 0, args: flushCommand(ids).args }, call.options, onResult)
   if (kind === 'compact' || !tables.some((each) => isInShards(group.state.sharding, each)))
     return send(tables.map(({ id }) => id))
-  host.hosts.readBarrier({ ...call.options, consistency: 'linearizable' }, (code) => {
-    if (code !== null) return done(refusedWith(code))
+  host.hosts.readBarrier({ ...call.options, consistency: 'linearizable' }, (failure) => {
+    if (failure !== null) return done(failure)
     // The meta group cannot tell at apply that the shards have nothing to write. No table has the id 0.
     send(tables.map((each) => (isExported(host, each) ? 0 : each.id)))
   })
@@ -137,7 +137,8 @@ function tablesOf(
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
 export const killJob: RunnerOf<'kill job'> = (meta, call, statement, done) => {
-  const host = meta.hosts.all[groupOfJob(jobNumber(statement.job), meta.group.state.sharding.count)] ?? meta
+  const number = jobNumber(statement.job)
+  const host = number < 0 ? meta : meta.hosts.require(groupOfJob(number, meta.group.state.sharding.count))
   if (host === meta) return submit(host, call, killCommand(host, call, statement), killed(statement), done)
   // The executor confirms a failure with the barrier of the meta group only.
   host.group.readBarrier(call.options, (code) => {

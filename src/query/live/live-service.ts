@@ -8,9 +8,10 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { QueryHost } from '../host.ts'
+import { absentShard } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { liveId } from '../system/live-tables.ts'
-import { LiveFailure, tooMany } from './live-failure.ts'
+import { failureOf, LiveFailure, tooMany } from './live-failure.ts'
 import { LiveHub } from './live-hub.ts'
 import { LiveMemory } from './live-memory.ts'
 import { Subscription, type SubscriptionOwner } from './subscription.ts'
@@ -38,6 +39,8 @@ export class LiveService implements EffectsListener, LiveQueries, SubscriptionOw
   }
 
   removeShard(host: QueryHost): void {
+    const failure = failureOf(absentShard(host.group.id).error)
+    for (const one of [...this.#subscriptions]) if (one.host === host) one.fail(failure)
     this.#hubs.get(host)?.reset()
     this.#hubs.delete(host)
   }
@@ -78,7 +81,7 @@ export class LiveService implements EffectsListener, LiveQueries, SubscriptionOw
     if (actor === null) return this.meta
     try {
       const { table } = this.meta.plans.get(request, context, actor).form
-      return must(this.#hubs.get(hosts.ofTable(table, actor.owner)), 'hub of a group')
+      return must(this.#hubs.get(hosts.require(hosts.idOfTable(table, actor.owner))), 'hub of a group')
     } catch (error) {
       if (error instanceof LiveFailure) return this.meta
       throw error

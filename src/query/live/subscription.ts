@@ -6,7 +6,7 @@
  */
 
 import { type Actor, actorOf } from '../../api/actor.ts'
-import { errorOfResult } from '../../api/command-error.ts'
+import { errorOfResult, NestedError } from '../../api/command-error.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import type {
   LiveChange,
@@ -127,6 +127,10 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     return textBytesOf(this.#request) + Buffer.byteLength(this.#request.id)
   }
 
+  get host(): QueryHost {
+    return this.#hub.host
+  }
+
   get status(): LiveQueryStatus {
     const request = this.#request
     const { namespace = '', name: table = '' } = this.#reader?.plan.form.table ?? {}
@@ -168,6 +172,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   fail(error: Error): void {
+    if (error instanceof NestedError) return this.fail(failureOf(error.error))
     if (error instanceof LiveFailure) return this.#end(error.code, error.message)
     if (!(error instanceof SqlFailure)) this.#hub.host.onBug(error)
     // An evaluation error would recur on any node. Lack of memory may pass, or not occur on another node.
@@ -279,7 +284,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#actor = withGrants(actor, definitions)
     const plan = this.#hub.plans.get(this.#request, this.#context, this.#actor)
     // A table of the other group has taken the name.
-    if (this.#hub.host.hosts.ofTable(plan.form.table, plan.owner) !== this.#hub.host) throw tooOld()
+    if (this.#hub.host.hosts.idOfTable(plan.form.table, plan.owner) !== this.host.group.id) throw tooOld()
     if (!this.#owner.memory.holdPlan(this, plan)) throw tooMany()
     this.#reader = new LiveQuery(plan)
     if (before !== null && this.#beginSeq !== null) {

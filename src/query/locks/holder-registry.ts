@@ -28,6 +28,8 @@ export interface RegisteredHolder {
 export class HolderRegistry implements EffectsListener {
   /** The node is shutting down, so no statement may wait for a lock any longer. */
   isLeaving = false
+  /** This node's replica of the shard was deleted. The other replicas let the lease expire. */
+  isRemoved = false
   readonly group: Group
   readonly clock: Clock
   readonly #holders = new Map<number, RegisteredHolder>()
@@ -107,9 +109,15 @@ export class HolderRegistry implements EffectsListener {
     else this.#onEnded = done
   }
 
+  /** M24: ends all holders, but not their connections. */
+  abandon(): void {
+    this.isRemoved = true
+    this.close(() => {})
+  }
+
   /** Makes sure that there is another tick. */
   watch(): void {
-    this.#timer ??= this.clock.setTimer(TICK_MS, () => this.#tick())
+    if (!this.isRemoved) this.#timer ??= this.clock.setTimer(TICK_MS, () => this.#tick())
   }
 
   #reviewAll(): void {

@@ -29,6 +29,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
+import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
@@ -112,6 +113,7 @@ export class Holder implements RegisteredHolder {
   isAborted(): boolean {
     if (!this.group.state.sharding.isShard) return false
     if (!this.#isBusy && this.#isCreated && this.#record === null) this.#onRecordGone()
+    if (this.#registry.isRemoved) return this.isEnded
     return this.#ended?.kind === 'sql' && this.#ended.failure.code === 'LOCKS_ENDED'
   }
 
@@ -220,7 +222,8 @@ export class Holder implements RegisteredHolder {
   }
 
   lose(): void {
-    if (this.#registry.isLeaving)
+    if (this.#registry.isRemoved) this.#end(absentShard(this.group.id).error)
+    else if (this.#registry.isLeaving)
       this.#terminate('because the node is shutting down', clusterError('SHUTTING_DOWN'))
     else
       this.#terminate(
@@ -522,8 +525,15 @@ export class Holder implements RegisteredHolder {
         clock.setTimer(RESEND_MS, () => (isWanted() ? this.#send(call, send, done) : done(result)))
         return
       }
-      if (result.error === 'UNKNOWN_OUTCOME' && number !== 0) this.lose()
-      done(result)
+      const isUnknown = result.error === 'UNKNOWN_OUTCOME'
+      const end = (): void => {
+        if (isUnknown && number !== 0) this.lose()
+        done(result)
+      }
+      // M24: a replica answers its commands just before the registry learns of its deletion.
+      if ((isUnknown || result.error === 'SHUTTING_DOWN') && this.group.state.sharding.isShard)
+        clock.defer(end)
+      else end()
     })
   }
 }

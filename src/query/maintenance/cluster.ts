@@ -50,13 +50,14 @@ export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[]
 export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
   const { name: self, groups, reasons } = host.status()
   if (groups.length === 0) return done(refusedWith('NOT_READY', reasons[0]))
+  const hosts = host.hosts.requireAll()
   const target = 'node' in action && typeof action.node === 'number' ? action.node : null
   const upto = 'upto' in action ? action.upto : null
   const rows: Value[][] = []
   let left = groups.length
   for (const { id, leader } of groups) {
     const request = { action, self, leader, options: call.options }
-    runInGroup(must(host.hosts.all[id], 'host'), request, (error, snapshotIndex) => {
+    runInGroup(must(hosts[id], 'host'), request, (error, snapshotIndex) => {
       const row = [
         action.name,
         groupName(id, groups.length),

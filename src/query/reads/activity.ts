@@ -78,8 +78,8 @@ interface GroupHolder {
   readonly holder: HolderRecord
 }
 
-function visibleHolders({ hosts }: QueryHost, reader: Reader): GroupHolder[] {
-  return hosts.all
+function visibleHolders(hosts: readonly QueryHost[], reader: Reader): GroupHolder[] {
+  return hosts
     .flatMap(({ group }) => group.state.locks.holders().map((holder) => ({ group, holder })))
     .filter(({ holder }) => isVisible(reader, holder))
 }
@@ -113,7 +113,7 @@ export function activitySource(
 
 function* lockRows(host: QueryHost, reader: Reader): Generator<SystemRow> {
   // Records change in place while the rows are read in time slices.
-  const holders = visibleHolders(host, reader).map(({ group, holder }) => ({
+  const holders = visibleHolders(host.hosts.requireAll(), reader).map(({ group, holder }) => ({
     identity: {
       virtualtransaction: `${group.state.sharding.isShard ? `${group.id}:` : ''}${holder.session}/${holder.number}`,
       pid: holder.client.processId || null,
@@ -184,7 +184,9 @@ export class ClusterActivity implements BackendAccess {
     this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
-    const connected = visibleHolders(host, reader).filter(({ holder }) => holder.client.processId !== 0)
+    const connected = visibleHolders(host.hosts.all, reader).filter(
+      ({ holder }) => holder.client.processId !== 0,
+    )
     this.#holders = new Map(connected.map((each) => [each.holder.client.processId, each]))
   }
 
@@ -201,6 +203,8 @@ export class ClusterActivity implements BackendAccess {
   /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */
   blockers(processId: number): number[] {
     const found = this.#holders.get(processId)
+    // Its locks may be in a shard that this node lacks.
+    if (found === undefined) this.#host.hosts.requireAll()
     const blockers = found?.group.state.locks.blockers(found.holder) ?? []
     return blockers
       .filter((blocker) => isVisible(this.#reader, blocker))

@@ -17,6 +17,7 @@ import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
+import { absentShard } from '../runtime/outcome.ts'
 import { isCurrent, type SqlReadOutcome } from '../scans/reads.ts'
 
 /** The most rows that one command reads. */
@@ -77,7 +78,10 @@ export function pointRead(
     if (target.some((key) => writeSet.get(key) !== undefined)) return done(writtenRows(writeSet, target))
   }
   const read = new RowRead(target, ROWS_MAX)
-  host.hosts.ofTable(table, actor.owner).group.execute(read.command, options, (result) => {
+  const id = host.hosts.idOfTable(table, actor.owner)
+  const home = host.hosts.serving(id)
+  if (home === undefined) return done(absentShard(id))
+  home.group.execute(read.command, options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     if (!isCurrent(table, tables.definitions) || hasOutdatedGrants(actor, host.hosts.tables.definitions))

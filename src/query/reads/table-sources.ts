@@ -106,7 +106,16 @@ export function systemSource(
 ): RowSource {
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   const { definitions } = tables
-  const reader = { definitions, environment, actor, session, tables, estimates: host.hosts.estimates }
+  const lacksShard = host.hosts.missingShard() !== null
+  const reader = {
+    definitions,
+    environment,
+    actor,
+    session,
+    tables,
+    lacksShard,
+    estimates: host.hosts.estimates,
+  }
   if (!isStoredSystemTable(table) || pinned === null) {
     const read: RowSource['read'] = (request, visit) =>
       isCatalog

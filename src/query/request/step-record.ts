@@ -38,7 +38,7 @@ import { impersonatedName } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
 import { memoOf, RecordingSink, unwrapped } from '../results/stored-answer.ts'
-import { refusedWith, type StepOutcome } from '../runtime/outcome.ts'
+import { absentShard, refusedWith, type StepOutcome } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
 import { awaitJob } from '../schema/validation.ts'
 import { isDdl, isSchemaChange } from '../statements/changes.ts'
@@ -68,7 +68,7 @@ export class StepRecord {
   isLost = false
   home: QueryHost | null = null
   /** The shard that the step may run in; null if it can run only in the meta group. */
-  readonly #shard: QueryHost | null
+  readonly #shard: number | null
   readonly #host: QueryHost
   readonly #options: ExecuteOptions
   readonly #step: readonly ParsedStatement[]
@@ -90,7 +90,7 @@ export class StepRecord {
     const isMarked = step.length === 1 && step.every(isDdl)
     const owner = impersonatedName(step[0] as ParsedStatement) || (actorOf(options.principal)?.owner ?? '')
     this.#shard =
-      host.hosts.hasShards && step.some(mayUseRows) && !isMarked ? host.hosts.ofOwner(owner) : null
+      host.hosts.hasShards && step.some(mayUseRows) && !isMarked ? host.hosts.idOfOwner(owner) : null
     this.#marks = isMarked ? new StatementMarks(host, options, idempotency, this.#recall) : null
   }
 
@@ -233,11 +233,17 @@ export class StepRecord {
   }
 
   /** The shard, while it is not known whether that or the meta group is the home. */
-  get #otherHome(): QueryHost | null {
+  get #otherHome(): number | null {
     return this.home === null ? this.#shard : null
   }
 
-  #execute(command: Command, done: (stored: StoredReply) => void, { group } = this.home ?? this.#host): void {
+  #execute(
+    command: Command,
+    done: (stored: StoredReply) => void,
+    id = (this.home ?? this.#host).group.id,
+  ): void {
+    const group = this.#host.hosts.serving(id)?.group
+    if (group === undefined) return done(absentShard(id).error)
     group.execute(command, { ...this.#options, consistency: 'linearizable' }, ({ error, reply }) => {
       if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
       if (reply.equals(NOT_KEPT)) return done(reply)

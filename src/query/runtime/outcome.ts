@@ -27,6 +27,11 @@ export function refusedWith(code: ErrorCode, detail = ''): FailedOutcome {
   return { kind: 'error', error: clusterError(code, detail) }
 }
 
+/** M24: the request needs a shard that this node lacks, is still copying, or has lost meanwhile. */
+export function absentShard(id: number): FailedOutcome {
+  return refusedWith('NOT_READY', `this node does not serve shard ${id}; try another node`)
+}
+
 /** The outcome of a statement or of a whole transaction. */
 export type StepOutcome =
   | { readonly kind: 'results'; readonly results: readonly StatementResult[] }

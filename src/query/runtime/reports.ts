@@ -41,7 +41,8 @@ export function reportOf(error: StatementError, text = ''): ErrorReport {
       code === 'UNAUTHENTICATED'
         ? 'the account was dropped, disabled or given a new password'
         : // P20 keeps only the message, which must name the shard.
-          errorMeaning(code) + (code === 'SHARD_BEHIND' ? `: ${detail}` : ''),
+          errorMeaning(code) +
+          (code === 'SHARD_BEHIND' || (code === 'NOT_READY' && detail) ? `: ${detail}` : ''),
     detail: detail || undefined,
   }
 }

@@ -13,6 +13,7 @@ import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Slice, WeighedSlice } from '../../lib/slice.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compileRowList } from '../../sql/executor/operators/row-lists.ts'
 import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-filters.ts'
@@ -29,7 +30,7 @@ import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
-import { failed, refusedWith } from '../runtime/outcome.ts'
+import { absentShard, failed, refusedWith } from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -130,7 +131,9 @@ export class SqlReads {
     shared: SharedSnapshot | null = null,
   ): void {
     const { hosts } = this.#host
-    const first = tables.some(isOwned) ? hosts.ofOwner(caller.actor.owner) : hosts.meta
+    const id = tables.some(isOwned) ? hosts.idOfOwner(caller.actor.owner) : META_GROUP
+    const first = hosts.serving(id)
+    if (first === undefined) return done(absentShard(id))
     const meta = first === hosts.meta || tables.every(isOwned) ? null : hosts.meta.group
     this.of(first).#attempt({ caller, tables, meta, begin, done, shared }, false)
   }
@@ -210,7 +213,7 @@ export class SqlReads {
     done: (outcome: SqlReadOutcome, state: SearchedState) => void,
   ): void {
     const host = this.#host
-    if (host.hosts.ofTable(table, call.actor.owner) !== host)
+    if (host.hosts.idOfTable(table, call.actor.owner) !== host.group.id)
       return done(this.#wrongGroup(), { seq: 0, changes: 0 })
     const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
@@ -296,6 +299,7 @@ export class SqlReads {
           : this.#start(read, snapshots, wasEvicted),
       )
     }
+    if (transaction.host.holders.isRemoved) return done(absentShard(transaction.host.group.id))
     if (transaction.host !== this.#host || meta !== null) return done(this.#wrongGroup())
     const kept = transaction.snapshot
     const state = wasEvicted ? null : kept.open()

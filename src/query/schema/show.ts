@@ -14,7 +14,12 @@ import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { failed, refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
+import {
+  outcomeOfThrown,
+  refusedWith,
+  type StatementCallback,
+  type StatementOutcome,
+} from '../runtime/outcome.ts'
 import { systemRows } from '../system/rows.ts'
 import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
 import { settingValue } from './session-settings.ts'
@@ -165,11 +170,7 @@ export function answerAfterBarrier(
     try {
       outcome = make()
     } catch (failure) {
-      if (failure instanceof SqlFailure) outcome = failed(failure)
-      else {
-        host.onBug(failure as Error)
-        outcome = refusedWith('INTERNAL')
-      }
+      outcome = outcomeOfThrown(host, failure)
     }
     done(outcome)
   })

@@ -45,6 +45,7 @@ import { RoutineInvoker } from '../routines/invoker.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
 import {
+  absentShard,
   atStatement,
   failed,
   outcomeOfThrown,
@@ -379,6 +380,7 @@ export class StatementExecutor implements SessionExecutor {
 
   /** Audits a denied impersonation. `done` gets the error as the account may see it. */
   report(error: StatementError, done: (error: StatementError) => void): void {
+    if (error.kind === 'cluster' && this.actor !== null) return this.#host.hosts.explain(error, done)
     // The error of a routine has passed through here when its nested statement failed.
     if (error.kind !== 'sql' || error.report !== undefined) return done(error)
     const environment = this.#environment(this.namespace)
@@ -426,6 +428,8 @@ export class StatementExecutor implements SessionExecutor {
         this.#record.home = null
       }
       if (this.transaction === null) this.session.forgetAbortedHolder()
+      else if (this.transaction.host.holders.isRemoved)
+        return end(absentShard(this.transaction.host.group.id))
       else if (this.session.holder?.isAborted()) return end(failed(new SqlFailure('LOCKS_ENDED')))
       if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
         return end(failed(new SqlFailure('SCHEMA_CHANGES')))

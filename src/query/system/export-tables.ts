@@ -97,7 +97,10 @@ export const exportTables = {
 
 /** Oldest first. The shards' jobs are as this node has applied them, so that a shard that is down hides nothing. */
 function jobsOf({ hosts }: QueryHost): readonly TableJob[] {
-  return hosts.all.flatMap(({ group }) => group.state.tables.parquet.jobs).sort((a, b) => a.number - b.number)
+  return hosts
+    .requireAll()
+    .flatMap(({ group }) => group.state.tables.parquet.jobs)
+    .sort((a, b) => a.number - b.number)
 }
 
 /** 'stale' means that this node's directory or its manifest.json lacks some committed files. */

@@ -56,7 +56,7 @@ function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
 function groups(host: QueryHost): readonly SystemRow[] {
   const { clusterId, name, groups: all } = host.status()
   return all.map((group) => ({
-    group_id: groupName(group.id, all.length),
+    group_id: groupName(group.id, 1 + host.group.state.sharding.count),
     cluster_id: clusterId,
     node_id: name,
     group_type: group.id === META_GROUP ? 'shared_data' : 'user_data',
@@ -97,7 +97,7 @@ function* stats(host: QueryHost, definitions: Definitions): Generator<SystemRow>
   const own = {
     total_namespaces: definitions.namespaces.length,
     total_tables: count,
-    total_rows: rows,
+    ...(host.hosts.missingShard() === null && { total_rows: rows }),
     schema_bytes: definitions.bytes,
     last_seq: tables.lastSeq,
     revision,

@@ -1,0 +1,150 @@
+/** Tests of SQL on a node that lacks a shard, or loses it while it is in use (M24). */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { LiveSink } from '../api/live.ts'
+import { must } from '../lib/assert.ts'
+import type { Node } from '../node/node.ts'
+import { PlacedCluster } from '../testing/node-sim/placed-cluster.ts'
+import { type ClusterSqlClient, clientOf } from '../testing/queries/cluster-client.ts'
+import { RowList } from '../testing/queries/sql-node.ts'
+
+const REFUSED = /^ERROR 57P03 .*does not serve shard 1/
+
+/** One shard on three nodes. `place` changes the number of its replicas. */
+function setUp() {
+  const cluster = new PlacedCluster(1)
+  const connect = () => [0, 1, 2].map((at) => clientOf(cluster.nodes, 'root', at))
+  const created = clientOf(cluster.nodes).request(`CREATE USER TABLE notes (id INT PRIMARY KEY, n INT);
+    CREATE SHARED TABLE common (id INT PRIMARY KEY);
+    INSERT INTO notes SELECT i, 0 FROM generate_series(1, 900) AS g(i)`)
+  assert.equal(created, 'OK 900')
+  const place = (replicas: number) => {
+    cluster.request({ kind: 'setPlacement', settings: { replicas } })
+    cluster.settle()
+  }
+  const subscribe = (client: ClusterSqlClient) =>
+    cluster.nodes.ask<string[]>(client.machine, (node, answer) => {
+      const ends: string[] = []
+      const ended: LiveSink['ended'] = (_code, text) => {
+        ends.push(text)
+        answer(ends)
+      }
+      const sink = { hasRoom: true, opened() {}, batch() {}, change() {}, settled: () => answer(ends), ended }
+      const query = { id: 'a', connection: 'a', sql: 'SELECT * FROM notes' }
+      node.live.open({ ...query, from: null, lastRows: null, batchRows: 100 }, client.options(), sink)
+    })
+  return { cluster, connect, place, subscribe }
+}
+
+const lacksShard = ({ machine }: ClusterSqlClient) => machine.node?.groups.get(1) === undefined
+
+test('M24: a node refuses what needs a shard that it lacks, and runs the rest', () => {
+  const { cluster, connect, place, subscribe } = setUp()
+  place(1)
+  const client = must(connect().find(lacksShard), 'client')
+  for (const text of [
+    'SELECT count(*) FROM notes',
+    'INSERT INTO notes VALUES (0, 0)',
+    'CHECK DATABASE',
+    'FLUSH TABLE notes',
+    'SELECT * FROM system.jobs',
+    'SELECT * FROM pg_catalog.pg_locks',
+    "KILL JOB 'FL-000000000001'",
+    'CLUSTER SNAPSHOT',
+    'SHOW STATS FOR TABLE notes',
+    'SHOW EXPORT',
+    'EXPORT USER DATA',
+  ])
+    assert.match(client.request(text), REFUSED, text)
+  const keyed = (key: string) => ({ idempotency: { key: Buffer.from(key), fingerprint: Buffer.alloc(32) } })
+  assert.match(client.request('INSERT INTO dropped VALUES (1)', keyed('a')), REFUSED)
+  assert.equal(client.request('INSERT INTO common VALUES (1)', keyed('b')), 'OK 1')
+  assert.equal(client.query('BEGIN; DELETE FROM common; COMMIT'), 'COMMIT')
+  assert.equal(client.query('ALTER TABLE notes ADD COLUMN more INT'), 'ALTER TABLE')
+  assert.doesNotMatch(client.query('TABLE pg_stat_activity'), /^ERROR/)
+  const counts = "SELECT n_live_tup, pg_table_size(relid) FROM pg_stat_user_tables WHERE relname = 'notes'"
+  assert.equal(client.query(counts), '|')
+  assert.match(client.query('COPY notes (id) FROM STDIN', '0\n'), REFUSED)
+  assert.match(`${subscribe(client)}`, /NOT_READY.*shard 1/)
+  const refuses = (ask: (files: Node['fileStore'], done: (error: unknown) => void) => void) => {
+    const error = cluster.nodes.ask(client.machine, (node, done) => ask(node.fileStore, done))
+    assert.match(JSON.stringify(error), /NOT_READY.*shard 1/)
+  }
+  refuses((files, done) => files.upload().add({ part: 'a', name: 'a', mime: '', group: 1 }).end(done))
+  refuses((files, done) =>
+    files.open({ namespace: 'default', table: 'notes', id: '1' }, client.options(), done),
+  )
+  refuses((files, done) => files.openExport({ user: 'root', id: '1' }, client.options(), done))
+})
+
+test('M24: the loss of a replica ends its transactions, waits and live queries, but no connection', () => {
+  const { connect, place, subscribe } = setUp()
+  const [writers, waiters, readers, cursors, scanners] = [
+    connect(),
+    connect(),
+    connect(),
+    connect(),
+    connect(),
+  ]
+  const ends = readers.map(subscribe)
+  for (const [at, client] of writers.entries()) client.query(`BEGIN; DELETE FROM notes WHERE id = ${at + 1}`)
+  for (const client of readers) client.query('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE notes')
+  for (const client of cursors)
+    client.query(
+      'BEGIN; DECLARE c CURSOR FOR SELECT (SELECT max(n) FROM notes WHERE id >= i) FROM generate_series(880, 9000) i; FETCH c',
+    )
+  const waits = waiters.map((client) => client.start('UPDATE notes SET n = 1 WHERE id <= 3'))
+  const scans = scanners.map((client) =>
+    client.start(
+      "SELECT count(*) FROM notes a WHERE pg_sleep(0.01)::text = '' AND (SELECT max(n) FROM notes b WHERE b.id > a.id) = 0",
+    ),
+  )
+  place(1)
+  const at = writers.findIndex(lacksShard)
+  const lost = <T>(all: T[]) => must(all[at], 'client')
+  assert.match(`${lost(ends)}`, /NOT_READY.*shard 1/)
+  assert.match(lost(waits)(), REFUSED)
+  assert.match(lost(scans)(), REFUSED)
+  assert.match(lost(cursors).query('FETCH ALL c'), REFUSED)
+  // A new replica knows nothing of the old one's snapshots and locks.
+  place(3)
+  assert.match(lost(writers).query('COMMIT'), REFUSED)
+  assert.match(lost(readers).query('TABLE notes'), REFUSED)
+  for (const client of [writers, waiters, readers, cursors].map(lost)) {
+    client.query('ROLLBACK')
+    assert.equal(client.query(`UPDATE notes SET n = 2 WHERE id = 9`), 'UPDATE 1')
+    assert.equal(client.isTerminated, false)
+  }
+})
+
+test('M24: a request that is pending when its replica is deleted is not told that the node stops', () => {
+  const { connect, place } = setUp()
+  const errors = new Set<string>()
+  for (const client of connect()) {
+    for (const text of [
+      'SELECT n FROM notes WHERE id = 1',
+      'SELECT n FROM notes WHERE id = 2 FOR UPDATE',
+      'UPDATE notes SET n = 1 WHERE id = 3',
+      'CHECK TABLE common',
+    ]) {
+      const request = { text, parameters: [], namespace: 'default', idempotency: null }
+      const send = (): unknown =>
+        client.machine.sim.process.schedule(40, 'request', () =>
+          client.machine.node?.sql.run(
+            { ...request, rows: (columns) => new RowList(columns) },
+            client.options(),
+            ({ error }) => {
+              if (error !== null)
+                errors.add(error.kind === 'sql' ? error.failure.code : `${error.code} ${error.detail}`)
+              send()
+            },
+          ),
+        )
+      send()
+    }
+  }
+  place(1)
+  errors.delete('UNKNOWN_OUTCOME ')
+  assert.deepEqual([...errors], ['NOT_READY this node does not serve shard 1; try another node'])
+})
