@@ -12,13 +12,13 @@ import { RowList } from '../testing/queries/sql-node.ts'
 const REFUSED = /^ERROR 57P03 .*does not serve shard 1/
 
 /** One shard on three nodes. `place` changes the number of its replicas. */
-function setUp() {
+function setUp(rows = 3) {
   const cluster = new PlacedCluster(1)
   const connect = () => [0, 1, 2].map((at) => clientOf(cluster.nodes, 'root', at))
   const created = clientOf(cluster.nodes).request(`CREATE USER TABLE notes (id INT PRIMARY KEY, n INT);
     CREATE SHARED TABLE common (id INT PRIMARY KEY);
-    INSERT INTO notes SELECT i, 0 FROM generate_series(1, 900) AS g(i)`)
-  assert.equal(created, 'OK 900')
+    INSERT INTO notes SELECT i, 0 FROM generate_series(1, ${rows}) AS g(i)`)
+  assert.equal(created, `OK ${rows}`)
   const place = (replicas: number) => {
     cluster.request({ kind: 'setPlacement', settings: { replicas } })
     cluster.settle()
@@ -79,7 +79,7 @@ test('M24: a node refuses what needs a shard that it lacks, and runs the rest', 
 })
 
 test('M24: the loss of a replica ends its transactions, waits and live queries, but no connection', () => {
-  const { connect, place, subscribe } = setUp()
+  const { connect, place, subscribe } = setUp(900)
   const [writers, waiters, readers, cursors, scanners] = [
     connect(),
     connect(),
@@ -137,7 +137,7 @@ test('M24: a request that is pending when its replica is deleted is not told tha
             ({ error }) => {
               if (error !== null)
                 errors.add(error.kind === 'sql' ? error.failure.code : `${error.code} ${error.detail}`)
-              send()
+              if (!lacksShard(client)) send()
             },
           ),
         )
