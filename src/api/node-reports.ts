@@ -1,7 +1,6 @@
 /**
  * Node reports (M24): what each node of a cluster with shards tells all others about itself, once a second. They guide
- * the balancer and the choice of a gateway, and fill the status pages. They are not replicated, so safety never depends
- * on them.
+ * the balancer and fill the shard map. They are not replicated, so safety never depends on them.
  */
 import type { PlacedReplica } from '../engine/shards/placement.ts'
 import type { Clock } from '../lib/clock.ts'

@@ -1,7 +1,6 @@
 /** ShardMap (M24): where the shards' replicas are, as far as this node knows. It may lag. */
 
 import type { PlacementSettings, ShardMove } from '../engine/shards/placement.ts'
-import type { Member } from '../protocol/members.ts'
 
 /**
  * What a node can do for the clients of a group.
@@ -13,8 +12,6 @@ export type LocalShardState = 'serving' | 'departing' | 'absent'
 
 export interface ShardMap {
   localState(group: number): LocalShardState
-  /** The other reachable nodes that serve the shard, with its leader first. */
-  gateways(shard: number): readonly Member[]
   /** Calls `listener` shortly after the local state of a shard has changed. The returned function removes it. */
   onChange(listener: (shard: number, state: LocalShardState) => void): () => void
   /** Null without shards, and before bootstrap. */

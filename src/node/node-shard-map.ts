@@ -18,7 +18,7 @@ import {
   type ShardPlacement,
 } from '../engine/shards/placement.ts'
 import { lowest } from '../lib/lowest.ts'
-import type { Member, PeerId } from '../protocol/members.ts'
+import type { PeerId } from '../protocol/members.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { RaftGroup } from '../replica/raft-group.ts'
 
@@ -47,16 +47,6 @@ export class NodeShardMap implements ShardMap {
       return group.isVoter ? 'serving' : 'absent'
     if (move?.from?.node !== this.#self) return 'serving'
     return group.isVoter && !isSwapped(move, this.#reportedVoters(id)) ? 'serving' : 'departing'
-  }
-
-  gateways(id: number): readonly Member[] {
-    const { meta } = this.#groups
-    const shard = meta.placement.shards[id - 1]
-    if (shard === undefined) return []
-    return this.#votersOf(shard, id)
-      .filter(({ node }) => node !== this.#self && this.#reports.isReachable(node))
-      .sort((a, b) => this.#leaderTerm(id, b) - this.#leaderTerm(id, a))
-      .flatMap(({ node }) => meta.member(node) ?? [])
   }
 
   onChange(listener: Parameters<ShardMap['onChange']>[0]): () => void {

@@ -3,6 +3,7 @@
  * number of shards than the backup, so keys go by their slots.
  */
 
+import { groupCount } from '../../api/group-summary.ts'
 import { firstSlotOf, keySlot, shardOfSlot } from '../../protocol/shards.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import {
@@ -63,13 +64,13 @@ async function copyToShard(
 /** For each shard, its port on every node that serves it. The list is empty if no node does. */
 function shardPortsOf(target: TargetOptions): Promise<ServerCandidate[][]> {
   return withConnection(target, async (connection) => {
-    const { peers, groups = [] } = await fetchStatus(connection)
+    const status = await fetchStatus(connection)
     const { server, caFile } = candidateOf(connection, target)
-    const firsts = peers
+    const firsts = status.peers
       .toSorted((a, b) => Number(b.reachable) - Number(a.reachable))
       .flatMap(({ redisClusterAddress = '' }) => resolveAdvertised(redisClusterAddress, server) ?? [])
     if (firsts.length === 0) return []
-    return groups.slice(1).map((_, at) =>
+    return Array.from({ length: groupCount(status) - 1 }, (_, at) =>
       firsts.map(({ host, port }) => ({
         server: { ...server, host, port: port + at, database: 0 },
         caFile,

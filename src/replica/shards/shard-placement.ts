@@ -15,8 +15,13 @@ export function placementIn({ engine, clusterId, initialMembers }: PlacementSour
     const preferredLeader = must(nodes[(at + 1) % nodes.length], 'node for a shard').node
     return { replicas, move: null, generation: FIRST_GENERATION, preferredLeader }
   })
+  // Every request to a shard asks for the placement.
+  let last: { readonly stored: Placement; readonly initial: Placement } | null = null
   return () => {
     const stored = sharding.placement
-    return stored.clusterId === clusterId ? stored : { ...stored, clusterId, nodes, leaving: [], shards }
+    if (stored.clusterId === clusterId) return stored
+    if (last?.stored !== stored)
+      last = { stored, initial: { ...stored, clusterId, nodes, leaving: [], shards } }
+    return last.initial
   }
 }

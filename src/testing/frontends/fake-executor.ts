@@ -81,7 +81,6 @@ export class FakeExecutor implements Executor {
   readonly waiting: BlockingApi
   readonly shardMap: Executor['shardMap'] = {
     localState: () => 'serving',
-    gateways: () => [],
     onChange: () => () => {},
     status: () => null,
   }
