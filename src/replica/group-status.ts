@@ -64,15 +64,9 @@ export function shardChecks(
   const idsOf = (groups: readonly GroupStatus[]): number[] => groups.map(({ id }) => id)
   const failure = (what: string, failed: readonly number[]): string | null =>
     failed.length === 0 ? null : `${what} ${shardList(failed.toSorted((a, b) => a - b))}`
+  const [lagging, leaderless] = [[...idsOf(behind), ...missing], idsOf(down)]
   return [
-    {
-      name: 'replicas',
-      failure: failure('this node has not caught up with', [...idsOf(behind), ...missing]),
-    },
-    {
-      name: 'shards',
-      failure: failure('no leader with a quorum is known for', idsOf(down)),
-      isWarning: true,
-    },
+    { name: 'replicas', failure: failure('this node has not caught up with', lagging) },
+    { name: 'shards', failure: failure('no leader with a quorum is known for', leaderless), isWarning: true },
   ]
 }
