@@ -314,7 +314,7 @@ export class Convergence {
 
   #sameIndex(group = 0): boolean {
     const indexes = this.#members().map((machine) => {
-      const replica = machine.node?.groups.all[group]?.replica
+      const replica = machine.node?.groups.get(group)?.replica
       return replica == null || replica.applier.index < replica.core.commitIndex ? -1 : replica.applier.index
     })
     return indexes.every((index) => index > 0 && index === indexes[0])
@@ -326,7 +326,7 @@ export class Convergence {
     const members = this.#members()
     for (const machine of members) {
       const { node } = machine
-      const applier = node?.groups.all[group]?.replica?.applier
+      const applier = node?.groups.get(group)?.replica?.applier
       if (node === null || applier === undefined) return null
       const name = replicaName(machine.name, group)
       machine.sim.process.schedule(0, 'read all records', () => {

@@ -144,7 +144,7 @@ export class DerivedCluster {
     machine.sim.process.schedule(0, 'read all records', () =>
       storeOf(node, group).fetchRange('', null, ROWS, (error, rows) => {
         check(error === null, () => `${name} cannot read its records: ${error?.message}`)
-        const { index, atBoundary } = must(node.groups.all[group]?.replica, 'replica').applier
+        const { index, atBoundary } = must(node.groups.get(group)?.replica, 'replica').applier
         if (!atBoundary)
           return void this.#world.schedule(1, 'again', () => this.#compare(machine, group, done))
         // The restore or recovery itself writes this row.

@@ -24,5 +24,6 @@ export function describeMachine({ name, node, sim, removed, wiped, isPaused }: M
     }
     return `${replicaName(name, id)} first ${log.group(id).firstIndex()} ${JSON.stringify(status)}`
   })
-  return [`${name} ${JSON.stringify({ ...state, log: log.status() })}`, ...groups]
+  const placement = node.groups.shardCount === 0 ? undefined : node.groups.meta.placement
+  return [`${name} ${JSON.stringify({ ...state, log: log.status(), placement })}`, ...groups]
 }

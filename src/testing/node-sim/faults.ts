@@ -304,7 +304,7 @@ export class FaultInjector {
     const { machines, network, params } = this.#cluster
     const group = params.laggingGroup ?? this.#pickGroup(random)
     if (params.laggingGroup !== null) {
-      const follower = machines.find(({ node }) => node?.groups.all[group]?.replica?.core.role === 'follower')
+      const follower = machines.find(({ node }) => node?.groups.get(group)?.replica?.core.role === 'follower')
       return this.#resumeAfter(params.groupStallMs, stallApply(follower ?? machine, group))
     }
     const deaf = pick(random, [null, null, null, [machine], machines])

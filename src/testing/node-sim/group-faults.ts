@@ -12,7 +12,7 @@ const LATE_MS = 300
 
 /** The replica takes part in Raft but applies nothing, as during a slow read. The returned function ends the stall. */
 export function stallApply({ node, sim, name }: Machine, group: number): () => void {
-  const applier = node?.groups.all[group]?.replica?.applier
+  const applier = node?.groups.get(group)?.replica?.applier
   if (applier === undefined || Object.hasOwn(applier, 'advance')) return () => {}
   const { process } = sim
   let target = 0
@@ -23,7 +23,8 @@ export function stallApply({ node, sim, name }: Machine, group: number): () => v
   return () =>
     process.schedule(0, 'applying resumes', () => {
       Reflect.deleteProperty(applier, 'advance')
-      applier.advance(target)
+      // The replica may have been deleted during the stall.
+      if (node?.groups.get(group)?.replica?.applier === applier) applier.advance(target)
     })
 }
 

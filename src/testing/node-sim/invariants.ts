@@ -6,6 +6,7 @@
 
 import type { AppliedState } from '../../api/group.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import type { Node } from '../../node/node.ts'
 import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import type { Replica } from '../../replica/replica.ts'
@@ -15,8 +16,9 @@ import type { Machine } from './machine.ts'
 import { QuorumChecker } from './quorum-checker.ts'
 import { check } from './violation.ts'
 
-/** The last observed state of one process, discarded on a restart. */
+/** The last observed state of a replica in one process, discarded on a restart or its deletion. */
 interface ProcessHistory {
+  readonly node: Node
   readonly replica: Replica
   readonly log: LogGroup
   readonly state: AppliedState
@@ -62,7 +64,7 @@ export class Invariants {
   readonly #machines: readonly Machine[]
   readonly #copies: QuorumChecker
   readonly #seen = new Map<string, ProcessHistory>()
-  readonly #leaders = new Map<number, string>()
+  readonly #leaders = new Map<number, { readonly name: string; readonly peerId: number }>()
   readonly #committed = new Map<number, Committed>()
   #highestCommitted = 0
   #events = 0
@@ -101,12 +103,17 @@ export class Invariants {
   }
 
   #seenOf({ name, node }: Machine): ProcessHistory | null {
-    const group = node?.groups.all[this.#group]
+    const group = node?.groups.get(this.#group)
+    let seen = this.#seen.get(name)
+    if (seen?.node === node && group === undefined) {
+      this.#copies.noteDeleted(seen.replica.core.peerId)
+      this.#seen.delete(name)
+    }
     if (node === null || group?.replica == null) return null
     const { replica, state, id } = group
-    let seen = this.#seen.get(name)
     if (seen === undefined || seen.replica !== replica) {
       seen = {
+        node,
         replica,
         state,
         log: node.storage.log.group(id),
@@ -165,9 +172,13 @@ export class Invariants {
     seen.term = term
     if (role !== 'leader') return
     const other = this.#leaders.get(term)
-    check(other === undefined || other === name, () => `${other} and ${name} both lead term ${term}`)
+    const { peerId } = seen.replica.core
+    check(
+      other === undefined || other.peerId === peerId,
+      () => `${other?.name} and ${name} both lead term ${term}`,
+    )
     if (other === undefined) this.#checkComplete(name, seen)
-    this.#leaders.set(term, name)
+    this.#leaders.set(term, { name, peerId })
   }
 
   /**

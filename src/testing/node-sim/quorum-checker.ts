@@ -1,9 +1,11 @@
 /**
  * Quorum checker: tracks which disks hold which entries and which nodes can reach each other. It checks that a
  * committed entry is durable on a majority of the voters, in both halves of a joint configuration; that no follower
- * drops an entry that its leader has; and that nothing is decided while every node is cut off from a majority.
+ * drops an entry that its leader has; that no voter is deleted; and that nothing is decided while every node is cut off
+ * from a majority.
  */
 
+import { must } from '../../lib/assert.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { ConfState, Index, Term } from '../../raft/types.ts'
 import type { Replica } from '../../replica/replica.ts'
@@ -27,6 +29,8 @@ interface ReplicaView {
   /** The term of the entry at `stableIndex`. */
   stableTerm: Term
   conf: ConfState
+  /** Its node has deleted it, so `log` is empty or belongs to a later replica. */
+  isDeleted: boolean
 }
 
 export class QuorumChecker {
@@ -34,13 +38,15 @@ export class QuorumChecker {
   readonly #copies = new Map<number, ReplicaView>()
   readonly #leaders = new Map<Term, ReplicaView>()
   readonly #network: SimNetwork
+  /** The highest index that any replica has applied, and the configuration there. */
+  #newest: { readonly index: Index; readonly conf: ConfState } | null = null
 
   constructor(network: SimNetwork) {
     this.#network = network
   }
 
   /** Call after every event, for every participating node. */
-  observe(process: SimProcess, { core, time }: Replica, log: LogGroup): void {
+  observe(process: SimProcess, { core, time, applier }: Replica, log: LogGroup): void {
     let copy = this.#copies.get(core.peerId)
     if (copy?.core !== core) {
       const { commitIndex, confState } = core
@@ -56,6 +62,7 @@ export class QuorumChecker {
         stableIndex: 0,
         stableTerm: 0,
         conf: confState,
+        isDeleted: false,
       }
       this.#copies.set(core.peerId, copy)
     }
@@ -69,6 +76,15 @@ export class QuorumChecker {
     if (core.role === 'leader') this.#checkCommit(copy)
     copy.commitIndex = core.commitIndex
     copy.conf = core.confState
+    if (applier.index > (this.#newest?.index ?? -1)) this.#newest = { index: applier.index, conf: copy.conf }
+  }
+
+  /** M25: a node deletes a replica only after the shard has stopped counting its vote. */
+  noteDeleted(peer: number): void {
+    const copy = must(this.#copies.get(peer), 'deleted replica')
+    const { voters, votersOutgoing } = must(this.#newest, 'configuration').conf
+    check(![...voters, ...votersOutgoing].includes(peer), () => `${copy.name} deleted the voter ${peer}`)
+    copy.isDeleted = true
   }
 
   #checkCommit(copy: ReplicaView): void {
@@ -91,6 +107,8 @@ export class QuorumChecker {
   #holds(peer: number, index: Index, term: Term): boolean {
     const copy = this.#copies.get(peer)
     if (copy === undefined || copy.stableIndex < index) return false
+    // A paused leader may still receive the acknowledgements of a replica that has since been deleted.
+    if (copy.isDeleted) return copy.stableTerm >= term
     return index < copy.log.firstIndex() || copy.log.term(index) === term
   }
 
@@ -141,7 +159,7 @@ export class QuorumChecker {
   #checkTruncation(copy: ReplicaView, to: Index): void {
     const { name, core, stableIndex, stableTerm } = copy
     const leader = this.#leaders.get(core.term)
-    if (leader === undefined || leader === copy) return
+    if (leader === undefined || leader === copy || leader.isDeleted) return
     const isShared = stableIndex >= leader.log.firstIndex() && leader.log.term(stableIndex) === stableTerm
     check(
       !isShared,

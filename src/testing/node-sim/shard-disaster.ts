@@ -97,7 +97,7 @@ export class ShardDisaster {
   /** Cuts the survivor off in one group, and waits until the others go on without it. */
   lag(group: number): void {
     this.deafen(group)
-    const leads = ({ node }: Machine): boolean => node?.groups.all[group]?.replica?.core.role === 'leader'
+    const leads = ({ node }: Machine): boolean => node?.groups.get(group)?.replica?.core.role === 'leader'
     this.cluster.until('another leader', () => this.others.some(leads))
     this.pause()
   }

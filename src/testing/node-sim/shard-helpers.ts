@@ -1,8 +1,10 @@
 /** Helpers for tests of the Raft groups in a simulated cluster with shards. */
 import type { AdminRequest, ExecuteResult } from '../../api/execute.ts'
 import { emptyRecordCommand } from '../../engine/shards/commands.ts'
+import { replicaId } from '../../engine/shards/placement.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
+import type { PeerId } from '../../protocol/members.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
 import type { Store } from '../../storage/lsm/types.ts'
 import { replicaName } from './invariants.ts'
@@ -79,8 +81,30 @@ export function unsettledOn({ name, node }: Machine): string {
     const { version, delivered } = meta.reportOf(id)
     if (Math.min(version, sharding.version) < meta.version) return `${where} lacks a record`
     if (delivered !== sharding.outbox.last) return `${where} has undelivered items`
-    if (`${replica.core.confState.voters.toSorted()}` !== `${node.group.cluster.voters.toSorted()}`)
-      return `${where} has other voters than the meta group`
+  }
+  return misplacedOn(name, node)
+}
+
+/** M24: no shard is moving, and the node's replicas and their members are exactly those of the placement. */
+function misplacedOn(name: string, { groups }: Node): string {
+  const { placement, cluster, self } = groups.meta
+  for (const [at, { replicas, move }] of placement.shards.entries()) {
+    const where = replicaName(name, at + 1)
+    if (move !== null) return `${where} has the move ${JSON.stringify(move)}`
+    const nodes = replicas.map(({ node }) => node)
+    if (placement.settings.replicas === 0 && !areSamePeers(nodes, cluster.voters))
+      return `${where} is placed on other nodes than the voters of the meta group`
+    const own = replicas.find(({ node }) => node === self.peerId)
+    const core = groups.get(at + 1)?.replica?.core
+    if (core?.peerId !== (own && replicaId(own))) return `${where} has not been created or deleted as placed`
+    if (core === undefined) continue
+    const { voters, votersOutgoing, learners } = core.confState
+    if (!areSamePeers(voters, replicas.map(replicaId)) || votersOutgoing.length + learners.length > 0)
+      return `${where} has other members than its placement`
   }
   return ''
+}
+
+function areSamePeers(a: readonly PeerId[], b: readonly PeerId[]): boolean {
+  return `${a.toSorted()}` === `${b.toSorted()}`
 }

@@ -90,7 +90,7 @@ export class WriteOracle {
     })
     engine.sharding.onChange(() => {
       const { version } = engine.sharding
-      const applied = node.groups.all[group]?.replica?.applier.index ?? 0
+      const applied = node.groups.get(group)?.replica?.applier.index ?? 0
       if (!this.#records.has(version))
         this.#records.set(version, { index: applied + 1, changes: [...changes] })
     })

@@ -29,7 +29,7 @@ export class CatalogObserver {
       version = sharding.version
       const meta = node.engine.sharding.version
       // M10: only the state that a replica starts from may be ahead.
-      if (version > meta && node.groups.all[group]?.replica != null)
+      if (version > meta && node.groups.get(group)?.replica != null)
         this.#disorder ??= `${name} went to catalog version ${version}, ahead of its meta replica at ${meta}`
       if (version > (this.#versions[group] ?? 0)) this.#checkRecord(engine, name)
     })
