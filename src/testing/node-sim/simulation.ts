@@ -136,6 +136,7 @@ class NodeSimulation {
   readonly founders: readonly string[]
   snapshots = 0
   ownEnds = 0
+  deletedReplicas = 0
 
   constructor(seed: number, options: NodeSimOptions) {
     this.world = new SimWorld(seed, { traceEvents: REPORT_LINES })
@@ -307,6 +308,7 @@ class NodeSimulation {
         : { backups: (seams) => backups.planOf(seams) }),
       note: (text) => {
         if (text.includes('Installed a snapshot')) this.snapshots++
+        if (text.includes('replica_deleted')) this.deletedReplicas++
         // A node survives an exception in a statement, which may also be a client's violation.
         if ((this.owners ?? this.triggers) !== null && text.includes('sql_internal_error'))
           this.world.schedule(0, 'fail', () => check(false, () => text))
@@ -369,7 +371,9 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...(simulation.params.leaseHolders === 0 ? {} : simulation.leases.counts),
       ...simulation.backups?.counts,
       ...simulation.owners?.counts,
-      ...(simulation.params.shards === 0 ? {} : simulation.logBound.counts),
+      ...(simulation.params.shards === 0
+        ? {}
+        : { ...simulation.logBound.counts, deletedReplicas: simulation.deletedReplicas }),
       ...simulation.triggers?.oracle.attempts.counts,
       ...simulation.transactions?.oracle.counts,
     },
