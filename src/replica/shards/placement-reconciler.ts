@@ -1,5 +1,5 @@
 /**
- * Placement reconciler (M5): makes a shard's members and its leader match the placement in the shard's own catalog.
+ * Placement reconciler (M5, M24): makes a shard's members and leader match the placement in the shard's own catalog.
  * A move adds a learner, which Membership promotes when it has caught up. The same joint change demotes the old replica
  * to a learner, so that it can still answer its clients' requests in progress. It is removed a little later.
  */
@@ -112,7 +112,8 @@ export class PlacementReconciler {
     if (surplus !== undefined) {
       if (surplus !== from || this.#hasDeparted(from, nowMs))
         membership.propose([{ kind: 'remove', peer: surplus }], [])
-    } else if (isPending && move.to === null) {
+    } else if (move !== null && voters.includes(from) && (move.to === null || isSwapped(move, voters))) {
+      // Either nothing replaces it, or the move got its source only after the promotion.
       membership.propose([{ kind: 'addLearner', peer: from }], [])
     } else if (isPending && !learners.includes(to)) {
       const node = meta.configuration.member(move.to?.node ?? 0)
