@@ -141,7 +141,7 @@ function addChanges(node: Command): void {
       change(
         command,
         ['NODE', 'REMOVE', name, ...(force === true ? ['FORCE'] : [])],
-        'a majority of the members',
+        'a majority of the members, and for any shards',
       ),
     )
   withExamples(remove, ['kvorum -u redis://10.0.0.1 node remove n4'])

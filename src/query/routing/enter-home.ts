@@ -3,11 +3,12 @@
  * planned against the meta group's catalog, so that all shards share the plans.
  */
 
+import { NestedError } from '../../api/command-error.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
 import { linearizableInShard } from '../host.ts'
-import { type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
+import { absentShard, type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, type Isolation, isInShard } from '../transactions/transaction.ts'
 import {
@@ -47,6 +48,7 @@ export function enterHome(
   const keepsSnapshot = isolation !== 'read committed'
   if (uses.advisoryLocks) checkSameGroup(transaction?.anchor ?? null, ADVISORY_LOCK)
   if (keepsSnapshot) checkSameGroup(anchor, foreign, true)
+  if (usesShard && !isInShard(transaction?.anchor ?? null)) checkNotDeparting(deps, call)
   if (usesShard && waitsForShard(deps, call, uses, postpone)) return null
   // The catalogs must come from the snapshot too. A query without tables leaves the choice to a later statement.
   const read = keepsSnapshot ? uses.relations.map(({ relation }) => relation).find(isTable) : undefined
@@ -91,6 +93,12 @@ function isolationOf(call: StatementCall, { isLocking, foreign }: StatementHome)
   if (transaction.isStarted) return transaction.snapshot === null ? 'read committed' : 'repeatable read'
   if (!isRequest) return session.isolation
   return executor.isWholeStep && foreign !== null ? 'read committed' : 'serializable'
+}
+
+/** M24: a departing replica only finishes its transactions, because it may never learn the outcome of a late write. */
+function checkNotDeparting({ host }: ReadDeps, { actor }: StatementCall): void {
+  const shard = host.hosts.idOfOwner(actor.owner)
+  if (host.shardMap.localState(shard) === 'departing') throw new NestedError(absentShard(shard).error)
 }
 
 /** Stale reads and local runs skip M10's wait, so they could meet a replica that lacks the planned definitions. */

@@ -7,6 +7,7 @@ import { must } from '../../lib/assert.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { administer, compact, groupOn, shardLeaders } from '../../testing/node-sim/shard-helpers.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { askSql, runSql } from '../../testing/node-sim/sql-client.ts'
 import { patchGetter } from '../../testing/patch.ts'
 import { pick } from '../../testing/random-choice.ts'
 import { RaftGroup } from '../raft-group.ts'
@@ -196,6 +197,30 @@ test('M24: a joining node that dies does not block the replacement of a voter', 
     administer(cluster, n1, { kind: 'replaceNode', old: 'n3', name: 'n5', peerAddress: addressOf('n5') }),
     null,
   )
+})
+
+test('M5: a forced removal counts on neither a dead voter nor a dead joining node', () => {
+  const { cluster, n1, n4 } = copyingWithoutN3()
+  const force = (name: string) => administer(cluster, n1, { kind: 'removeNode', name, force: true }) ?? ''
+  assert.match(force('n2'), /never have a quorum/)
+  n4.kill()
+  cluster.pass(100)
+  assert.match(force('n3'), /start or remove n4 first/)
+  assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n4' }), null)
+  assert.equal(force('n3'), '')
+  untilMembers(cluster, n1, 'n1 n2')
+})
+
+test('M24: a departing replica takes no new statement, whose outcome it might never learn', () => {
+  const cluster = new SmallCluster({ params: { shards: 1 } })
+  const { follower } = cluster
+  runSql(cluster, follower, 'CREATE NAMESPACE app; CREATE USER TABLE t (id INT PRIMARY KEY)')
+  follower.ask({ kind: 'removeNode', name: follower.name }, () => {})
+  cluster.until('it departs', () => follower.node?.shardMap.localState(1) === 'departing')
+  const answer = cluster.ask(follower, (_node, done) =>
+    askSql(follower, 'INSERT INTO app.t VALUES (1)', ({ error }) => done(JSON.stringify(error))),
+  )
+  assert.match(`${answer}`, /does not serve shard 1/)
 })
 
 test('M24: a joining node takes the place of a dead voter that is removed meanwhile', () => {

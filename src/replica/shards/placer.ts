@@ -133,8 +133,9 @@ export class Placer {
     const shards = this.leaving.includes(peerId) ? this.#holding(peerId) : []
     if (shards.length === 0) return null
     return (
+      this.#whyBlocked(peerId) ??
       `${name} is leaving, but has not yet been removed from ${shardList(shards)}. The removal continues ` +
-      'automatically, and needs a quorum in each shard. To skip the wait, repeat it with --force'
+        'automatically, and needs a quorum in each shard. To skip the wait, repeat it with --force'
     )
   }
 
@@ -143,21 +144,45 @@ export class Placer {
     if (this.#placement().nodes.every(({ node }) => node === peerId))
       return `no other node would keep the shards; add one first, or replace ${name}`
     if (!isForced) return null
-    const { configuration } = this.#options
+    const { configuration, nodeReports } = this.#options
     const { sharding } = this.#options.engine
+    // Removing a running node must not leave a quorum that depends on a silent one.
+    const isCounted = (node: PeerId): boolean =>
+      this.isPlaced(node) &&
+      configuration.contains(node) &&
+      (nodeReports.isReachable(node) || !nodeReports.isReachable(peerId))
     // Since its report, a shard may have promoted the member, and may have removed any node that is leaving.
     const lost = this.#shardsWhere((shard, id) => {
       const { voters } = sharding.reportOf(id).configuration
       const voting = allReplicas(shard).filter(
         (one) => one.node === peerId || voters.includes(replicaId(one)),
       )
-      const staying = voting.filter(
-        ({ node }) => node !== peerId && this.isPlaced(node) && configuration.contains(node),
-      )
+      const staying = voting.filter(({ node }) => node !== peerId && isCounted(node))
       return voting.some(({ node }) => node === peerId) && staying.length <= voting.length / 2
     })
-    if (lost.length === 0) return null
+    if (lost.length === 0) return this.#whyBlocked(peerId)
     return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; remove it without --force`
+  }
+
+  /** A shard keeps a voter while a silent joining node should take its place, even if the meta group has removed it. */
+  #whyBlocked(peer: PeerId): string | null {
+    const { configuration, nodeReports } = this.#options
+    const { nodes, shards } = this.#placement()
+    if (!shards.some(({ replicas }) => replicas.some(({ node }) => node === peer))) return null
+    const silent = nodes.find(
+      ({ node }) =>
+        node !== peer &&
+        !nodeReports.isReachable(node) &&
+        this.#waitingFor(node).length + this.#copying(node).length > 0,
+    )
+    const name = configuration.member(silent?.node ?? 0)?.name
+    return name === undefined
+      ? null
+      : `the shards wait for a joining node that does not respond; start or remove ${name} first`
+  }
+
+  #copying(peer: PeerId): number[] {
+    return this.#shardsWhere(({ move }) => move?.to?.node === peer)
   }
 
   /** `done` is called when the placement has the settings. */
