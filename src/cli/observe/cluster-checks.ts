@@ -1,5 +1,4 @@
 /** Cluster-wide checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
-import { groupCount } from '../../api/group-summary.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Member } from '../../protocol/members.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
@@ -105,10 +104,9 @@ const leader: DoctorCheck = ({ nodes }) => {
     ]
   }
   const missing = namesOf(voters.filter(({ status }) => status === null))
-  const hasShards = up.some(({ status }) => groupCount(status ?? {}) > 1)
   const remedy =
     `Start ${missing} with the existing data directories, not empty ones. ` +
-    `If the data is lost, ${hasShards ? 'restore a backup' : 'use kvorum recover'}`
+    'If the data is lost, use kvorum recover'
   return [
     fail(
       `no quorum: ${up.length} of ${voters.length} voters respond, but ${needed} are required`,

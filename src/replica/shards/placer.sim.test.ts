@@ -202,10 +202,10 @@ test('M24: a joining node that dies does not block the replacement of a voter', 
 test('M5: a forced removal counts on neither a dead voter nor a dead joining node', () => {
   const { cluster, n1, n4 } = copyingWithoutN3()
   const force = (name: string) => administer(cluster, n1, { kind: 'removeNode', name, force: true }) ?? ''
-  assert.match(force('n2'), /never have a quorum/)
+  assert.match(force('n2'), /never have a quorum again; start or remove n3 first/)
   n4.kill()
   cluster.pass(100)
-  assert.match(force('n3'), /start or remove n4 first/)
+  assert.match(force('n3'), /remove n4 first/)
   assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n4' }), null)
   assert.equal(force('n3'), '')
   untilMembers(cluster, n1, 'n1 n2')

@@ -135,7 +135,8 @@ export class Placer {
     return (
       this.#whyBlocked(peerId) ??
       `${name} is leaving, but has not yet been removed from ${shardList(shards)}. The removal continues ` +
-        'automatically, and needs a quorum in each shard. To skip the wait, repeat it with --force'
+        'automatically, and needs a quorum in each shard; ' +
+        (this.#silentAdvice(peerId) ?? 'to skip the wait, repeat it with --force')
     )
   }
 
@@ -161,7 +162,15 @@ export class Placer {
       return voting.some(({ node }) => node === peerId) && staying.length <= voting.length / 2
     })
     if (lost.length === 0) return this.#whyBlocked(peerId)
-    return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; remove it without --force`
+    const advice = this.#silentAdvice(peerId) ?? 'remove it without --force'
+    return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; ${advice}`
+  }
+
+  /** What to do about another node that does not respond, when a running one is to be removed; null if all respond. */
+  #silentAdvice(peer: PeerId): string | null {
+    const { configuration, nodeReports } = this.#options
+    const silent = configuration.members.find(({ peerId }) => !nodeReports.isReachable(peerId))
+    return silent && nodeReports.isReachable(peer) ? `start or remove ${silent.name} first` : null
   }
 
   /** A shard keeps a voter while a silent joining node should take its place, even if the meta group has removed it. */
@@ -178,7 +187,7 @@ export class Placer {
     const name = configuration.member(silent?.node ?? 0)?.name
     return name === undefined
       ? null
-      : `the shards wait for a joining node that does not respond; start or remove ${name} first`
+      : `the shards wait for a joining node that does not respond; start, replace or remove ${name} first`
   }
 
   #copying(peer: PeerId): number[] {
