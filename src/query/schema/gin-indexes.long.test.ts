@@ -186,8 +186,9 @@ test('F19: all nodes send heartbeats in the middle of a write with many tokens',
   )
   t.after(
     intercept(PeerLink.prototype, 'send', ({ self, original }, type, group, chunks) => {
-      if (isWriting)
-        sent.add(must(decodeMessage(Buffer.concat(chunks), group), 'message').kind).add(self.own.name)
+      // M25: a shard's frame begins with the generations.
+      const payload = Buffer.concat(chunks.slice(group === 0 ? 0 : 1))
+      if (isWriting) sent.add(must(decodeMessage(payload, group), 'message').kind).add(self.own.name)
       return original(type, group, chunks)
     }),
   )
