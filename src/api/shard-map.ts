@@ -1,6 +1,6 @@
 /** ShardMap (M24): where the shards' replicas are, as far as this node knows. It may lag. */
 
-import type { PlacementSettings, ShardMove } from '../engine/shards/placement.ts'
+import type { ShardMove } from '../engine/shards/placement.ts'
 
 /**
  * What a node can do for the clients of a group.
@@ -20,17 +20,13 @@ export interface ShardMap {
 
 /** Nodes are given by name, which is '' for one that was removed by force. */
 export interface PlacementStatus {
-  readonly settings: PlacementSettings
   readonly nodes: readonly NodePlacementStatus[]
   readonly shards: readonly ShardPlacementStatus[]
 }
 
 export interface NodePlacementStatus {
   readonly name: string
-  readonly domain: string
   readonly isMetaVoter: boolean
-  readonly isLeaving: boolean
-  readonly isReachable: boolean
 }
 
 export interface ShardPlacementStatus {
@@ -38,7 +34,7 @@ export interface ShardPlacementStatus {
   /** '' if no reachable node has reported that it leads. */
   readonly leader: string
   readonly preferredLeader: string
-  readonly replicas: readonly { readonly node: string; readonly isVoter: boolean; readonly bytes: number }[]
+  readonly replicas: readonly { readonly node: string; readonly isVoter: boolean }[]
   readonly move: ShardMoveStatus | null
 }
 

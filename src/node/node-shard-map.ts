@@ -66,18 +66,11 @@ export class NodeShardMap implements ShardMap {
 
   status(): PlacementStatus | null {
     const { meta } = this.#groups
-    const { settings, nodes, leaving, shards } = meta.placement
+    const { shards } = meta.placement
     if (shards.length === 0) return null
     const { members, voters } = meta.cluster
     return {
-      settings,
-      nodes: members.map(({ name, peerId }) => ({
-        name,
-        domain: this.#reports.of(peerId)?.domain ?? nodes.find(({ node }) => node === peerId)?.domain ?? '',
-        isMetaVoter: voters.includes(peerId),
-        isLeaving: leaving.includes(peerId),
-        isReachable: this.#reports.isReachable(peerId),
-      })),
+      nodes: members.map(({ name, peerId }) => ({ name, isMetaVoter: voters.includes(peerId) })),
       shards: shards.map((shard, at) => this.#shardStatus(shard, at + 1)),
     }
   }
@@ -94,7 +87,6 @@ export class NodeShardMap implements ShardMap {
       replicas: allReplicas(shard).map((replica) => ({
         node: this.#nameOf(replica.node),
         isVoter: voters.includes(replica),
-        bytes: this.#reports.replicaOf(id, replica)?.storeBytes ?? 0,
       })),
       move: this.#moveStatus(shard, id),
     }

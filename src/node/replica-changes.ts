@@ -10,8 +10,8 @@ export interface ReplicaChange extends ReplicaRecord {
 
 /**
  * After a restart the meta replica replays old placements. A node therefore creates only generations above the last in
- * its log, which keeps a deleted voter from returning without its log. And it deletes only on the word of a placement
- * that is at least as new as the replica.
+ * its log, which keeps a deleted voter from returning without its log. It deletes a replica only if the placement
+ * is at least as new as that replica.
  */
 export function nextReplicaChange(
   { shards }: Placement,

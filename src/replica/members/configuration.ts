@@ -102,7 +102,7 @@ export class Configuration {
   }
 }
 
-function majority(peers: readonly PeerId[], alive: (peer: PeerId) => boolean): boolean {
+export function majority(peers: readonly PeerId[], alive: (peer: PeerId) => boolean): boolean {
   let count = 0
   for (const peer of peers) if (alive(peer)) count++
   return count > peers.length / 2

@@ -18,6 +18,7 @@ import type { ShardReport } from '../../engine/shards/sharding.ts'
 import { must } from '../../lib/assert.ts'
 import { lowest } from '../../lib/lowest.ts'
 import type { PeerId } from '../../protocol/members.ts'
+import { majority } from '../members/configuration.ts'
 import { balanceLeaders, leaderCount } from './preferred-leaders.ts'
 
 export interface BalancerInputs {
@@ -115,9 +116,8 @@ class Balancer {
     const from = lowest(leaving, ({ node }) => [Number(reachable.has(node))]) ?? null
     if (from === null && surplus >= 0) return undefined
     if (surplus > 0) {
-      const rest = shard.replicas.filter((replica) => replica !== from)
-      const keepsQuorum = rest.filter(({ node }) => reachable.has(node)).length > rest.length / 2
-      return keepsQuorum ? { at, from, to: null } : undefined
+      const rest = shard.replicas.filter((replica) => replica !== from).map(({ node }) => node)
+      return majority(rest, (node) => reachable.has(node)) ? { at, from, to: null } : undefined
     }
     // A running replica waits for a node in the best domain, even if only other nodes are eligible now.
     const canWait = from !== null && reachable.has(from.node)

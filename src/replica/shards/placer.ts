@@ -3,6 +3,7 @@
  * membership changes, and proposes what the balancer plans. The meta group removes a node last, so that none is
  * disconnected while a shard needs its vote. Every step follows from replicated state, so any later leader continues.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { OwnCommand } from '../../api/group.ts'
 import {
   allReplicas,
@@ -16,7 +17,7 @@ import { lowest } from '../../lib/lowest.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import { LEADS_NO_MORE } from '../../protocol/membership-answers.ts'
 import type { ConfChangeStep } from '../../raft/types.ts'
-import type { Configuration } from '../members/configuration.ts'
+import { type Configuration, majority } from '../members/configuration.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { planShards, wantedReplicas } from './balancer.ts'
 import { chooseMetaVoters } from './meta-voters.ts'
@@ -123,7 +124,7 @@ export class Placer {
     )
     const demoted = mayDemote ? lowest(surplus, (node) => [Number(nodeReports.isReachable(node))]) : undefined
     const rest = [...voters.filter((node) => node !== demoted), ...promoted]
-    const keepsQuorum = rest.filter((node) => nodeReports.isReachable(node)).length > rest.length / 2
+    const keepsQuorum = majority(rest, (node) => nodeReports.isReachable(node))
     const steps = promoted.map((peer): ConfChangeStep => ({ kind: 'addVoter', peer }))
     return demoted !== undefined && keepsQuorum ? [...steps, { kind: 'addLearner', peer: demoted }] : steps
   }
@@ -224,7 +225,7 @@ export class Placer {
     })
     // While every node has every shard, a changed domain alone is not worth a record.
     const ignoresDomains = next.settings.replicas === 0 && nodes.length === placement.nodes.length
-    if (!isSame({ ...next, shards }, ignoresDomains ? { ...placement, nodes } : placement))
+    if (!isDeepStrictEqual({ ...next, shards }, ignoresDomains ? { ...placement, nodes } : placement))
       this.#propose({ ...next, shards })
   }
 
@@ -237,7 +238,7 @@ export class Placer {
   /** Answers the requests that have taken effect, and returns the settings of the next one. */
   #nextSettings(): PlacementSettings {
     const wanted = { ...this.#placement().settings, ...this.#requests[0]?.settings }
-    if (this.#requests.length === 0 || !isSame(wanted, this.#placement().settings)) return wanted
+    if (this.#requests.length === 0 || !isDeepStrictEqual(wanted, this.#placement().settings)) return wanted
     this.#requests.shift()?.done(null)
     return this.#nextSettings()
   }
@@ -280,9 +281,4 @@ export class Placer {
       this.#nextMs = 0
     })
   }
-}
-
-/** For a value and a changed copy of it, whose fields have the same order. */
-function isSame(a: object, b: object): boolean {
-  return JSON.stringify(a) === JSON.stringify(b)
 }
