@@ -88,6 +88,12 @@ export function copyInto(to: Buffer, at: number, from: Buffer): void {
   else for (let i = 0; i < from.length; i++) to[at + i] = from[i] as number
 }
 
+export function sameBytes(a: Buffer, b: Buffer): boolean {
+  if (a.length > LOOP_BYTES) return a.equals(b)
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
+  return a.length === b.length
+}
+
 /** Copies bytes [start, end) of `from` to `at`. Within one buffer, `at` must not exceed `start`. */
 export function copyRange(to: Buffer, at: number, from: Buffer, start: number, end: number): void {
   if (end - start === from.length) copyInto(to, at, from)

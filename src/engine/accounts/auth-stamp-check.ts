@@ -4,7 +4,7 @@
  * dropped changes nothing.
  */
 
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, sameBytes } from '../../lib/bytes.ts'
 import { type AuthStamp, decodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import type { CommandRow } from '../commands/command.ts'
@@ -25,7 +25,7 @@ interface KnownStamp extends AuthStamp {
 let lastStamp: KnownStamp | null = null
 
 function stampOf(encoded: Buffer): KnownStamp {
-  if (lastStamp?.bytes.equals(encoded)) return lastStamp
+  if (lastStamp !== null && sameBytes(lastStamp.bytes, encoded)) return lastStamp
   // A view would keep the whole log entry in memory.
   const bytes = Buffer.from(encoded)
   const { account, revision, note } = decodeAuthStamp(bytes)
@@ -43,7 +43,7 @@ export function runWithAuthStamp(
 ): Buffer {
   const { account, revision, note, key } = stampOf(stamp)
   if (account !== '') {
-    const stored = context.rows.get(key)
+    const stored = context.rows.getRepeated(key)
     if (stored === null || revisionIn(stored) !== revision) return ACCOUNT_CHANGED
     context.rules = AclRules.of(aclIn(stored))
     context.account = account

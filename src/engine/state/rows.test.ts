@@ -70,3 +70,33 @@ test('C13: a range reads no more than it gives, however much was put; what was d
     for (let i = 0; i < passes; i++) assert.equal(rows.range('1', '2', 10, 1).length, 0)
   }, CommandAborted)
 })
+
+test('a repeated row is looked up once, costs as much as any other, and follows every change', (t) => {
+  const store = new MapStore()
+  const meter = new CostMeter()
+  const rows = new Rows(store, new Work(meter), meter)
+  const command = (run: () => unknown) => {
+    const before = meter.cost
+    rows.begin(true)
+    const value = String(run())
+    rows.commit()
+    return { value, cost: meter.cost - before }
+  }
+  const read = () => command(() => rows.getRepeated('k'))
+  store.put('k', VALUE)
+  const plain = command(() => rows.get('k'))
+  assert.ok(plain.cost > 0)
+  const lookups = t.mock.method(store, 'get')
+  assert.deepEqual(read(), plain)
+  command(() => rows.put('other', VALUE))
+  assert.deepEqual(read(), plain)
+  assert.equal(lookups.mock.callCount(), 1)
+
+  command(() => rows.put('k', Buffer.from('put')))
+  assert.equal(read().value, 'put')
+  command(() => rows.putBlind(['k'], null))
+  assert.equal(read().value, 'null')
+  store.put('k', Buffer.from('snapshot'))
+  rows.beginEntry()
+  assert.equal(read().value, 'snapshot')
+})

@@ -74,6 +74,8 @@ export class Rows {
   beginEntry(): void {
     this.#entryBytes = 0
     this.#legacyEntryBytes = 0
+    // Between entries, a snapshot may replace the store.
+    this.#stored.repeated = null
   }
 
   /** R20: earlier commands of the entry have left no room for this command's writes. */
@@ -119,6 +121,12 @@ export class Rows {
   get(key: ByteString): Buffer | null {
     const staged = this.#staged(key)
     return staged === undefined ? this.#stored.get(key) : staged
+  }
+
+  /** Like get(), with the same charge, for a row that successive writes of an entry read. It is looked up once. */
+  getRepeated(key: ByteString): Buffer | null {
+    const staged = this.#staged(key)
+    return staged === undefined ? this.#stored.getRepeated(key) : staged
   }
 
   /**
@@ -277,6 +285,8 @@ export class Rows {
 
   commit(): void {
     this.#stored.end()
+    const { repeated } = this.#stored
+    if (repeated !== null && this.#mayChange(repeated.key)) this.#stored.repeated = null
     this.#overlay.moveTo(this.#committed)
     if (this.#blind !== null) this.#commitBlind()
     this.#bulk?.(this.#putBytes)
@@ -308,6 +318,10 @@ export class Rows {
 
   get missedRanges(): readonly RowRange[] {
     return this.#stored.ranges
+  }
+
+  #mayChange(key: ByteString): boolean {
+    return this.changes > this.#overlay.size || this.#overlay.get(key) !== undefined
   }
 
   #commitBlind(): void {

@@ -46,6 +46,8 @@ export class StoredRows {
   #blockedMs = 0
   /** The rows that it waited for. No cache has them, and the meter counts one copy however often a row is read. */
   #waitedFor: StringMap<Buffer | ValuePrefix | null> | null = null
+  /** The row of the last getRepeated(). The owner must clear it before the store changes that row. */
+  repeated: { readonly key: ByteString; readonly value: Buffer | null } | null = null
 
   constructor(store: EngineStore, meter: CostMeter) {
     this.#store = store
@@ -75,6 +77,13 @@ export class StoredRows {
     const value = this.#wholeValue(key)
     this.#charge(key, value, isFirst, Number.POSITIVE_INFINITY)
     return value
+  }
+
+  getRepeated(key: ByteString): Buffer | null {
+    const isFirst = this.#whole.add(key)
+    if (this.repeated?.key !== key) this.repeated = { key, value: this.#wholeValue(key) }
+    this.#charge(key, this.repeated.value, isFirst, Number.POSITIVE_INFINITY)
+    return this.repeated.value
   }
 
   getUncharged(key: ByteString): Buffer | null {
