@@ -13,6 +13,8 @@ export interface LiveAccount {
   readonly now: Account | null
   /** `now` is null only because this node has stopped tracking the account, which may well exist. */
   readonly isForgotten?: boolean
+  /** Set by throughVerifier(). */
+  readonly verifier?: number
   /** `changed` is called asynchronously, once for several changes. The returned function releases the hold. */
   hold(changed: () => void): () => void
 }
@@ -130,19 +132,19 @@ export function throughVerifier(account: LiveAccount, verifier: number): LiveAcc
 class VerifiedAccount implements LiveAccount {
   readonly name: string
   readonly #account: LiveAccount
-  readonly #verifier: number
+  readonly verifier: number
   /** The newest state of the account that is enabled and has the verifier. */
   #verified: Account | null = null
 
   constructor(account: LiveAccount, verifier: number) {
     this.name = account.name
     this.#account = account
-    this.#verifier = verifier
+    this.verifier = verifier
   }
 
   get now(): Account | null {
     const { now } = this.#account
-    if (now !== this.#verified) this.#verified = isStillAuthenticated(now, this.#verifier) ? now : null
+    if (now !== this.#verified) this.#verified = isStillAuthenticated(now, this.verifier) ? now : null
     return this.#verified
   }
 

@@ -24,6 +24,7 @@ import type { ListingDone, ListingOptions } from './listing.ts'
 import type { LiveQueries } from './live.ts'
 import type { MachineMetrics } from './machine-metrics.ts'
 import type { ShardMap } from './shard-map.ts'
+import type { ShardTunnels } from './shard-tunnels.ts'
 import type { SqlExecutor } from './sql.ts'
 import type { TopicApi } from './topics.ts'
 import type { WatchCursor, WatchRequest } from './watch.ts'
@@ -335,6 +336,7 @@ export interface Executor {
   /** 0 until the node belongs to a cluster. */
   readonly shardCount: number
   readonly shardMap: ShardMap
+  readonly tunnels: ShardTunnels
   /** Calls `listener` once the node belongs to a cluster and has started its groups, which may be at once. */
   whenStarted(listener: () => void): void
   /** Tells the other nodes where clients reach this node's first Redis Cluster port. */

@@ -54,8 +54,8 @@ export class NodeReports {
     return this.of(node)?.replicas.find((one) => one.shard === shard && one.generation === generation)
   }
 
-  isReachable(node: PeerId): boolean {
-    const { self, clock, transport, silenceMs } = this.#options
+  isReachable(node: PeerId, silenceMs = this.#options.silenceMs): boolean {
+    const { self, clock, transport } = this.#options
     if (node === self) return true
     return transport.isConnected(node) && clock.monotonicMs() - transport.lastHeardMs(node) <= silenceMs
   }

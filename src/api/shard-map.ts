@@ -1,6 +1,7 @@
 /** ShardMap (M24): where the shards' replicas are, as far as this node knows. It may lag. */
 
 import type { ShardMove } from '../engine/shards/placement.ts'
+import type { PeerId } from '../protocol/members.ts'
 
 /**
  * What a node can do for the clients of a group.
@@ -14,6 +15,8 @@ export interface ShardMap {
   localState(group: number): LocalShardState
   /** Calls `listener` shortly after the local state of a shard has changed. The returned function removes it. */
   onChange(listener: (shard: number, state: LocalShardState) => void): () => void
+  /** The other nodes that serve the shard and are reachable, with the best target for a tunnel first. */
+  gateways(shard: number): readonly PeerId[]
   /** Null without shards, and before bootstrap. */
   status(): PlacementStatus | null
 }

@@ -29,12 +29,13 @@ import { leaderJobs } from '../services/jobs/leader-jobs.ts'
 import { Listings } from '../services/listings.ts'
 import { catalogJobs } from '../services/shards/catalog-jobs.ts'
 import { Relay } from '../services/shards/relay.ts'
+import { TunnelService, type TunnelServiceOptions } from '../services/tunnels/tunnel-service.ts'
 import { WatchHistory } from '../services/watches/watch-history.ts'
 import { WatchHub } from '../services/watches/watch-hub.ts'
 import type { Jobs } from '../storage/jobs.ts'
 import { TopicService } from '../topics/topic-service.ts'
 
-export interface NodeServicesOptions extends Pick<QueryHost, 'shardMap'> {
+export interface NodeServicesOptions extends Pick<TunnelServiceOptions, 'shardMap' | 'peers' | 'sessions'> {
   readonly clock: Clock
   /** For the timeouts of blocked clients. Default: `clock`. */
   readonly blockingClock?: Clock
@@ -59,6 +60,7 @@ export class NodeServices {
   readonly watches: WatchHub
   readonly listings: Listings
   readonly accounts: AccountService
+  readonly tunnels: TunnelService
   readonly sql: QueryService
   readonly fileStore: FileStore
   readonly live: LiveService
@@ -75,6 +77,7 @@ export class NodeServices {
     this.listings = new Listings((id) => this.hosts.get(id)?.group, scheduler)
     const { passwordWork: work, passwordRules, backupRoot = () => null } = options
     this.accounts = new AccountService({ group: meta, clock, scheduler, random, work, passwordRules })
+    this.tunnels = new TunnelService({ ...options, meta, accounts: this.accounts })
     this.#files = files
     this.#relay = new Relay(meta, clock)
     this.hosts = new GroupHosts({
@@ -89,6 +92,7 @@ export class NodeServices {
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
       shardMap: options.shardMap,
+      tunnels: this.tunnels,
       crypto: new NodeCrypto(random, options.cryptJobs),
       statementListings: new SerialQueue((run) => scheduler.enqueue(run)),
       status,
@@ -130,8 +134,9 @@ export class NodeServices {
     this.#serve(host)
   }
 
-  /** R17: from now on, no statement waits for a lock. */
+  /** R17: from now on, no statement waits for a lock, and other nodes send their clients elsewhere. */
   leave(): void {
+    this.tunnels.isLeaving = true
     for (const { holders } of this.hosts.all) holders.isLeaving = true
   }
 

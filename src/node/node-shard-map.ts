@@ -22,6 +22,9 @@ import type { PeerId } from '../protocol/members.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { RaftGroup } from '../replica/raft-group.ts'
 
+/** Even an idle node is heard from twice in this time. */
+const RESPONSIVE_MS = 300
+
 export class NodeShardMap implements ShardMap {
   readonly #self: PeerId
   readonly #groups: Groups<RaftGroup>
@@ -47,6 +50,20 @@ export class NodeShardMap implements ShardMap {
       return group.isVoter ? 'serving' : 'absent'
     if (move?.from?.node !== this.#self) return 'serving'
     return group.isVoter && !isSwapped(move, this.#reportedVoters(id)) ? 'serving' : 'departing'
+  }
+
+  /** The leader saves a hop. A node that is losing its replica or has just fallen silent comes last. */
+  gateways(id: number): readonly PeerId[] {
+    const shard = this.#groups.meta.placement.shards[id - 1]
+    if (shard === undefined) return []
+    const rank = (one: PlacedReplica): number => {
+      if (!this.#reports.isReachable(one.node, RESPONSIVE_MS)) return -2
+      return one.node === shard.move?.from?.node ? -1 : this.#leaderTerm(id, one)
+    }
+    return this.#votersOf(shard, id)
+      .filter(({ node }) => node !== this.#self && this.#reports.isReachable(node, Number.POSITIVE_INFINITY))
+      .sort((a, b) => rank(b) - rank(a))
+      .map(({ node }) => node)
   }
 
   onChange(listener: Parameters<ShardMap['onChange']>[0]): () => void {

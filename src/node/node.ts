@@ -25,6 +25,7 @@ import type { Groups } from '../api/groups.ts'
 import type { ListingDone, ListingOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
 import type { ShardMap } from '../api/shard-map.ts'
+import type { ShardTunnels } from '../api/shard-tunnels.ts'
 import type { SqlExecutor } from '../api/sql.ts'
 import type { TopicApi } from '../api/topics.ts'
 import type { WatchCursor, WatchRequest } from '../api/watch.ts'
@@ -76,6 +77,7 @@ export class Node implements Executor {
   readonly backups: BackupSources
   readonly groups: Groups<RaftGroup>
   readonly shardMap: ShardMap
+  readonly tunnels: ShardTunnels
   /** The meta group. */
   readonly group: RaftGroup
   /** The engines and the storage are public for offline tools and the simulation's checkers. */
@@ -109,7 +111,7 @@ export class Node implements Executor {
   #stopped = false
 
   constructor(options: NodeOptions, resources: NodeResources) {
-    const { settings, seams, logger } = options
+    const { settings, seams } = options
     const { clock, network } = seams
     const { scheduler, storage } = resources
     this.#options = options
@@ -139,26 +141,8 @@ export class Node implements Executor {
       peers: () => this.#transport.peers().map(({ info }) => info.peerId),
       send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, META_GROUP, chunks),
     })
-    this.#services = new NodeServices(this.group, {
-      clock,
-      scheduler,
-      random: seams.random.fork('accounts'),
-      passwordWork: seams.passwordWork,
-      cryptJobs: seams.cryptJobs ?? seams.jobs,
-      watchHistoryBytes: settings.watchHistoryBytes,
-      clientBytes: settings.clientBytes,
-      backends: this.backends,
-      shardMap: this.shardMap,
-      status: () => this.status(),
-      files: (group) => this.exports[group] ?? null,
-      backupRoot: () => settings.requestedBackups?.()?.path ?? null,
-      passwordRules: settings.passwordRules,
-      onBug: (error) =>
-        logger.error('Internal error while executing a SQL statement', {
-          event: 'sql_internal_error',
-          stack: error.stack,
-        }),
-    })
+    this.#services = this.#makeServices()
+    this.tunnels = this.#services.tunnels
     this.sql = this.#services.sql
     this.fileStore = this.#services.fileStore
     this.accounts = this.#services.accounts
@@ -174,6 +158,32 @@ export class Node implements Executor {
     const { discovery = null } = settings
     this.#discovery = discovery === null ? null : new DnsDiscovery({ clock, network, ...discovery })
     this.#bootstrap = this.#makeBootstrap()
+  }
+
+  #makeServices(): NodeServices {
+    const { settings, seams, logger } = this.#options
+    return new NodeServices(this.group, {
+      clock: seams.clock,
+      scheduler: this.scheduler,
+      random: seams.random.fork('accounts'),
+      passwordWork: seams.passwordWork,
+      cryptJobs: seams.cryptJobs ?? seams.jobs,
+      watchHistoryBytes: settings.watchHistoryBytes,
+      clientBytes: settings.clientBytes,
+      backends: this.backends,
+      shardMap: this.shardMap,
+      peers: this.#transport.tunnels,
+      sessions: this,
+      status: () => this.status(),
+      files: (group) => this.exports[group] ?? null,
+      backupRoot: () => settings.requestedBackups?.()?.path ?? null,
+      passwordRules: settings.passwordRules,
+      onBug: (error) =>
+        logger.error('Internal error while executing a SQL statement', {
+          event: 'sql_internal_error',
+          stack: error.stack,
+        }),
+    })
   }
 
   #makeBootstrap(): BootstrapDriver {

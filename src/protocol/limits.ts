@@ -392,6 +392,10 @@ export const limits = {
   handshakeBytes: 8 * KiB,
   /** Incoming peer connections, authenticated or not. Further connections are closed. */
   peerConnections: 256,
+  /** Open tunnels to and from a node: one for each proxied connection, subscription or request in progress. */
+  tunnels: 100_000,
+  /** What a tunnel sends before the other end has read it. */
+  tunnelWindowBytes: 256 * KiB,
   /** Peer addresses taken from DNS. */
   discoveredAddresses: 64,
   /** TLS handshakes in progress on one port. Above the limit, the oldest is closed. */

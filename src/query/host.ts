@@ -8,6 +8,7 @@ import type { ExecuteOptions, NodeStatus, Principal } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
 import type { ShardMap } from '../api/shard-map.ts'
+import type { ShardTunnels } from '../api/shard-tunnels.ts'
 import type { StatementError } from '../api/sql.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import { must } from '../lib/assert.ts'
@@ -38,6 +39,7 @@ export interface QueryHost extends TopicHost {
   readonly transactionMemory: SqlMemoryPool
   readonly backends: Backends
   readonly shardMap: ShardMap
+  readonly tunnels: ShardTunnels
   readonly crypto: NodeCrypto
   /** The queries that wait to gather pg_stat_statements. */
   readonly statementListings: SerialQueue

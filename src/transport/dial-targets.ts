@@ -5,7 +5,7 @@ import { type PeerId, peerIdOf } from '../protocol/members.ts'
 import { parseAddress } from './address.ts'
 import { Dialler, type DiallerOptions } from './dialler.ts'
 import type { PeerLink } from './link.ts'
-import type { Connection } from './network.ts'
+import type { Address, Connection } from './network.ts'
 import { timing } from './timing.ts'
 import type { DialledPeer, Lane } from './types.ts'
 
@@ -64,6 +64,13 @@ export class DialTargets {
   /** The link of `lane` to `address`, authenticated or not; null while there is none. */
   link(address: string, lane: Lane): PeerLink | null {
     return this.#targets.get(address)?.diallers[lane].link ?? null
+  }
+
+  /** Where this node has last reached the peer; null if it cannot dial it. */
+  addressOf(peerId: PeerId): Address | null {
+    for (const [address, { found }] of this.#targets)
+      if (found.control === peerId) return parseAddress(address)
+    return null
   }
 
   /** Whether this node found itself at the address. */

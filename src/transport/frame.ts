@@ -6,14 +6,14 @@
  *   u8  type             FrameType, or LinkFrame below 16
  *   u8  flags            0; ignored when received
  *   u16 extension bytes
- *   u32 group            Raft group; 0 when the frame concerns none
+ *   u32 group            Raft group; 0 when the frame concerns none; for a tunnel, its id
  *   extensions           {u8 tag, u8 length, value}*: trace id (2) and deadline (3) are reserved;
  *                        a receiver skips them all by the field above, so a newer sender may add any (R7)
  *   payload
  *
  * The checksum fully covers headers and small payloads. Large payloads (entries, snapshot chunks) have their own
  * end-to-end checksums, and checking them again here would cost both ends a pass over all data. Forwarded commands have
- * no checksum until the leader puts them into an entry, so they are fully covered.
+ * no checksum until the leader puts them into an entry, so they are fully covered, as are the messages of tunnels.
  */
 import { assert } from '../lib/assert.ts'
 import { writeU16, writeU32 } from '../lib/bytes.ts'
@@ -48,7 +48,7 @@ const CHECKED_BYTES = 4_096
 /** How many bytes from CHECKED_FROM on the checksum of a frame of `size` bytes covers. */
 export function checkedSize(type: number, size: number): number {
   const all = size - CHECKED_FROM
-  return type === FrameType.forward ? all : Math.min(all, CHECKED_BYTES)
+  return type === FrameType.forward || type === FrameType.tunnel ? all : Math.min(all, CHECKED_BYTES)
 }
 
 const SLAB_BYTES = 32 * 1024

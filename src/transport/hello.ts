@@ -24,6 +24,8 @@ export interface Hello extends HelloInfo {
   /** Bit set of Feature. */
   readonly features: number
   readonly lane: Lane
+  /** The connection carries tunnels. Its lane only determines its timeouts. */
+  readonly isTunnel?: boolean
   /** Increases with every change of the hello until the node restarts, so an older hello never replaces a newer. */
   readonly revision: number
   /** Whether this node requires a proof of the cluster secret. */
@@ -58,6 +60,7 @@ const Tag = {
   sentinelAddress: 15,
   engineDraft: 16,
   redisClusterAddress: 17,
+  isTunnel: 18,
 } as const
 /** Binaries that predate cluster versions omit the field. */
 const DEFAULT_LEVEL = 1
@@ -93,6 +96,7 @@ export function encodeHello(hello: Hello): Buffer {
     field(Tag.hasSecret, Buffer.from([hello.hasSecret ? 1 : 0])),
     field(Tag.revision, u32(hello.revision)),
     field(Tag.engineLevel, u32(hello.engineLevel)),
+    ...(hello.isTunnel ? [field(Tag.isTunnel, Buffer.of(1))] : []),
     ...(hello.engineDraft ? [field(Tag.engineDraft, u32(hello.engineDraft))] : []),
     ...(hello.sentinelAddress ? [field(Tag.sentinelAddress, Buffer.from(hello.sentinelAddress))] : []),
     ...(hello.redisClusterAddress
@@ -143,6 +147,7 @@ export function decodeHello(bytes: Buffer): Hello | string {
     features: number(Tag.features),
     revision: number(Tag.revision),
     lane: LANES[fields.get(Tag.lane)?.[0] ?? 0] ?? 'control',
+    ...(fields.has(Tag.isTunnel) && { isTunnel: true }),
     hasSecret: fields.get(Tag.hasSecret)?.[0] === 1,
     nonce: fields.get(Tag.nonce) ?? Buffer.alloc(0),
   }

@@ -136,6 +136,10 @@ export class PeerLink {
     return true
   }
 
+  onDrain(handler: () => void): void {
+    this.#connection.onDrain(handler)
+  }
+
   flush(): void {
     this.#connection.flush()
   }

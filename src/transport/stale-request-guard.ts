@@ -11,6 +11,7 @@ const GUARDED_TYPES: ReadonlySet<number> = new Set([
   FrameType.forward,
   FrameType.openSession,
   FrameType.admin,
+  FrameType.tunnel,
 ])
 
 export interface HeldFrame {

@@ -22,6 +22,7 @@ import type { Connection, NetworkListener } from './network.ts'
 import { Peer } from './peer.ts'
 import { RefusalReporter } from './refusal-reporter.ts'
 import { timing } from './timing.ts'
+import { TunnelLinks } from './tunnel-links.ts'
 import {
   type ConnectedPeer,
   type DialledPeer,
@@ -57,6 +58,7 @@ export function openTransport(options: TransportOptions, done: Callback<Transpor
 }
 
 class NodeTransport implements Transport, PeerLinkOwner {
+  readonly tunnels: TunnelLinks
   readonly #options: TransportOptions
   readonly #listener: NetworkListener
   readonly #refusals: RefusalReporter
@@ -89,6 +91,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
       begin: (connection, lane, target) => this.#begin(connection, lane, target),
       onInvalid: (address) => this.#refusals.refused(address, 'not an address of the form host:port'),
     })
+    this.tunnels = new TunnelLinks(clock, (peer, done) => this.#dialForTunnels(peer, done))
     this.#tickMs = options.clock.monotonicMs()
     this.#tickTimer = options.clock.setTimer(timing.tickMs, this.#tick)
   }
@@ -194,7 +197,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
     assertEncodable(hello)
     this.#hello = hello
     this.#revision++
-    for (const link of this.#links) if (link.isTrusted) this.#announce(link)
+    for (const link of this.#links) if (link.isTrusted && this.#peerOf.has(link)) this.#announce(link)
     this.#targets.dialAllNow()
   }
 
@@ -215,15 +218,26 @@ class NodeTransport implements Transport, PeerLinkOwner {
     this.#begin(connection, 'control', null)
   }
 
-  #begin(connection: Connection, lane: Lane, target: DialTarget | null): PeerLink {
+  #dialForTunnels(peer: PeerId, done: (link: PeerLink | null) => void): void {
+    const { network, clock } = this.#options
+    const address = this.#isClosed ? null : this.#targets.addressOf(peer)
+    if (address === null) return clock.defer(() => done(null))
+    network.connect(address, timing.connectMs, (error, connection) => {
+      if (error === null && !this.#isClosed) return done(this.#begin(connection, 'bulk', null, true))
+      if (error === null) connection.destroy()
+      done(null)
+    })
+  }
+
+  #begin(connection: Connection, lane: Lane, target: DialTarget | null, isTunnel = false): PeerLink {
     const { clock, random, silentMs = timing.controlSilentMs } = this.#options
     const link = new PeerLink({
       connection,
       clock,
       owner: this,
       silentMs,
-      side: target === null ? 'accepted' : 'dialled',
-      own: this.#ownHello(lane, random.bytes(NONCE_SIZE)),
+      side: target === null && !isTunnel ? 'accepted' : 'dialled',
+      own: { ...this.#ownHello(lane, random.bytes(NONCE_SIZE)), isTunnel },
       secrets: this.#secrets,
       check: (remote) => {
         if (remote.bootId === this.#hello.bootId) this.#noteSelf(remote.nonce)
@@ -317,6 +331,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
   // The PeerLinkOwner interface.
 
   linkTrusted(link: PeerLink): void {
+    if (link.own.isTunnel || link.hello.isTunnel) return this.tunnels.trusted(link)
     const info = infoOf(link.hello)
     const known = this.#peers.get(info.peerId)
     const peer = known ?? new Peer(info, this.#options.clock.monotonicMs())
@@ -362,6 +377,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
   }
 
   linkFrame(link: PeerLink, type: number, group: number, payload: Buffer): void {
+    if (type === FrameType.tunnel) return this.tunnels.receive(link, group, payload)
     const peer = this.#peerOf.get(link)
     if (peer === undefined || !KNOWN_TYPES.has(type)) return
     this.#options.handlers.onFrame(peer.info, type as FrameType, group, payload)
@@ -391,6 +407,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
     this.#links.delete(link)
     if (link.side === 'accepted') this.#acceptedCount--
     this.#targets.closed(link)
+    this.tunnels.closed(link)
     const peer = this.#peerOf.get(link)
     this.#peerOf.delete(link)
     if (peer === undefined) return
@@ -407,6 +424,13 @@ class NodeTransport implements Transport, PeerLinkOwner {
     for (const [group, heartbeat] of heartbeats) this.linkFrame(link, FrameType.raft, group, heartbeat)
   }
 
+  /** A control connection that was only reset is back before this is true. */
+  #isGone(peerId: PeerId, bootId: string, nowMs: number): boolean {
+    const peer = this.#peers.get(peerId)
+    if (peer?.info.bootId !== bootId) return true
+    return !this.isConnected(peerId) && nowMs - peer.heardMs > timing.redialMs
+  }
+
   readonly #tick = (): void => {
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#tickMs > timing.tickMs + timing.stalledMs
@@ -417,6 +441,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
       if (hasStalled) link.forgiveSilence(nowMs)
       link.tick(nowMs, this.#peerOf.get(link)?.heardMs ?? nowMs)
     }
+    this.tunnels.dismiss((peer, bootId) => this.#isGone(peer, bootId, nowMs))
     if (!hasStalled && this.#targets.forgetLost(nowMs)) this.#noteDialled()
     for (const peer of this.#peers.values()) {
       if (peer.links.size > 0 || nowMs - peer.heardMs < timing.forgetPeerMs) continue

@@ -8,6 +8,7 @@ import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { PeerId } from '../protocol/members.ts'
 import type { Address, Connection, Network } from './network.ts'
+import type { Tunnel } from './tunnel.ts'
 
 export type Lane = 'control' | 'bulk'
 
@@ -40,6 +41,8 @@ export const FrameType = {
   backends: 68,
   /** What a node of a cluster with shards reports about itself (M24). */
   nodeReport: 69,
+  /** The only type on a connection for tunnels (tunnel.ts). */
+  tunnel: 70,
 } as const
 export type FrameType = (typeof FrameType)[keyof typeof FrameType]
 
@@ -139,7 +142,18 @@ export type GroupTransport = Pick<
   'send' | 'peers' | 'peerAt' | 'lastHeardMs' | 'rttMs' | 'bulkBytesIn' | 'connections' | 'queuedBytes'
 >
 
+/** M26: message streams between two members, for the work of clients. */
+export interface PeerTunnels {
+  /** Messages can be sent at once. They wait for the connection. */
+  open(to: PeerId): Tunnel
+  /** `accept` must set the tunnel's handlers at once. */
+  serve(accept: (tunnel: Tunnel) => void): void
+  /** The open tunnels, in both directions. */
+  readonly count: number
+}
+
 export interface Transport {
+  readonly tunnels: PeerTunnels
   /** Replaces the set of peers to stay connected to. An address whose node is unknown (bootstrap) has the name ''. */
   setPeers(peers: readonly DialledPeer[]): void
   /**

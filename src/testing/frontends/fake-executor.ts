@@ -50,6 +50,7 @@ import { BackendRegistry } from '../../services/backend-registry.ts'
 import type { Listings } from '../../services/listings.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
+import { TunnelLinks } from '../../transport/tunnel-links.ts'
 import { inlineCryptJobs, quickPasswords } from '../sim/password-work.ts'
 import { MapStore } from '../storage/map-store.ts'
 import { realClock } from './real-clock.ts'
@@ -81,9 +82,11 @@ export class FakeExecutor implements Executor {
   readonly waiting: BlockingApi
   readonly shardMap: Executor['shardMap'] = {
     localState: () => 'serving',
+    gateways: () => [],
     onChange: () => () => {},
     status: () => null,
   }
+  readonly tunnels: Executor['tunnels']
   readonly backends = new BackendRegistry({
     clock: realClock,
     random: new SeededRandom(2),
@@ -141,6 +144,8 @@ export class FakeExecutor implements Executor {
       watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
       backends: this.backends,
       shardMap: this.shardMap,
+      peers: new TunnelLinks(realClock, (_, done) => realClock.defer(() => done(null))),
+      sessions: this,
       status: () => this.status(),
       files: () => null,
       onBug: (error) => {
@@ -148,6 +153,7 @@ export class FakeExecutor implements Executor {
       },
     })
     this.hosts = services.hosts
+    this.tunnels = services.tunnels
     this.hosts.statistics.isAutomatic = false
     this.watches = services.watches
     this.listings = services.listings

@@ -1,0 +1,41 @@
+/**
+ * ShardTunnels (M26): how a node hands a client's work to another that serves the shard. The sender has authenticated
+ * the client. The target becomes its gateway, so it authorizes and revokes as for its own clients.
+ */
+import type { PeerId } from '../protocol/members.ts'
+import type { Tunnel } from '../transport/tunnel.ts'
+import type { ExecuteOptions } from './execute.ts'
+import type { StatementError } from './sql.ts'
+
+export interface TunnelRequest {
+  readonly shard: number
+  /** The name under which the target serves it. That service defines the payload and all later messages. */
+  readonly service: string
+  readonly payload: readonly Buffer[]
+  /** The payload alone changes nothing, so it may go to another node after a tunnel has broken. */
+  readonly isRepeatable: boolean
+  /** For work that continues where it began. Only this node is tried, and its replica may be departing. */
+  readonly node?: PeerId | undefined
+}
+
+export interface AcceptedTunnel {
+  /** The service must set its handlers at once. */
+  readonly tunnel: Tunnel
+  readonly shard: number
+  readonly payload: Buffer
+  /** The sender's principal, consistency and deadline. The account and the session last as long as the tunnel. */
+  readonly options: ExecuteOptions
+}
+
+export type TunnelError = StatementError & { readonly kind: 'cluster' }
+
+export interface ShardTunnels {
+  /**
+   * Tries the other nodes that serve the shard until one accepts. `done` is called once, asynchronously, and must set
+   * the tunnel's handlers at once. After any error but UNKNOWN_OUTCOME, no service has acted on the payload.
+   */
+  open(request: TunnelRequest, options: ExecuteOptions, done: (opened: Tunnel | TunnelError) => void): void
+  serve(service: string, accept: (accepted: AcceptedTunnel) => void): void
+  /** The tunnels that are open to and from this node. */
+  readonly count: number
+}

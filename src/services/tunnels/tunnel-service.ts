@@ -1,0 +1,107 @@
+/** The ShardTunnels of a node (M26). It admits the tunnels of other nodes, and hands each to the service it names. */
+import { type Accounts, throughVerifier } from '../../api/accounts.ts'
+import { type ExecuteOptions, type Executor, type Principal, ROOT } from '../../api/execute.ts'
+import type { AcceptedTunnel, ShardTunnels, TunnelError, TunnelRequest } from '../../api/shard-tunnels.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { Tunnel } from '../../transport/tunnel.ts'
+import { decodePreamble, type TunnelPreamble } from './preamble.ts'
+import { TunnelOpener, type TunnelOpenerHost } from './tunnel-opener.ts'
+
+export interface TunnelServiceOptions extends TunnelOpenerHost {
+  readonly accounts: Accounts
+  readonly sessions: Pick<Executor, 'openSession' | 'closeSession'>
+}
+
+/** A node that lags for longer refuses, so that the sender tries another. */
+const CATALOG_WAIT_MS = 500
+
+export class TunnelService implements ShardTunnels {
+  /** R17: the node is shutting down, and takes no new work. */
+  isLeaving = false
+  readonly #options: TunnelServiceOptions
+  readonly #services = new Map<string, (accepted: AcceptedTunnel) => void>()
+
+  constructor(options: TunnelServiceOptions) {
+    this.#options = options
+    options.peers.serve((tunnel) => tunnel.onMessage((message) => this.#admit(tunnel, message)))
+  }
+
+  get count(): number {
+    return this.#options.peers.count
+  }
+
+  open(request: TunnelRequest, options: ExecuteOptions, done: (opened: Tunnel | TunnelError) => void): void {
+    new TunnelOpener(this.#options, request, options, done).tryNext()
+  }
+
+  serve(service: string, accept: (accepted: AcceptedTunnel) => void): void {
+    this.#services.set(service, accept)
+  }
+
+  #admit(tunnel: Tunnel, message: Buffer): void {
+    const { clock, sessions } = this.#options
+    const preamble = decodePreamble(message)
+    const { shard, payload, consistency, minRevision } = preamble
+    const deadlineMs = clock.monotonicMs() + preamble.leftMs
+    const accept = this.#services.get(preamble.service)
+    const refuse = (code: ErrorCode): void => {
+      tunnel.send([Buffer.from(code)])
+      tunnel.end()
+    }
+    tunnel.onMessage(() => {})
+    if (accept === undefined) return refuse('NOT_READY')
+    if (this.count > limits.tunnels) return refuse('OVERLOADED')
+    const session = sessions.openSession()
+    tunnel.onClose(() => sessions.closeSession(session))
+    this.#awaitCatalog(preamble.catalogVersion, (isReached) => {
+      if (!isReached) return refuse('NOT_READY')
+      this.#identify(preamble, (principal) => {
+        if (typeof principal === 'string') return refuse(principal)
+        if (session.closed || !this.#serves(preamble)) return refuse('NOT_READY')
+        if (principal.account !== null) tunnel.onClose(principal.account.hold(() => {}))
+        tunnel.send([])
+        accept({
+          tunnel,
+          shard,
+          payload,
+          options: { session, principal, consistency, minRevision, deadlineMs },
+        })
+      })
+    })
+  }
+
+  #serves({ shard, isContinued }: TunnelPreamble): boolean {
+    const state = this.#options.shardMap.localState(shard)
+    return isContinued ? state !== 'absent' : state === 'serving' && !this.isLeaving
+  }
+
+  #awaitCatalog(version: number, done: (isReached: boolean) => void): void {
+    const { clock, meta } = this.#options
+    const { sharding } = meta.state
+    if (sharding.version >= version) return done(true)
+    const end = (): void => {
+      timer.cancel()
+      stopListening()
+      clock.defer(() => done(sharding.version >= version))
+    }
+    const timer = clock.setTimer(CATALOG_WAIT_MS, end)
+    const stopListening = sharding.onChange(() => {
+      if (sharding.version >= version) end()
+    })
+  }
+
+  /** This node's accounts are at least as new as the sender's, because every change to one is a catalog record. */
+  #identify(
+    { account: name, incarnation, verifier }: TunnelPreamble,
+    done: (principal: Principal | ErrorCode) => void,
+  ): void {
+    const { accounts, meta } = this.#options
+    if (name === '') return done(ROOT)
+    accounts.find(name, meta.ownReadOptions('stale'), (found, error) => {
+      if (error !== null) return done('NOT_READY')
+      const account = found === null || verifier === null ? found : throughVerifier(found, verifier)
+      done(account?.now?.incarnation === incarnation ? { name, account } : 'UNAUTHENTICATED')
+    })
+  }
+}
