@@ -41,6 +41,9 @@ export interface StartSettings {
   memory: Size
   /** The number of shards of a new cluster, from 1 to 64. By default, it is not sharded. */
   shards: number
+  /** The number of nodes that store each shard of a new cluster. The default is 3. */
+  replicas: number
+  failureDomain: string
   addr: string
   storageRoot: string
   storageS3: string

@@ -61,6 +61,8 @@ export interface NodeSettings {
   readonly discovery?: NodeDiscovery | null
   /** M1: the number of shards of a new cluster; 0 or absent for none. */
   readonly shards?: number
+  /** M24: the number of replicas of each shard in a new cluster. */
+  readonly replicas?: number
   /** M24: nodes with the same label may fail together. Default: the node's name. */
   readonly failureDomain?: string
   readonly redisAddress: string

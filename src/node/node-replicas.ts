@@ -223,6 +223,7 @@ export class NodeReplicas {
       group,
       generation,
       nodeReports: this.reports,
+      replicas: settings.replicas ?? 0,
       self,
       bootId,
       clock,

@@ -3,6 +3,9 @@
 /** The group that every cluster has. Shards are the groups from 1 on. */
 export const META_GROUP = 0
 export const SHARDS_MAX = 64
+/** M24: the voters of a shard. The default is also the number in an initial placement, so it must not change. */
+export const DEFAULT_REPLICAS = 3
+export const REPLICAS_MAX = 7
 export const SLOT_COUNT = 16_384
 /** Separates an owner's name from its incarnation. No name contains it, so all incarnations of one sort together. */
 export const INCARNATION = '\x01'

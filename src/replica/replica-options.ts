@@ -32,6 +32,8 @@ export interface GroupOptions {
   readonly logger: Logger
   readonly transport: GroupTransport
   readonly nodeReports: NodeReports
+  /** M24: the --replicas flag, which counts only until the placement has stored a number. */
+  readonly replicas: number
   readonly disk: Disk
   /** The data directory. */
   readonly folder: string

@@ -5,6 +5,7 @@
  */
 
 import type { RetainedLog } from '../api/group.ts'
+import { initialHolders } from '../engine/shards/placement.ts'
 import { assert } from '../lib/assert.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { limits } from '../protocol/limits.ts'
@@ -70,8 +71,9 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     const { group, self, clock, log, store, engine, logger, transport, initialMembers, timing } = options
     this.#options = options
-    const voters = initialMembers.map(({ peerId }) => peerId)
-    this.configuration = new Configuration({ ...EMPTY_CONF, voters }, initialMembers)
+    const members = initialHolders(initialMembers, group)
+    const voters = members.map(({ peerId }) => peerId)
+    this.configuration = new Configuration({ ...EMPTY_CONF, voters }, members)
     this.reachability = this.#makeReachability()
     loadAppliedState({ store, engine, configuration: this.configuration })
     this.core = this.#makeCore()

@@ -5,7 +5,7 @@
 
 import { OutputLimits } from '../frontends/connection/output-limits.ts'
 import { limits } from '../protocol/limits.ts'
-import { SHARDS_MAX } from '../protocol/shards.ts'
+import { DEFAULT_REPLICAS, REPLICAS_MAX, SHARDS_MAX } from '../protocol/shards.ts'
 import { DEFAULT_TIMING } from '../replica/timing.ts'
 import type { ValueKind } from './config-values.ts'
 import * as values from './config-values.ts'
@@ -125,6 +125,20 @@ export const settings = {
     0,
     'Number of Raft groups over which a new cluster spreads the rows of USER and STREAM tables. Use the same number ' +
       'on every node. It has no effect after bootstrap. If empty, the cluster is not sharded.',
+  ),
+  replicas: visible(
+    'replicas',
+    values.count(1, REPLICAS_MAX),
+    DEFAULT_REPLICAS,
+    'Number of nodes that store each shard of a new cluster. Use the same number on every node. To change it ' +
+      'later, run `kvorum shards set --replicas`.',
+  ),
+  failureDomain: visible(
+    'failure-domain',
+    values.optionalLabel,
+    '',
+    'Label of the nodes that may fail together, such as a zone. The replicas of a shard are spread over different ' +
+      'labels. If empty, it is the host name.',
   ),
   advertiseRedis: visible(
     'advertise-redis',

@@ -35,6 +35,12 @@ export const nodeName: ValueKind<string> = {
   format: String,
 }
 
+export const optionalLabel: ValueKind<string> = {
+  ...nodeName,
+  placeholder: 'LABEL',
+  parse: (text) => (text === '' ? '' : nodeName.parse(text)),
+}
+
 export const hostName: ValueKind<string> = {
   placeholder: 'HOST',
   wanted: 'a host name or an IP address, without a port',

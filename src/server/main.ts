@@ -350,6 +350,7 @@ export function nodeSettings(config: NodeConfig): NodeSettings {
     discovery:
       found === null ? null : { ...found, port: found.port ?? config.peerPort, expect: config.expect },
     name: config.nodeId,
+    failureDomain: config.failureDomain || hostname(),
     folder: config.data,
     storageRoot: resolve(config.storageRoot === '' ? `${config.data}/storage` : config.storageRoot),
     peerListen: config.hasPeerPort ? { host: config.host, port: config.peerPort } : null,

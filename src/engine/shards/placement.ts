@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { PeerId } from '../../protocol/members.ts'
+import { DEFAULT_REPLICAS, META_GROUP } from '../../protocol/shards.ts'
 
 /** M25: the generation of the replicas with which a cluster begins. Their peer ids are those of their nodes. */
 export const FIRST_GENERATION = 1
@@ -66,10 +67,24 @@ export interface Placement {
 export const NO_PLACEMENT: Placement = {
   clusterId: '',
   version: 0,
-  settings: { replicas: 0, isPaused: false, moveRate: 0 },
+  settings: { replicas: 0, isPaused: false, moveRate: 64 * 1024 * 1024 },
   nodes: [],
   leaving: [],
   shards: [],
+}
+
+/**
+ * The initial members that have a group when a cluster is bootstrapped or restored. They take the shards in turn, in
+ * the order of their names. It depends on nothing else, so all agree; the balancer then applies settings and domains.
+ */
+export function initialHolders<Named extends { readonly name: string }>(
+  members: readonly Named[],
+  group: number,
+): readonly Named[] {
+  if (group === META_GROUP || members.length <= DEFAULT_REPLICAS) return members
+  const sorted = members.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const first = (DEFAULT_REPLICAS * (group - 1)) % sorted.length
+  return [...sorted, ...sorted].slice(first, first + DEFAULT_REPLICAS)
 }
 
 /** M25: a replica's peer id in its shard. Node ids are 48-bit hashes, so the sums are as unlikely to collide. */

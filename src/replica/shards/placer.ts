@@ -28,7 +28,9 @@ import { type PlacementSource, placementIn } from './shard-placement.ts'
 /** How often the balancer runs while nothing changes. */
 const IDLE_MS = 1_000
 
-export interface PlacerOptions extends PlacementSource, Pick<ReplicaOptions, 'self' | 'nodeReports'> {
+export interface PlacerOptions
+  extends PlacementSource,
+    Pick<ReplicaOptions, 'self' | 'nodeReports' | 'replicas'> {
   readonly configuration: Configuration
   readonly submit: (command: OwnCommand, done: () => void) => void
 }
@@ -237,8 +239,10 @@ export class Placer {
 
   /** Answers the requests that have taken effect, and returns the settings of the next one. */
   #nextSettings(): PlacementSettings {
-    const wanted = { ...this.#placement().settings, ...this.#requests[0]?.settings }
-    if (this.#requests.length === 0 || !isDeepStrictEqual(wanted, this.#placement().settings)) return wanted
+    const { settings } = this.#placement()
+    const replicas = settings.replicas || this.#options.replicas
+    const wanted = { ...settings, replicas, ...this.#requests[0]?.settings }
+    if (this.#requests.length === 0 || !isDeepStrictEqual(wanted, settings)) return wanted
     this.#requests.shift()?.done(null)
     return this.#nextSettings()
   }

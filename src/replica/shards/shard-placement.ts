@@ -1,5 +1,10 @@
-/** Initial placement (M24): a bootstrapped or restored cluster begins with every shard on every initial member. */
-import { FIRST_GENERATION, type Placement, type ShardPlacement } from '../../engine/shards/placement.ts'
+/** Initial placement (M24): the one with which a bootstrapped or restored cluster begins. */
+import {
+  FIRST_GENERATION,
+  initialHolders,
+  type Placement,
+  type ShardPlacement,
+} from '../../engine/shards/placement.ts'
 import { must } from '../../lib/assert.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
@@ -9,10 +14,13 @@ export type PlacementSource = Pick<ReplicaOptions, 'engine' | 'clusterId' | 'ini
 export function placementIn({ engine, clusterId, initialMembers }: PlacementSource): () => Placement {
   const { sharding } = engine
   const nodes = initialMembers.map(({ peerId }) => ({ node: peerId, domain: '' }))
-  const replicas = nodes.map(({ node }) => ({ node, generation: FIRST_GENERATION }))
   const shards = Array.from({ length: sharding.count }, (_, at): ShardPlacement => {
+    const replicas = initialHolders(initialMembers, at + 1).map(({ peerId }) => ({
+      node: peerId,
+      generation: FIRST_GENERATION,
+    }))
     // The leaders start at the second node, because the first one often leads the meta group.
-    const preferredLeader = must(nodes[(at + 1) % nodes.length], 'node for a shard').node
+    const preferredLeader = must(replicas[(at + 1) % replicas.length], 'node for a shard').node
     return { replicas, move: null, generation: FIRST_GENERATION, preferredLeader }
   })
   // Every request to a shard asks for the placement.
