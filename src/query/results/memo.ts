@@ -58,13 +58,16 @@ export function decodeMemo(bytes: Buffer): MemoEntry[] {
   })
 }
 
-function writeColumn(writer: ByteWriter, { name, type, isKey, isRequired, isUnique }: ResultColumn): void {
+export function writeColumn(
+  writer: ByteWriter,
+  { name, type, isKey, isRequired, isUnique }: ResultColumn,
+): void {
   writer.text(name)
   writeType(writer, type)
   for (const flag of [isKey, isRequired, isUnique]) writer.u8(Number(flag))
 }
 
-function readColumn(reader: ByteReader): ResultColumn {
+export function readColumn(reader: ByteReader): ResultColumn {
   const flag = (): boolean => reader.u8() === 1
   return { name: reader.text(), type: readType(reader), isKey: flag(), isRequired: flag(), isUnique: flag() }
 }
