@@ -16,7 +16,7 @@ import { ExportQueues } from '../parquet/export-queues.ts'
 import { ParquetExport } from '../parquet/parquet-export.ts'
 import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
-import { META_GROUP } from '../protocol/shards.ts'
+import { DEFAULT_REPLICAS, META_GROUP } from '../protocol/shards.ts'
 import { RaftGroup } from '../replica/raft-group.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { BootstrapResult } from './bootstrap/bootstrap.ts'
@@ -223,7 +223,7 @@ export class NodeReplicas {
       group,
       generation,
       nodeReports: this.reports,
-      replicas: settings.replicas ?? 0,
+      replicas: settings.replicas ?? DEFAULT_REPLICAS,
       self,
       bootId,
       clock,

@@ -48,25 +48,22 @@ export function groupStatus(options: GroupOptions, { replica, preferredLeader }:
 /**
  * A shard without a leader is only a warning: no node can serve it, and this one can serve the others. That excuses
  * neither a node that has just started, nor one that is not a voter of the shard and may not be told its leader.
- * `shards` are those that this node serves, and `missing` those that it should serve as well.
+ * `shards` are those that this node serves.
  */
 export function shardChecks(
   shards: readonly GroupStatus[],
-  missing: readonly number[],
   node: string,
   isStarting: boolean,
 ): HealthCheck[] {
-  if (shards.length + missing.length === 0) return []
+  if (shards.length === 0) return []
   const down = shards.filter(({ leader, quorum }) => leader === '' || !quorum)
   const isExcused = (shard: GroupStatus): boolean =>
     !isStarting && down.includes(shard) && shard.voters.includes(node)
   const behind = shards.filter((shard) => !shard.isCaughtUp && !isExcused(shard))
-  const idsOf = (groups: readonly GroupStatus[]): number[] => groups.map(({ id }) => id)
-  const failure = (what: string, failed: readonly number[]): string | null =>
-    failed.length === 0 ? null : `${what} ${shardList(failed.toSorted((a, b) => a - b))}`
-  const [lagging, leaderless] = [[...idsOf(behind), ...missing], idsOf(down)]
+  const failure = (what: string, failed: readonly GroupStatus[]): string | null =>
+    failed.length === 0 ? null : `${what} ${shardList(failed.map(({ id }) => id).sort((a, b) => a - b))}`
   return [
-    { name: 'replicas', failure: failure('this node has not caught up with', lagging) },
-    { name: 'shards', failure: failure('no leader with a quorum is known for', leaderless), isWarning: true },
+    { name: 'replicas', failure: failure('this node has not caught up with', behind) },
+    { name: 'shards', failure: failure('no leader with a quorum is known for', down), isWarning: true },
   ]
 }

@@ -59,6 +59,7 @@ import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import { ReplicaLoop } from './replica-loop.ts'
 import type { GroupOptions, GroupStart, NodeGroupOptions } from './replica-options.ts'
+import { isBalanced } from './shards/balancer.ts'
 import { placementIn } from './shards/shard-placement.ts'
 import { ShardTransport } from './shards/shard-transport.ts'
 import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
@@ -176,6 +177,11 @@ export class RaftGroup implements Group {
       storeBytes: tableBytes + memtableBytes,
       receivedBytes: installer.receiver.bytesReceived,
     }
+  }
+
+  /** M24, in the meta group: the balancer has nothing left to do. */
+  get isBalanced(): boolean {
+    return isBalanced(this.placement, this.state.sharding.reports)
   }
 
   get nodeSession(): number {
@@ -354,7 +360,12 @@ export class RaftGroup implements Group {
     this.#early.close()
     this.#supervisor?.stop()
     this.#dispatcher?.stop()
-    if (this.#meta !== null) this.#meta.#shards = this.#meta.#shards.filter((shard) => shard !== this)
+    if (this.#meta === null) return
+    this.#meta.#shards = this.#meta.#shards.filter((shard) => shard !== this)
+    // The process outlives a deleted replica, which gets no further tick or frame.
+    this.#jobs.stop()
+    this.#supervisor?.membership.stop()
+    this.#admin.stop()
   }
 
   /** Returns the replica that sent a node's frame, and its payload; null if it is not for this replica (M25). */

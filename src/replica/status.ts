@@ -128,13 +128,10 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
   const lagMs = replica.lag.ms(nowMs)
   // No other node has the data that is still intact here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
-  const { placement, count } = sources.engine.sharding
+  const { placement } = sources.engine.sharding
   const serving = sources.groups.slice(1).filter(({ id }) => shardMap.localState(id) === 'serving')
-  const required = Array.from({ length: placement.settings.replicas === 0 ? count : 0 }, (_, at) => at + 1)
-  const missing = required.filter((shard) => shardMap.localState(shard) !== 'serving')
-  // A leaving node serves until a shard has dropped it. While its replacement is being copied, it may be the only one.
-  const isRemoved =
-    placement.leaving.includes(identity.self.peerId) && (missing.length > 0 || serving.length === 0)
+  // A leaving node serves until all shards have dropped it. Until then it may have the only replica.
+  const isRemoved = placement.leaving.includes(identity.self.peerId) && serving.length === 0
   return [
     check(
       'node',
@@ -166,7 +163,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     // The stall guard withholds them (R4). Unlike the age of a sync, it discounts time in which this node was blocked.
     check('log', core.heartbeatsWithheld, 'the log disk is not responding'),
     { ...check('data', damage.count > 0, damageOf(damage)), isWarning: isNeeded },
-    ...shardChecks(serving, missing, identity.self.name, replica.reachability.isStarting),
+    ...shardChecks(serving, identity.self.name, replica.reachability.isStarting),
   ]
 }
 

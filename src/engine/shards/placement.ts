@@ -42,7 +42,7 @@ export interface PlacedNode {
 }
 
 export interface PlacementSettings {
-  /** The number of voters of each shard, if there are that many nodes; 0 gives every node every shard. */
+  /** The number of voters of each shard, if there are that many nodes; 0 until a placement has been stored. */
   readonly replicas: number
   /** No further move begins, except repairs. */
   readonly isPaused: boolean

@@ -31,10 +31,15 @@ export class LeaderJobRunner {
 
   /** Called every 10 ms while a command is pending, and at least every 50 ms. `nowMs` is monotonic time. */
   tick(nowMs: number): void {
-    const isLeader = this.#group.leaderTimeMs() !== null
-    if (isLeader) for (const job of this.#jobs) job.tick(nowMs)
-    else if (this.#wasLeader) for (const job of this.#jobs) job.stop()
-    this.#wasLeader = isLeader
+    if (this.#group.leaderTimeMs() === null) return this.stop()
+    this.#wasLeader = true
+    for (const job of this.#jobs) job.tick(nowMs)
+  }
+
+  /** Abandons the passes in progress. */
+  stop(): void {
+    if (this.#wasLeader) for (const job of this.#jobs) job.stop()
+    this.#wasLeader = false
   }
 }
 

@@ -57,6 +57,7 @@ export class AdminService {
   readonly #options: AdminServiceOptions
   readonly #waiting = new Map<number, PendingRequest>()
   #nextNumber = 1
+  #isStopped = false
 
   constructor(options: AdminServiceOptions) {
     this.#options = options
@@ -86,7 +87,7 @@ export class AdminService {
   #sendToLeader(request: AdminRequest, done: (error: string | null) => void): void {
     const { leader, self, perform, send, clock } = this.#options
     const to = leader()
-    if (to === 0) return done(NO_LEADER)
+    if (to === 0 || this.#isStopped) return done(NO_LEADER)
     if (to === self) return perform(request, done)
     const number = this.#nextNumber++
     if (!send(to, frame(number, JSON.stringify(request)))) return done(UNREACHED)
@@ -104,6 +105,12 @@ export class AdminService {
   connectionLost(peer: PeerId): void {
     const lost = [...this.#waiting].filter(([, { leader }]) => leader === peer)
     for (const [number] of lost) this.#answer(number, LOST)
+  }
+
+  /** No reply arrives any more. */
+  stop(): void {
+    this.#isStopped = true
+    for (const number of this.#waiting.keys()) this.#answer(number, LOST)
   }
 
   /** Another node's request. */

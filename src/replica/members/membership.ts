@@ -181,6 +181,11 @@ export class Membership {
     this.#options.placer?.tick(nowMs)
   }
 
+  /** Answers the requests in progress, which another leader may still complete. */
+  stop(): void {
+    for (const operation of this.#operations) this.#finish(operation, LEADER_CHANGED)
+  }
+
   /** Completes the removals that have lost their request. A member that is being replaced goes with the promotion. */
   #removeLeaving(): void {
     const { configuration, placer = null } = this.#options

@@ -37,11 +37,23 @@ interface CandidateMove {
 }
 
 export function wantedReplicas({ settings, nodes }: Placement): number {
-  return Math.min(settings.replicas || nodes.length, nodes.length)
+  return Math.min(settings.replicas, nodes.length)
 }
 
 export function planShards(placement: Placement, inputs: BalancerInputs): readonly ShardPlacement[] {
   return new Balancer(placement, inputs).plan()
+}
+
+/** Whether nothing would move, even if balancing were resumed and every node could take replicas. */
+export function isBalanced(placement: Placement, reports: BalancerInputs['reports']): boolean {
+  const { settings, nodes, leaving, shards } = placement
+  // The initial placement of a new or restored cluster has no domains.
+  if (nodes.some(({ domain }) => domain === '')) return false
+  if (leaving.length > 0 || shards.some(({ move }) => move !== null)) return false
+  const all = new Set(nodes.map(({ node }) => node))
+  const resumed = { ...placement, settings: { ...settings, isPaused: false } }
+  const planned = planShards(resumed, { reports, stalled: [], reachable: all, eligible: all })
+  return placement.version > 0 && planned.every((shard, at) => shard === shards[at])
 }
 
 class Balancer {

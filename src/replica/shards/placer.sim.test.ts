@@ -13,7 +13,8 @@ import { pick } from '../../testing/random-choice.ts'
 import { RaftGroup } from '../raft-group.ts'
 import { DEPARTURE_MS } from './placement-reconciler.ts'
 
-const params = { shards: 2 }
+/** Every node gets every shard. */
+const params = { shards: 2, replicas: 5 }
 
 /** The members of each group, with a question mark after learners. */
 function membersOn(machine: Machine): string[] {
@@ -49,7 +50,6 @@ test('M5, M25: a new node learns the number of shards, and votes in the meta gro
   const request = { kind: 'addNode', name: 'n4', peerAddress: addressOf('n4') } as const
   assert.match(administer(cluster, leader, { ...request, waitMs: 3_000 }) ?? '', /1 of 2 shards/)
   assert.deepEqual(membersOn(leader), ['n1 n2 n3 n4?', 'n1 n2 n3 n4', 'n1 n2 n3'])
-  assert.equal(n4.node?.status().ready, false)
   resume()
   assert.equal(administer(cluster, leader, request), null)
   assert.deepEqual(membersOn(leader), Array(3).fill('n1 n2 n3 n4'))
@@ -102,7 +102,7 @@ test('M5: a removal waits for the shards, and completes without its request afte
   n1.ask({ kind: 'removeNode', name: 'n3' }, () => assert.fail('It did not wait'))
   cluster.pass(DEPARTURE_MS + 2_000)
   assert.deepEqual(membersOn(n1), ['n1 n2 n3', 'n1 n2', 'n1 n2 n3'])
-  assert.equal(cluster.machines[2]?.node?.status().reasons[0], 'this node is being removed')
+  assert.equal(cluster.machines[2]?.node?.status().ready, true)
   assert.match(
     administer(cluster, n1, { kind: 'addNode', name: 'n3', peerAddress: addressOf('n3') }) ?? '',
     /being removed/,

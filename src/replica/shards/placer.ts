@@ -172,8 +172,15 @@ export class Placer {
   /** What to do about another node that does not respond, when a running one is to be removed; null if all respond. */
   #silentAdvice(peer: PeerId): string | null {
     const { configuration, nodeReports } = this.#options
-    const silent = configuration.members.find(({ peerId }) => !nodeReports.isReachable(peerId))
-    return silent && nodeReports.isReachable(peer) ? `start or remove ${silent.name} first` : null
+    const isLeaving = ({ peerId }: Member): boolean => this.leaving.includes(peerId)
+    const silent = lowest(
+      configuration.members.filter(({ peerId }) => !nodeReports.isReachable(peerId)),
+      (member) => [Number(isLeaving(member))],
+    )
+    if (silent === undefined || !nodeReports.isReachable(peer)) return null
+    return isLeaving(silent)
+      ? `start ${silent.name} or wait until it has left`
+      : `start or remove ${silent.name} first`
   }
 
   /** A shard keeps a voter while a silent joining node should take its place, even if the meta group has removed it. */
@@ -225,10 +232,7 @@ export class Placer {
       reachable: new Set(reachable),
       eligible: new Set(reachable.filter((node) => nodeReports.of(node)?.isEligible)),
     })
-    // While every node has every shard, a changed domain alone is not worth a record.
-    const ignoresDomains = next.settings.replicas === 0 && nodes.length === placement.nodes.length
-    if (!isDeepStrictEqual({ ...next, shards }, ignoresDomains ? { ...placement, nodes } : placement))
-      this.#propose({ ...next, shards })
+    if (!isDeepStrictEqual({ ...next, shards }, placement)) this.#propose({ ...next, shards })
   }
 
   /** This node does not lead. */
@@ -237,11 +241,15 @@ export class Placer {
     for (const { done } of this.#requests.splice(0)) done(LEADS_NO_MORE)
   }
 
+  get #settings(): PlacementSettings {
+    const { settings } = this.#placement()
+    return { ...settings, replicas: settings.replicas || this.#options.replicas }
+  }
+
   /** Answers the requests that have taken effect, and returns the settings of the next one. */
   #nextSettings(): PlacementSettings {
     const { settings } = this.#placement()
-    const replicas = settings.replicas || this.#options.replicas
-    const wanted = { ...settings, replicas, ...this.#requests[0]?.settings }
+    const wanted = { ...this.#settings, ...this.#requests[0]?.settings }
     if (this.#requests.length === 0 || !isDeepStrictEqual(wanted, settings)) return wanted
     this.#requests.shift()?.done(null)
     return this.#nextSettings()
@@ -250,8 +258,7 @@ export class Placer {
   /** This leader and the other voters come first, so that as few votes move as possible. */
   #wantedVoters(): PeerId[] {
     const { configuration, nodeReports, self } = this.#options
-    const { nodes, settings } = this.#placement()
-    if (settings.replicas === 0) return nodes.map(({ node }) => node)
+    const { nodes } = this.#placement()
     const voters = nodes.filter(({ node }) => configuration.confState.voters.includes(node))
     return chooseMetaVoters([
       ...voters.filter(({ node }) => node === self.peerId),
@@ -262,7 +269,7 @@ export class Placer {
 
   /** The shards that lack a replica, and may get it on this node. */
   #waitingFor(peer: PeerId): number[] {
-    const wanted = wantedReplicas(this.#placement())
+    const wanted = wantedReplicas({ ...this.#placement(), settings: this.#settings })
     return this.#shardsWhere(
       ({ replicas }) => replicas.length < wanted && replicas.every(({ node }) => node !== peer),
     )
@@ -280,7 +287,8 @@ export class Placer {
   #propose(change: Pick<Placement, 'nodes'> & Partial<Placement>): void {
     if (this.#isProposing || change.nodes.length === 0) return
     this.#isProposing = true
-    this.#options.submit(placementCommand({ ...this.#placement(), ...change }), () => {
+    const next = { ...this.#placement(), settings: this.#settings, ...change }
+    this.#options.submit(placementCommand(next), () => {
       this.#isProposing = false
       this.#nextMs = 0
     })

@@ -334,6 +334,7 @@ export class Machine {
       peerAddress: addressOf(this.name),
       cluster: cluster.map((name) => ({ name, address: addressOf(name) })),
       shards: this.shards,
+      replicas: params.replicas,
       failureDomain: this.domain,
       redisAddress: `${this.name}:6379`,
       httpAddress: `${this.name}:8080`,

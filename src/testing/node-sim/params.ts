@@ -6,6 +6,7 @@
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
+import { DEFAULT_REPLICAS } from '../../protocol/shards.ts'
 import { pick } from '../random-choice.ts'
 import { OWNER_MIXES } from './owners/mixes.ts'
 import { TRANSACTION_MIXES } from './transactions/mixes.ts'
@@ -14,6 +15,8 @@ export interface NodeSimParams {
   readonly nodes: number
   /** The --shards flag of every node. It is drawn only in seeds with owners. */
   readonly shards: number
+  /** The --replicas flag of every node. */
+  readonly replicas: number
   /** Accounts with rows in a USER table. 0 unless requested; they then replace most other clients. */
   readonly owners: number
   /** The owners' connections. There is an administrator for every three. */
@@ -248,7 +251,7 @@ function drawAll(random: Random): NodeSimParams {
     transactorThinkMs: 0,
     transactionMix: 'all',
     outageMs: 0,
-    ...{ shards: 0, groupStallMs: 0, laggingGroup: null, relayFaultRate: 0 },
+    ...{ shards: 0, replicas: DEFAULT_REPLICAS, groupStallMs: 0, laggingGroup: null, relayFaultRate: 0 },
     ...{ owners: 0, ownerClients: 6, ownerMix: 'all', warmsUp: false },
 
     engineLevel: ENGINE_LEVEL,

@@ -10,7 +10,7 @@ import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'
 /** The balancer runs at least once in this time. */
 const QUIET_MS = 1_500
 
-/** A node's failure domain is the first letter of its name. Each shard has three replicas. */
+/** A node's failure domain is the first letter of its name. */
 export class PlacedCluster {
   readonly nodes: SmallCluster
   readonly machines: Machine[]
@@ -19,7 +19,7 @@ export class PlacedCluster {
     const before = (machines: readonly Machine[]): void => machines.forEach(labelDomain)
     this.nodes = new SmallCluster({ ...options, names, before, params: { ...params, shards } })
     this.machines = this.nodes.machines
-    this.request({ kind: 'setPlacement', settings: { replicas: 3 } })
+    this.request({ kind: 'setPlacement', settings: {} })
   }
 
   named(name: string): Machine {

@@ -87,13 +87,10 @@ export function unsettledOn({ name, node }: Machine): string {
 
 /** M24: no shard is moving, and the node's replicas and their members are exactly those of the placement. */
 function misplacedOn(name: string, { groups }: Node): string {
-  const { placement, cluster, self } = groups.meta
+  const { placement, self } = groups.meta
   for (const [at, { replicas, move }] of placement.shards.entries()) {
     const where = replicaName(name, at + 1)
     if (move !== null) return `${where} has the move ${JSON.stringify(move)}`
-    const nodes = replicas.map(({ node }) => node)
-    if (placement.settings.replicas === 0 && !areSamePeers(nodes, cluster.voters))
-      return `${where} is placed on other nodes than the voters of the meta group`
     const own = replicas.find(({ node }) => node === self.peerId)
     const core = groups.get(at + 1)?.replica?.core
     if (core?.peerId !== (own && replicaId(own))) return `${where} has not been created or deleted as placed`
