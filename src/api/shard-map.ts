@@ -1,6 +1,6 @@
 /** ShardMap (M24): where the shards' replicas are, as far as this node knows. It may lag. */
 
-import type { ShardMove } from '../engine/shards/placement.ts'
+import type { PlacementSettings, ShardMove } from '../engine/shards/placement.ts'
 import type { PeerId } from '../protocol/members.ts'
 
 /**
@@ -19,6 +19,8 @@ export interface ShardMap {
   gateways(shard: number): readonly PeerId[]
   /** Null without shards, and before bootstrap. */
   status(): PlacementStatus | null
+  /** The same for operators. It takes longer, because it runs the balancer. */
+  report(): PlacementReport | null
 }
 
 /** Nodes are given by name, which is '' for one that was removed by force. */
@@ -27,9 +29,21 @@ export interface PlacementStatus {
   readonly shards: readonly ShardPlacementStatus[]
 }
 
+export interface PlacementReport extends PlacementStatus {
+  readonly settings: PlacementSettings
+  /** Nothing would move, even with all nodes healthy and moves resumed. */
+  readonly isBalanced: boolean
+}
+
 export interface NodePlacementStatus {
   readonly name: string
+  /** Its failure domain; '' if that is not known. */
+  readonly domain: string
   readonly isMetaVoter: boolean
+  readonly isReachable: boolean
+  /** False if it has reported that it is low on disk space or has damaged files. */
+  readonly isEligible: boolean
+  readonly isLeaving: boolean
 }
 
 export interface ShardPlacementStatus {
@@ -37,7 +51,7 @@ export interface ShardPlacementStatus {
   /** '' if no reachable node has reported that it leads. */
   readonly leader: string
   readonly preferredLeader: string
-  readonly replicas: readonly { readonly node: string; readonly isVoter: boolean }[]
+  readonly replicas: readonly { readonly node: string; readonly isVoter: boolean; readonly bytes: number }[]
   readonly move: ShardMoveStatus | null
 }
 

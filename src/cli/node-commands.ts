@@ -12,13 +12,15 @@ import { sendCommand } from './data-commands.ts'
 import { CliError, exitCodes, note, print, printResult, usageError } from './exit.ts'
 import { type NewMember, untilJoined } from './node-join.ts'
 import { bytesText } from './progress.ts'
-import { isTimeoutGiven, targetOf, withExamples, withJson } from './subcommand.ts'
+import { MoveDisplay } from './shards/move-display.ts'
+import { deadlineOf, isTimeoutGiven, targetOf, withExamples, withJson } from './subcommand.ts'
 import { formatTable } from './table.ts'
 
 /** How long a membership change may take when no --timeout is given. */
 const CHANGE_LIMIT_MS = 600_000
 /** A "waiting" message is printed after this long. */
 const WAIT_NOTICE_MS = 3_000
+const DRAINING = 'is leaving, but has not yet been removed'
 
 export function addNodeCommands(program: Command): void {
   addStatus(program)
@@ -35,9 +37,10 @@ export function addNodeCommands(program: Command): void {
   withExamples(leader, ['kvorum leader transfer', 'kvorum leader transfer node2'])
   withJson(leader.command('transfer [node]'), 'Print the result as JSON.')
     .description('Transfer leadership to the given node, or to the most up-to-date follower.')
-    .action((to: string | undefined, _options: object, command: Command) =>
-      change(command, ['LEADER', 'TRANSFER', ...(to === undefined ? [] : [to])], 'the new leader'),
-    )
+    .action(async (to: string | undefined, _options: object, command: Command) => {
+      await change(command, ['LEADER', 'TRANSFER', ...(to === undefined ? [] : [to])], 'the new leader')
+      printResult({ ok: true }, 'OK')
+    })
 }
 
 function addStatus(program: Command): void {
@@ -125,7 +128,8 @@ function addChanges(node: Command): void {
     .description(
       'Add a node to the cluster. First start the new node with an empty data directory and a --cluster list that ' +
         'names the existing members and the new node. <address> is its peer address (host:port). The cluster must ' +
-        'have a quorum. The command returns when the node has copied the data and become a voter.',
+        'have a quorum. The command returns when the node has copied the data and become a voter. With shards, the ' +
+        'node may stay a learner, and replicas move to it afterward: see kvorum shards wait.',
     )
     .action((name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'ADD', name, peerAddress(address)], { name, address }),
@@ -134,15 +138,12 @@ function addChanges(node: Command): void {
   const remove = withJson(node.command('remove <name>'), 'Print the result as JSON.')
     .description(
       'Remove a member from the cluster. The cluster must have a quorum. The data directory of the member is not ' +
-        'deleted. For a failed node, use kvorum node replace instead, which keeps the number of voters.',
+        'deleted. For a failed node, use kvorum node replace instead, which keeps the number of voters. With ' +
+        'shards, the replicas of the member first move to other nodes, and it deletes them.',
     )
     .option('--force', 'In a sharded cluster, do not wait until every shard has removed the member.')
     .action((name: string, { force }: { force?: boolean }, command: Command) =>
-      change(
-        command,
-        ['NODE', 'REMOVE', name, ...(force === true ? ['FORCE'] : [])],
-        'a majority of the members, and for any shards',
-      ),
+      drain(command, ['NODE', 'REMOVE', name, ...(force === true ? ['FORCE'] : [])]),
     )
   withExamples(remove, ['kvorum -u redis://10.0.0.1 node remove n4'])
   const replace = withJson(node.command('replace <old> <name> <address>'), 'Print the result as JSON.')
@@ -180,7 +181,25 @@ async function change(command: Command, words: readonly Argument[], whom: string
   } finally {
     clearTimeout(timer)
   }
-  printResult({ ok: true }, 'OK')
+}
+
+/** The server answers within a minute. The removal is requested again for as long as the node's shards keep moving. */
+async function drain(command: Command, words: readonly Argument[]): Promise<void> {
+  const display = new MoveDisplay()
+  const endMs = deadlineOf(command)
+  for (;;) {
+    const { advances } = display
+    try {
+      await display.during(
+        targetOf(command),
+        change(command, words, 'a majority of the members, and for any shards'),
+      )
+      return printResult({ ok: true }, 'OK')
+    } catch (error) {
+      const isDraining = error instanceof Error && error.message.includes(DRAINING)
+      if (!isDraining || display.advances === advances || performance.now() >= endMs) throw error
+    }
+  }
 }
 
 /** Returns when the new member has caught up, however long that takes. */

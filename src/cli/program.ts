@@ -19,6 +19,7 @@ import { isJsonOutput } from './output/json.ts'
 import { addRedisCommands } from './redis/call-command.ts'
 import { addRecoverCommand } from './restore/recover-command.ts'
 import { addRestoreCommand } from './restore/restore-command.ts'
+import { addShardCommands } from './shards/shard-commands.ts'
 import { addSqlCommand } from './sql/sql-command.ts'
 import { addStartCommand } from './start-command.ts'
 import { wholeNumber, withExamples } from './subcommand.ts'
@@ -72,6 +73,7 @@ export function buildProgram(): Command {
   addSqlCommand(program)
   addTransferCommands(program)
   addNodeCommands(program)
+  addShardCommands(program)
   addObserveCommands(program)
   addBenchCommand(program)
   addBackupCommands(program)

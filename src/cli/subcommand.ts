@@ -17,6 +17,13 @@ export function isTimeoutGiven(command: Command): boolean {
   return command.getOptionValueSourceWithGlobals('timeout') === 'cli'
 }
 
+/** When a command that waits by design gives up, by performance.now(). */
+export function deadlineOf(command: Command): number {
+  return (
+    performance.now() + ((isTimeoutGiven(command) && targetOf(command).timeout) || Number.POSITIVE_INFINITY)
+  )
+}
+
 /** The options that select the server, from any position on the command line. */
 export function targetOf(command: Command): TargetOptions {
   return command.optsWithGlobals()

@@ -4,6 +4,7 @@ import type { Groups } from '../api/groups.ts'
 import type { NodeReports } from '../api/node-reports.ts'
 import type {
   LocalShardState,
+  PlacementReport,
   PlacementStatus,
   ShardMap,
   ShardMoveStatus,
@@ -83,13 +84,26 @@ export class NodeShardMap implements ShardMap {
 
   status(): PlacementStatus | null {
     const { meta } = this.#groups
-    const { shards } = meta.placement
+    const { shards, nodes, leaving } = meta.placement
     if (shards.length === 0) return null
     const { members, voters } = meta.cluster
     return {
-      nodes: members.map(({ name, peerId }) => ({ name, isMetaVoter: voters.includes(peerId) })),
+      nodes: members.map(({ name, peerId }) => ({
+        name,
+        domain: this.#reports.of(peerId)?.domain ?? nodes.find(({ node }) => node === peerId)?.domain ?? '',
+        isMetaVoter: voters.includes(peerId),
+        isReachable: this.#reports.isReachable(peerId),
+        isEligible: this.#reports.of(peerId)?.isEligible ?? true,
+        isLeaving: leaving.includes(peerId),
+      })),
       shards: shards.map((shard, at) => this.#shardStatus(shard, at + 1)),
     }
+  }
+
+  report(): PlacementReport | null {
+    const { meta } = this.#groups
+    const status = this.status()
+    return status && { isBalanced: meta.isBalanced, settings: meta.placement.settings, ...status }
   }
 
   #shardStatus(shard: ShardPlacement, id: number): ShardPlacementStatus {
@@ -104,6 +118,7 @@ export class NodeShardMap implements ShardMap {
       replicas: allReplicas(shard).map((replica) => ({
         node: this.#nameOf(replica.node),
         isVoter: voters.includes(replica),
+        bytes: this.#reports.replicaOf(id, replica)?.storeBytes ?? 0,
       })),
       move: this.#moveStatus(shard, id),
     }

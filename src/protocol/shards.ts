@@ -6,6 +6,8 @@ export const SHARDS_MAX = 64
 /** M24: the voters of a shard. The default is also the number in an initial placement, so it must not change. */
 export const DEFAULT_REPLICAS = 3
 export const REPLICAS_MAX = 7
+/** In bytes per second. */
+export const MOVE_RATE_MIN = 64 * 1024
 export const SLOT_COUNT = 16_384
 /** Separates an owner's name from its incarnation. No name contains it, so all incarnations of one sort together. */
 export const INCARNATION = '\x01'

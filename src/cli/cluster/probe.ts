@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
+import type { PlacementReport } from '../../api/shard-map.ts'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { HttpExchange, type TextResponse } from '../http-exchange.ts'
@@ -18,6 +19,8 @@ export interface StatusReport extends Omit<NodeStatus, 'machine' | 'engineLevel'
   readonly peers: readonly PeerReport[]
   /** Absent from binaries that do not support shards. */
   readonly groups?: NodeStatus['groups']
+  /** Absent without shards. */
+  readonly placement?: PlacementReport
 }
 
 export interface PeerReport extends Omit<PeerStatus, 'member' | 'lastHeardMs'> {

@@ -18,6 +18,7 @@ import {
   warn,
 } from './findings.ts'
 import { isMaxClientsError, lagOf, leaderOf, UNKNOWN_ADDRESS } from './observer.ts'
+import { placementCheck, reportedPlacement } from './placement-check.ts'
 import { shardCheck } from './shard-check.ts'
 
 const DAY_SECONDS = 86_400
@@ -145,14 +146,16 @@ const commit: DoctorCheck = ({ commitMs }) => {
 const voters: DoctorCheck = ({ nodes }) => {
   const count = nodes.filter(({ peer }) => peer.voter).length
   const spare = Math.floor((count - 1) / 2)
+  // With shards, the cluster chooses its voters, and the other nodes stay learners.
+  const isChosen = reportedPlacement(nodes) !== undefined
   const learners = nodes
-    .filter(({ peer }) => peer.learner)
+    .filter(({ peer }) => peer.learner && !isChosen)
     .map(({ name }) => {
       const remedy = `This is normal while it catches up. If it is no longer needed, run ${removal(name)}`
       return warn(`${name} is a learner and does not vote`, remedy)
     })
   if (count === 0) return [unchecked('there are no voters yet')]
-  if (count % 2 === 0) {
+  if (count % 2 === 0 && !isChosen) {
     const message = `${count} voters tolerate ${counted(spare, 'failure')}, the same as ${counted(count - 1, 'voter')}`
     return [
       warn(message, 'Use an odd number of voters: run kvorum node add or kvorum node remove'),
@@ -281,6 +284,7 @@ export const clusterChecks: Readonly<Record<string, DoctorCheck>> = {
   voters,
   lag,
   shards: shardCheck,
+  placement: placementCheck,
   versions,
   'engine level': level,
   backups,

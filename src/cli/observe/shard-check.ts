@@ -48,7 +48,7 @@ function checkShard(shard: string, replicas: readonly NamedReplica[]): CheckResu
     return fail(`${best.leader} leads ${shard}, but ${namesOf(cutOff)} cannot serve it`, network, RUNBOOK)
   const missing = replicas.map(({ name }) => name).filter((name) => !best.voters.includes(name))
   if (missing.length > 0) {
-    const remedy = `This is normal while a node is added or removed. If it persists, check the log of ${best.leader}`
+    const remedy = `This is normal while the shard moves. If it persists, check the log of ${best.leader}`
     return warn(`the voters of ${shard} do not include ${missing.join(', ')}`, remedy)
   }
   const lag = Math.max(...replicas.map(({ lagEntries }) => lagEntries))

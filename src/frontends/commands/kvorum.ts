@@ -1,9 +1,10 @@
 /**
- * KVORUM: cluster status and administration over RESP (`kvorum status`, `kvorum node`, `kvorum leader`). Any node
+ * KVORUM: cluster status and administration over RESP (`kvorum status`, `node`, `leader` and `shards`). Any node
  * accepts these commands. The leader performs a change, and the reply is sent when it is complete.
  */
 
 import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
+import type { PlacementSettings } from '../../engine/shards/placement.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { explainAnswer, type Learning, learningIn } from '../../protocol/membership-answers.ts'
 import {
@@ -16,6 +17,7 @@ import {
   simpleReply,
   textReply,
 } from '../../protocol/reply.ts'
+import { MOVE_RATE_MIN, REPLICAS_MAX } from '../../protocol/shards.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
@@ -33,12 +35,18 @@ const NODE_HELP = errorReply(
 const lastAsked = new WeakMap<RedisClient, string>()
 const TOKENS_HELP = errorReply('ERR usage: KVORUM TOKENS ROTATE')
 const LEADER_HELP = errorReply('ERR usage: KVORUM LEADER TRANSFER [name]')
+const SHARDS_HELP = errorReply(
+  `ERR usage: KVORUM SHARDS PAUSE | RESUME | SET [REPLICAS 1 to ${REPLICAS_MAX}] [MOVERATE 0, or at least ${MOVE_RATE_MIN}]`,
+)
 
 const status = localCommand('kvorum|status', {
   ...row,
   categories,
   summary: 'Returns the status of this node and its cluster as JSON.',
-  run: (client, _args, frontend) => textReply(JSON.stringify(statusFor(client, frontend))),
+  run: (client, _args, frontend) => {
+    const placement = frontend.executor.shardMap.report() ?? undefined
+    return textReply(JSON.stringify({ ...statusFor(client, frontend), placement }))
+  },
 })
 
 const node = localCommand('kvorum|node', {
@@ -71,6 +79,18 @@ const leader = localCommand('kvorum|leader', {
   },
 })
 
+const shards = localCommand('kvorum|shards', {
+  ...row,
+  categories,
+  syntax: '( PAUSE | RESUME | SET [REPLICAS count:integer] [MOVERATE bytes:integer] )',
+  inTransaction: 'refuse',
+  summary: 'Pauses or resumes the moves of shards, or sets their number of replicas and the speed of moves.',
+  run: (client, args, frontend) => {
+    const settings = settingsIn(args.map((arg) => arg.toString().toUpperCase()))
+    return settings === null ? SHARDS_HELP : administer(client, frontend, { kind: 'setPlacement', settings })
+  },
+})
+
 const tokens = localCommand('kvorum|tokens', {
   ...row,
   categories,
@@ -93,7 +113,7 @@ export const kvorum = localCommand('kvorum', {
   ...row,
   categories: ['@slow'],
   summary: 'A container for cluster administration commands.',
-  subcommands: [backup, leader, node, status, tokens],
+  subcommands: [backup, leader, node, shards, status, tokens],
 })
 
 /** Parses a KVORUM NODE request. Returns null if it is invalid. */
@@ -110,6 +130,22 @@ function nodeRequest(subcommand: string, words: readonly string[]): AdminRequest
   return subcommand === 'REPLACE'
     ? { kind: 'replaceNode', old: first, name: second, peerAddress: third, ...wait }
     : null
+}
+
+/** Parses a KVORUM SHARDS request. Returns null if it is invalid. */
+function settingsIn([subcommand, ...words]: readonly string[]): Partial<PlacementSettings> | null {
+  if (subcommand === 'PAUSE' || subcommand === 'RESUME')
+    return words.length === 0 ? { isPaused: subcommand === 'PAUSE' } : null
+  if (subcommand !== 'SET' || words.length === 0) return null
+  const settings: { replicas?: number; moveRate?: number } = {}
+  for (let at = 0; at < words.length; at += 2) {
+    const value = parseInteger(Buffer.from(words[at + 1] ?? ''))
+    if (typeof value !== 'number') return null
+    if (words[at] === 'REPLICAS' && value >= 1 && value <= REPLICAS_MAX) settings.replicas = value
+    else if (words[at] === 'MOVERATE' && (value === 0 || value >= MOVE_RATE_MIN)) settings.moveRate = value
+    else return null
+  }
+  return settings
 }
 
 /** Parses the optional WAIT clause. Returns null if it is invalid. */

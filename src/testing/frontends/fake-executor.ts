@@ -85,6 +85,7 @@ export class FakeExecutor implements Executor {
     gateways: () => [],
     onChange: () => () => {},
     status: () => null,
+    report: () => null,
   }
   readonly tunnels: Executor['tunnels']
   readonly backends = new BackendRegistry({
