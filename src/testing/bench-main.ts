@@ -25,6 +25,7 @@
  *   npm run bench -- --search           GIN indexes on 200,000 documents, against PostgreSQL (search/search-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --shards           a USER table with and without shards, failover, idle shards (shards-bench.ts)
+ *   npm run bench -- --scale-out        six shards on three nodes and on six, and tunnels (scale-out-bench.ts)
  *   npm run bench -- --redis-cluster    SET on three shards, against Redis Cluster with WAIT 1 (redis-cluster-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
@@ -39,7 +40,7 @@
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
- * --redis-cluster and --grants take --rounds N.
+ * --redis-cluster, --scale-out and --grants take --rounds N.
  */
 
 import assert from 'node:assert/strict'
@@ -65,6 +66,7 @@ import { pgbenchBench } from './bench/pgbench-bench.ts'
 import { redisClusterBench } from './bench/redis-cluster-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { routinesBench } from './bench/routines-bench.ts'
+import { scaleOutBench } from './bench/scale-out-bench.ts'
 import { searchBench } from './bench/search/search-bench.ts'
 import { shardsBench } from './bench/shards-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
@@ -112,6 +114,7 @@ const { values } = parseArgs({
     queries: { type: 'string' },
     live: { type: 'boolean', default: false },
     shards: { type: 'boolean', default: false },
+    'scale-out': { type: 'boolean', default: false },
     'redis-cluster': { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
@@ -133,6 +136,7 @@ function bench(): Promise<readonly object[]> {
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
+  if (values['scale-out']) return scaleOutBench(rounds, share, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)

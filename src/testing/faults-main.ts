@@ -33,6 +33,7 @@ import { BOTH_WAYS, ONE_WAY, partition } from './scenarios/partition.ts'
 import { powerLoss } from './scenarios/power-loss.ts'
 import { pubSubThroughKills } from './scenarios/pubsub.ts'
 import { clusterClientPauses, clusterHistories } from './scenarios/redis-cluster.ts'
+import { scaleOut } from './scenarios/scale-out.ts'
 import { shardFaults } from './scenarios/shards.ts'
 import { leaving } from './scenarios/shutdown.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
@@ -95,6 +96,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
     withNamespaces(() =>
       shardFaults({ accounts: 200, kills: Math.ceil(rounds / 2), outageMs: 6_000, seed: Date.now() % 1e6 }),
     ),
+  'scale-out': () => withNamespaces(() => scaleOut({ accounts: 60, rows: 3_000, seed: Date.now() % 1e6 })),
   'redis-cluster': ({ rounds, clients }) =>
     withNamespaces(() => clusterHistories({ kills: Math.ceil(rounds / 2), clients, seed: Date.now() % 1e6 })),
   'redis-cluster-clients': ({ rounds }) => withNamespaces(() => clusterClientPauses(Math.ceil(rounds / 2))),

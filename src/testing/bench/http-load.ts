@@ -14,6 +14,8 @@ export interface HttpLoadOptions {
   readonly requests: number
   /** No request is sent after this time. */
   readonly ms?: number
+  /** The requests begin at even intervals, unless all connections are busy. */
+  readonly perSecond?: number
   /** The bytes of the n-th request. */
   readonly request: (n: number, connection: number) => Buffer
 }
@@ -31,9 +33,20 @@ export async function httpLoad(options: HttpLoadOptions): Promise<LoopStats> {
   let next = 0
   const start = performance.now()
   const hasMore = (): boolean => next < requests && performance.now() - start < ms
+  let turn = 0
+  const pace = (send: () => void): void => {
+    if (options.perSecond === undefined) send()
+    else
+      setTimeout(
+        send,
+        Math.max(0, start + (1_000 * Math.min(turn++, requests)) / options.perSecond - performance.now()),
+      )
+  }
   try {
     await Promise.all(
-      sockets.map((socket, at) => loop(socket, () => (hasMore() ? request(next++, at) : null), latencies)),
+      sockets.map((socket, at) =>
+        loop(socket, () => (hasMore() ? request(next++, at) : null), pace, latencies),
+      ),
     )
   } finally {
     for (const socket of sockets) socket.destroy()
@@ -42,7 +55,12 @@ export async function httpLoad(options: HttpLoadOptions): Promise<LoopStats> {
 }
 
 /** Sends requests one at a time until `next` returns null. Fails on a response that is not 2xx. */
-function loop(socket: Socket, next: () => Buffer | null, latencies: number[]): Promise<void> {
+function loop(
+  socket: Socket,
+  next: () => Buffer | null,
+  pace: (send: () => void) => void,
+  latencies: number[],
+): Promise<void> {
   return new Promise((resolve, reject) => {
     let sentAt = 0
     let text = ''
@@ -60,9 +78,9 @@ function loop(socket: Socket, next: () => Buffer | null, latencies: number[]): P
       if (text[9] !== '2') return reject(new Error(text.slice(0, 500)))
       latencies.push(performance.now() - sentAt)
       text = ''
-      send()
+      pace(send)
     })
-    send()
+    pace(send)
   })
 }
 

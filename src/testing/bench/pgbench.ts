@@ -7,6 +7,7 @@ import type { PortTarget } from './port-targets.ts'
 import { connectionArgs } from './postgres.ts'
 
 interface PgbenchTarget extends Pick<PortTarget, 'port' | 'user' | 'cpuUs'> {
+  readonly database?: string
   /** Variables of libpq, such as PGPASSWORD. */
   readonly environment?: Readonly<Record<string, string>>
 }
@@ -52,11 +53,11 @@ export async function runPgbench(
 }
 
 async function outputOf(
-  { port, user, environment }: PgbenchTarget,
+  { port, user, database = 'postgres', environment }: PgbenchTarget,
   args: readonly string[],
   input: string | null = null,
 ): Promise<string> {
-  const running = promisify(execFile)('pgbench', [...connectionArgs(port, user), ...args, 'postgres'], {
+  const running = promisify(execFile)('pgbench', [...connectionArgs(port, user), ...args, database], {
     env: { ...process.env, ...environment },
   })
   running.child.stdin?.end(input ?? undefined)

@@ -4,11 +4,11 @@
  * It also measures how long a killed node pauses writes, and the CPU time of idle shards.
  */
 import { must } from '../../lib/assert.ts'
-import { groupOfOwner } from '../../protocol/shards.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { runSql } from '../clients/sql-request.ts'
 import { openCluster, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
+import { namesInShards } from '../processes/shard-names.ts'
 import { cpuUs, machineInfo, memoryBytes, summarize } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
 import type { LoopStats } from './closed-loop.ts'
@@ -29,7 +29,7 @@ const WARM_UP_REQUESTS = 40_000
 const IDLE_RUNS = 8
 
 const TABLE = 'CREATE USER TABLE notes (id BIGINT PRIMARY KEY, text TEXT)'
-const STATEMENTS = {
+export const STATEMENTS = {
   INSERT: `INSERT INTO notes VALUES ($1, '${'v'.repeat(128)}')`,
   SELECT: 'SELECT text FROM notes WHERE id = $1',
 }
@@ -43,6 +43,19 @@ const WRITES: Load = { work: 'INSERT', connections: 64 }
 const READS: Load = { work: 'SELECT', connections: 64 }
 const MANY_WRITES: Load = { work: 'INSERT', connections: 1_024 }
 
+/** Creates the table and the accounts, and returns their tokens. */
+export async function createAccounts(node: NodeProcess, users: readonly string[]): Promise<string[]> {
+  await runSql(node, TABLE)
+  const tokens: string[] = []
+  for (const user of users) {
+    await runSql(node, `CREATE USER '${user}' WITH PASSWORD '${PASSWORD}'`)
+    const login = { method: 'POST', body: { user, password: PASSWORD } }
+    const { json } = await httpRequest(node.options.httpPort, '/v1/api/auth/login', login)
+    tokens.push(json<{ access_token: string }>().access_token)
+  }
+  return tokens
+}
+
 /** A cluster with the table, and with equally many accounts in each shard. */
 class UserCluster {
   readonly name: string
@@ -55,16 +68,8 @@ class UserCluster {
   }
 
   async prepare(): Promise<void> {
-    const node = this.cluster.node(0)
-    await runSql(node, TABLE)
-    for (let number = 0; this.#accounts.length < ACCOUNTS; number++) {
-      const user = `user${number}`
-      if (groupOfOwner(user, SHARDS) !== 1 + (this.#accounts.length % SHARDS)) continue
-      await runSql(node, `CREATE USER '${user}' WITH PASSWORD '${PASSWORD}'`)
-      const login = { method: 'POST', body: { user, password: PASSWORD } }
-      const { json } = await httpRequest(node.options.httpPort, '/v1/api/auth/login', login)
-      this.#accounts.push({ token: json<{ access_token: string }>().access_token, rows: 0 })
-    }
+    for (const token of await createAccounts(this.cluster.node(0), namesInShards(ACCOUNTS, SHARDS)))
+      this.#accounts.push({ token, rows: 0 })
   }
 
   async warmUp(requests: number): Promise<void> {

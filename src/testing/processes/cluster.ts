@@ -45,6 +45,8 @@ export interface NodeHost {
 export interface ClusterOptions {
   /** The number of initial members. Default 3. */
   readonly size?: number
+  /** Further nodes, which are not started. Each waits to be added. */
+  readonly spares?: number
   readonly flags?: Readonly<Record<string, string | number>>
   /** Additional flags, indexed by node from 0. */
   readonly nodeFlags?: readonly Readonly<Record<string, string | number>>[]
@@ -92,9 +94,9 @@ export class TestCluster {
     return node
   }
 
-  /** Starts all nodes and waits until they are ready. */
-  async start(): Promise<void> {
-    for (const node of this.nodes) node.start()
+  /** Starts the first `count` nodes and waits until they are ready. */
+  async start(count = this.nodes.length): Promise<void> {
+    for (const node of this.nodes.slice(0, count)) node.start()
     await this.ready()
   }
 
@@ -193,7 +195,7 @@ export async function withCluster<T>(
 ): Promise<T> {
   const cluster = await prepareCluster(options)
   try {
-    await cluster.start()
+    await cluster.start(options.size ?? 3)
     return await use(cluster)
   } catch (error) {
     await cluster.show()
@@ -208,7 +210,7 @@ export async function withCluster<T>(
 export async function openCluster(options: ClusterOptions): Promise<TestCluster> {
   const cluster = await prepareCluster(options)
   try {
-    await cluster.start()
+    await cluster.start(options.size ?? 3)
   } catch (error) {
     await cluster.show()
     await cluster.close()
@@ -218,7 +220,8 @@ export async function openCluster(options: ClusterOptions): Promise<TestCluster>
 }
 
 async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
-  const size = options.size ?? 3
+  const { size: founders = 3, spares = 0 } = options
+  const size = founders + spares
   const folder = await makeTemporaryFolder('scenario')
   const firstPort = await freePorts(3 * size)
   const hosts = Array.from(
@@ -227,7 +230,7 @@ async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
   )
   const links = await openLinks(options, size, firstPort)
   const peerPort = (i: number): number => links[i]?.port ?? firstPort + 3 * i + 2
-  const members = hosts.map(({ host }, i) => `n${i + 1}=${host}:${peerPort(i)}`).join(',')
+  const members = hosts.map(({ host }, i) => `n${i + 1}=${host}:${peerPort(i)}`)
   const flags = options.flags ?? {}
   const nodes = hosts.map(({ host, prefix }, i) => {
     const port = firstPort + 3 * i
@@ -239,7 +242,11 @@ async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
       httpPort: port + 1,
       peerPort: port + 2,
       data: options.dataFolders?.[i] ?? join(folder, `n${i + 1}`),
-      flags: { ...(size === 1 ? {} : { cluster: members }), ...flags, ...options.nodeFlags?.[i] },
+      flags: {
+        ...(size === 1 ? {} : { cluster: members.slice(0, Math.max(founders, i + 1)).join(',') }),
+        ...flags,
+        ...options.nodeFlags?.[i],
+      },
       ...(options.tls === undefined ? {} : { tls: options.tls }),
     })
     if (options.entry !== undefined) node.entry = options.entry

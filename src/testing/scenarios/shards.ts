@@ -74,7 +74,7 @@ export function shardFaults(options: ShardFaultOptions): Promise<object> {
 }
 
 /** Repeats a statement under one idempotency key until all shards have confirmed it. */
-async function administer(node: NodeProcess, sql: string): Promise<void> {
+export async function administer(node: NodeProcess, sql: string): Promise<void> {
   const { error } = await until(`an answer to ${sql}`, async (saw) => {
     const reply = await askSql(node, sql, { idempotencyKey: sql })
     saw(reply.error)
@@ -244,7 +244,7 @@ class ShardFaultRun {
   }
 }
 
-function tally(words: readonly string[]): Record<string, number> {
+export function tally(words: readonly string[]): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const word of words) counts[word] = (counts[word] ?? 0) + 1
   return counts

@@ -1,0 +1,133 @@
+/**
+ * Scale-out benchmark (`npm run bench -- --scale-out`): six shards on three nodes and on six, in interleaved runs. It
+ * compares the busiest node at equal load, the writes of nodes with a limited CPU, and the cost of tunnels.
+ */
+
+import { groupOfOwner } from '../../protocol/shards.ts'
+import { withCpuLimit } from '../processes/cpu-limit.ts'
+import { cpuUs } from '../processes/statistics.ts'
+import { interleave } from './interleave.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { runPgbench } from './pgbench.ts'
+import { type ClientEntrance, ScaleCluster, SHARDS } from './scale-cluster.ts'
+import { STATEMENTS } from './shards-bench.ts'
+
+const WARM_UP_REQUESTS = 60_000
+/** Inserts per second. Two cores must be enough for six nodes at this rate. */
+const EQUAL_LOAD = 500
+const CPU_SHARE = 0.2
+const ENTRANCES = ['any node', 'leader'] as const
+
+/** A title, and the figure of each side. */
+type Comparison = readonly [title: string, first: number, second: number]
+
+export async function scaleOutBench(rounds: number, share: number, print: Print): Promise<object[]> {
+  const targets: ScaleCluster[] = []
+  const rows: Comparison[] = []
+  const show = (heads: readonly string[], part: readonly Comparison[]): void => {
+    rows.push(...part)
+    const cells = part.map(([title, a, b]) => [title, withCommas(a), withCommas(b), (b / a).toFixed(2)])
+    printTable([...heads, 'Ratio'], cells, print)
+  }
+  const ms = 3_000 * share
+  try {
+    for (const size of [3, 6]) targets.push(await ScaleCluster.open(size))
+    for (const target of targets) {
+      await target.prepare()
+      await target.sql('INSERT', 'any node', { requests: share * WARM_UP_REQUESTS })
+    }
+    show(
+      [`Busiest node at ${EQUAL_LOAD} inserts per second`, '3 nodes', '6 nodes'],
+      await equalLoad(targets, rounds, ms),
+    )
+    show(
+      ['CPU time of all nodes per statement, µs', 'Local', 'Tunneled'],
+      await tunnels(targets[1] as ScaleCluster, rounds, ms),
+    )
+    for (const target of targets) await target.set(2 * ms)
+    const limited = await withCpuLimit(
+      targets.flatMap(({ pids }) => pids),
+      CPU_SHARE,
+      () => saturate(targets, rounds, ms),
+    )
+    if (limited === null) print('This machine cannot limit the CPU time of a process')
+    else show([`Writes per second with ${CPU_SHARE} cores per node`, '3 nodes', '6 nodes'], limited)
+  } finally {
+    await Promise.all(targets.map(({ cluster }) => cluster.close()))
+  }
+  return rows
+}
+
+async function compare<Side>(
+  title: string,
+  rounds: number,
+  sides: readonly Side[],
+  measure: (side: Side) => Promise<number>,
+): Promise<Comparison> {
+  const results = await interleave(rounds, sides, async (side) => ({ value: await measure(side) }))
+  const [first = 0, second = 0] = results.map(([, { value }]) => value)
+  return [title, first, second]
+}
+
+async function equalLoad(
+  targets: readonly ScaleCluster[],
+  rounds: number,
+  ms: number,
+): Promise<Comparison[]> {
+  const load = { perSecond: EQUAL_LOAD, requests: (EQUAL_LOAD * ms) / 1_000 }
+  const rows: Comparison[] = []
+  for (const entrance of ENTRANCES) {
+    const busiest = async (target: ScaleCluster): Promise<number> => {
+      const before = target.pids.map((pid) => cpuUs([pid]))
+      await target.sql('INSERT', entrance, load)
+      return Math.max(...target.pids.map((pid, at) => cpuUs([pid]) - (before[at] ?? 0))) / ms
+    }
+    rows.push(await compare(`CPU ms per second, clients at ${entrance}`, rounds, targets, busiest))
+  }
+  const fullest = async ({ cluster }: ScaleCluster): Promise<number> => {
+    const all = await Promise.all(cluster.nodes.map((node) => node.status()))
+    return (
+      Math.max(...all.map(({ groups }) => groups.reduce((sum, { storeBytes }) => sum + storeBytes, 0))) /
+      1_000
+    )
+  }
+  return [...rows, await compare('Data, kB', 1, targets, fullest)]
+}
+
+async function tunnels(target: ScaleCluster, rounds: number, ms: number): Promise<Comparison[]> {
+  const sides: readonly ClientEntrance[] = ['leader', 'other node']
+  const rows: Comparison[] = []
+  for (const work of ['INSERT', 'SELECT'] as const) {
+    const overHttp = async (entrance: ClientEntrance): Promise<number> => {
+      const before = cpuUs(target.pids)
+      const { operations } = await target.sql(work, entrance, { ms })
+      return (cpuUs(target.pids) - before) / operations
+    }
+    const overPostgres = async (entrance: ClientEntrance): Promise<number> => {
+      const port = Number(
+        target.nodesFor(groupOfOwner('root', SHARDS) - 1, entrance)[0]?.options.flags['postgres-port'],
+      )
+      const conflict = work === 'INSERT' ? ' ON CONFLICT (id) DO UPDATE SET text = excluded.text' : ''
+      const script = `\\set id random(1, 10000)\n${STATEMENTS[work].replace('$1', ':id')}${conflict};\n`
+      const args = ['-M', 'prepared', '-c', '32', '-t', `${Math.ceil(ms / 6)}`]
+      const server = { port, user: 'root', database: 'kvorum', cpuUs: () => cpuUs(target.pids) }
+      return (await runPgbench(server, args, script)).serverCpuUs
+    }
+    rows.push(await compare(`${work} over HTTP`, rounds, sides, overHttp))
+    rows.push(await compare(`${work} on the PostgreSQL port`, rounds, sides, overPostgres))
+  }
+  return rows
+}
+
+async function saturate(targets: readonly ScaleCluster[], rounds: number, ms: number): Promise<Comparison[]> {
+  const rows: Comparison[] = []
+  for (const entrance of ENTRANCES) {
+    const rate = async (target: ScaleCluster): Promise<number> =>
+      (await target.sql('INSERT', entrance, { ms })).perSecond
+    rows.push(await compare(`INSERT, clients at ${entrance}`, rounds, targets, rate))
+  }
+  return [
+    ...rows,
+    await compare('Redis Cluster SET', rounds, targets, async (one) => (await one.set(ms)).perSecond),
+  ]
+}
