@@ -42,7 +42,7 @@ spec:
       port: 5432
       targetPort: postgres
 ---
-# Evict at most one pod at a time, so that two of the three nodes remain as a quorum.
+# Evict at most one pod at a time, so that two of every three replicas remain as a quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -115,6 +115,14 @@ spec:
             # number of replicas.
             - name: KVORUM_EXPECT
               value: "3"
+            # To let the cluster scale out, set the number of shards before its first start.
+            - name: KVORUM_SHARDS
+              value: ""
+            # The replicas of a shard go to pods on different machines.
+            - name: KVORUM_FAILURE_DOMAIN
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
             - name: KVORUM_POSTGRES_PORT
               value: "5432"
             - name: KVORUM_PASSWORD_FILE

@@ -1,4 +1,5 @@
 /** Response types of the routes under /console (frontends/console/). Both sides compile against them. */
+import type { PlacementReport } from '../api/shard-map.ts'
 
 /** The origin at which a browser reaches a member. */
 export interface MemberOrigin {
@@ -91,6 +92,8 @@ export interface ConsoleMetrics {
   readonly peers: readonly ConsolePeerMetrics[]
   /** The meta group and then the node's shards. Absent from binaries that do not support shards. */
   readonly groups?: readonly ConsoleGroupMetrics[]
+  /** Absent or null without shards. */
+  readonly placement?: PlacementReport | null
   readonly freeBytes: number | null
   readonly tableBytes: number
   readonly logBytes: number

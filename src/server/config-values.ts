@@ -35,10 +35,12 @@ export const nodeName: ValueKind<string> = {
   format: String,
 }
 
+/** It is long enough for any host name. */
 export const optionalLabel: ValueKind<string> = {
-  ...nodeName,
   placeholder: 'LABEL',
-  parse: (text) => (text === '' ? '' : nodeName.parse(text)),
+  wanted: 'up to 253 characters from A-Z a-z 0-9 . _ - : /',
+  parse: (text) => (/^[\w.:/-]{0,253}$/.test(text) ? text : undefined),
+  format: String,
 }
 
 export const hostName: ValueKind<string> = {

@@ -67,20 +67,41 @@ export function healthOf(view: PolledCluster): HealthSummary {
     return say('bad', 'No quorum', `${standing}. Writes are rejected until ${majority} are up.`)
   if (best.leader === '')
     return say('warn', 'Electing a leader', `${standing}. Writes wait until a leader is elected.`)
-  const leaderless = groupRows(view).filter(({ leader }) => leader === '')
+  const leaderless = leaderlessShards(view, best)
   if (leaderless.length > 0) {
-    const names = leaderless.map(({ name }) => name).join(', ')
+    const names = leaderless.join(', ')
     return say(
       'bad',
       `${counted(leaderless.length, 'shard')} without a leader`,
       `${standing}. The rows in ${names} are unavailable.`,
     )
   }
-  const margin = faultTolerance(up - majority, voters.length)
+  const margin = shardMargin(best, up - majority) ?? faultTolerance(up - majority, voters.length)
   const text = `${best.leader} is the leader and ${standing}. ${margin}`
   const down = best.peers.filter(({ isUp }) => !isUp).map(({ name }) => name)
   if (down.length > 0) return say('warn', `Serving without ${down.join(', ')}`, text)
   return warnings.length > 0 ? say('warn', 'Needs attention', text) : say('good', 'Healthy', text)
+}
+
+/** If no member that responds has a shard, only the placement tells of it. */
+function leaderlessShards(view: PolledCluster, { placement }: ConsoleMetrics): string[] {
+  const leaders = new Map(placement?.shards.map(({ id, leader }) => [`shard${id}`, leader]))
+  for (const { name, leader } of groupRows(view)) leaders.set(name, leader)
+  return [...leaders].flatMap(([name, leader]) => (leader === '' ? name : []))
+}
+
+/** Null unless a shard tolerates fewer failures than the meta group. */
+function shardMargin({ placement, peers }: ConsoleMetrics, metaSpare: number): string | null {
+  const spares = (placement?.shards ?? []).map(({ replicas }) => {
+    const voters = replicas.filter(({ isVoter }) => isVoter)
+    const up = voters.filter(({ node }) => peers.some(({ name, isUp }) => name === node && isUp))
+    return up.length - Math.floor(voters.length / 2) - 1
+  })
+  const spare = Math.min(...spares)
+  if (spare >= metaSpare) return null
+  return spare > 0
+    ? `Every shard can tolerate ${counted(spare, 'node failure')}.`
+    : 'One more node failure can stop a shard.'
 }
 
 /** `spare` is the number of voters that are up beyond a majority. */

@@ -6,7 +6,7 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
-import { healthOf } from '../model/cluster-view.ts'
+import { bestMetrics, healthOf } from '../model/cluster-view.ts'
 import { displayText } from '../text/bytes.ts'
 import { count, counted, latency, NONE, size, span } from '../text/format.ts'
 import { ConfirmDialog, FormDialog } from '../ui/dialog.tsx'
@@ -14,11 +14,13 @@ import { Button, Card, Empty, PageHead, Text } from '../ui/parts.tsx'
 import { useObservable } from '../ui/store.ts'
 import { RaftGroups } from './groups.tsx'
 import { Disk, type MemberRow, memberRows, Role } from './member-rows.tsx'
+import { PlacementGrid } from './placement.tsx'
 
 export function Members() {
   const now = useObservable(view)
   const rows = memberRows(now)
   const { title, text } = healthOf(now)
+  const placement = bestMetrics(now)?.placement
   return (
     <>
       <PageHead title="Members" text={rows.length === 0 ? '' : displayText(text)} />
@@ -28,6 +30,7 @@ export function Members() {
           <Member key={row.name} row={row} />
         ))}
       </div>
+      {placement && <PlacementGrid placement={placement} />}
       <RaftGroups cluster={now} />
       <small>
         To add a member, start it with an empty data directory and run{' '}

@@ -21,6 +21,7 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
     uptimeMs: frontend.clock.monotonicMs() - frontend.startedAtMs,
     peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
     groups: groupsOf(status),
+    placement: frontend.executor.shardMap.report(),
     shardKeys: frontend.redisClusterPorts.map(
       (_port, at) => status.groups.find(({ id }) => id === at + 1)?.keyspace[0]?.keys ?? 0,
     ),

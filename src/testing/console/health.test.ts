@@ -25,3 +25,14 @@ test('M6: a shard whose leader no member knows is a failure', () => {
   const { tone, title } = healthOf(clusterWith({ leader: '' }, { leader: '' }))
   assert.deepEqual([tone, title], ['bad', '1 shard without a leader'])
 })
+
+test('M24: the health counts a shard that has few replicas, or none on a member that responds', () => {
+  const healthWith = (leader: string) => {
+    const cluster = clusterWith({}, {}, {})
+    const placement = { shards: [{ id: 2, leader, replicas: [{ node: 'n3', isVoter: true }] }] }
+    for (const { figures } of cluster.members) Object.assign(figures ?? {}, { placement })
+    return healthOf(cluster).text
+  }
+  assert.match(healthWith('n3'), /One more node failure can stop a shard/)
+  assert.match(healthWith(''), /The rows in shard2 are unavailable/)
+})

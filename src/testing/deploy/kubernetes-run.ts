@@ -22,6 +22,9 @@ const EVENTS = {
     'Restore deleted keys or tables': `export MOMENT=$(${newestOf('.time')})
       kubectl exec kvorum-0 -- kvorum del greeting`,
     'Disaster recovery': `export FORMER=$(${newestOf('.clusterId[:8]')})`,
+    'Scale out with shards': `kubectl scale statefulset/kvorum --replicas=0
+      kubectl wait --for=delete pod -l app.kubernetes.io/name=kvorum --timeout=120s
+      kubectl delete pvc --all`,
   },
   examples: { '14:04+01:00': '$MOMENT', '0123abcd': '$FORMER' },
 }

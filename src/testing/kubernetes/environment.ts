@@ -10,6 +10,8 @@ export function environmentOf(podName: string, { env, resources }: PodContainer)
   const fields: Readonly<Record<string, string>> = {
     'metadata.name': podName,
     'metadata.namespace': 'default',
+    // The pods pretend to be on three machines.
+    'spec.nodeName': `machine${Number(podName.split('-').at(-1)) % 3}`,
     'limits.memory': String(bytesOf(resources.limits.memory)),
   }
   const found = imageEnvironment()

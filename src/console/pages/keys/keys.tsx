@@ -127,7 +127,11 @@ function Unchosen() {
 }
 
 function DatabaseChoice({ chosen }: { chosen: KeyDatabase }) {
-  const { keyspace = [], shardKeys = [] } = bestMetrics(useObservable(view)) ?? {}
+  const cluster = useObservable(view)
+  const { keyspace = [], shardKeys = [] } = bestMetrics(cluster) ?? {}
+  // A member reports 0 for a shard that it lacks.
+  const keysIn = (at: number): number =>
+    Math.max(...cluster.members.map(({ figures }) => figures?.shardKeys?.[at] ?? 0))
   const option = (value: KeyDatabase, title: string, keys = 0) => (
     <option key={value} value={value}>
       {`${title}${keys ? ` · ${compact(keys)} ${keys === 1 ? 'key' : 'keys'}` : ''}`}
@@ -144,7 +148,7 @@ function DatabaseChoice({ chosen }: { chosen: KeyDatabase }) {
       )}
       {shardKeys.length > 0 && (
         <optgroup label="Redis Cluster (a separate keyspace)">
-          {shardKeys.map((keys, at) => option(`shard${at + 1}`, `Shard ${at + 1}`, keys))}
+          {shardKeys.map((_, at) => option(`shard${at + 1}`, `Shard ${at + 1}`, keysIn(at)))}
         </optgroup>
       )}
     </select>

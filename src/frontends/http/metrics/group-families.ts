@@ -1,13 +1,21 @@
-/** Metrics of this node's replica of each Raft group (M6). */
+/** Metrics of this node's replica of each Raft group (M6), of moves and of tunnels. */
 import type { GroupStatus } from '../../../api/execute.ts'
 import { groupCount, groupName, isGroupAvailable } from '../../../api/group-summary.ts'
-import { flag, gauges, type MetricFamily } from './family.ts'
+import { flag, gauge, gauges, type MetricFamily } from './family.ts'
 
 export const groupFamilies: readonly MetricFamily[] = [
-  perGroup(
+  gauges(
     'kvorum_group_has_quorum',
-    '1 if this node knows the leader of the group and can reach a majority of its voters.',
-    (group) => flag(isGroupAvailable(group)),
+    '1 if this node knows the leader of the group and can reach a majority of its voters. For a shard that it lacks, 1 if it can reach the leader.',
+    ['group'],
+    ({ status, frontend }) => {
+      // A shard must raise its alert even if all its nodes are down.
+      const known = new Map(
+        frontend.executor.shardMap.status()?.shards.map(({ id, leader }) => [id, leader !== '']),
+      )
+      for (const group of status.groups) known.set(group.id, isGroupAvailable(group))
+      return [...known].map(([id, isUp]) => [[groupName(id, groupCount(status))], flag(isUp)])
+    },
   ),
   perGroup('kvorum_group_is_leader', '1 if this node leads the group.', ({ role }) =>
     flag(role === 'leader'),
@@ -38,6 +46,17 @@ export const groupFamilies: readonly MetricFamily[] = [
     'kvorum_group_catalog_version',
     'Number of the latest change of the schema, accounts or settings that this replica has applied. 0 without shards.',
     ({ catalogVersion }) => catalogVersion,
+  ),
+  gauge(
+    'kvorum_shard_moves',
+    'Number of shards that are gaining or losing a replica.',
+    ({ frontend }) =>
+      frontend.executor.shardMap.status()?.shards.filter(({ move }) => move !== null).length ?? 0,
+  ),
+  gauge(
+    'kvorum_tunnels',
+    'Requests, connections and subscriptions that this node is passing to other nodes, or serving for them.',
+    ({ frontend }) => frontend.executor.tunnels.count,
   ),
 ]
 

@@ -1,0 +1,26 @@
+/** Test of the console's grid of nodes and shards, in Chromium. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { withCluster } from '../processes/cluster.ts'
+import { ConsoleDriver, openBrowser, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
+
+test('the Members page shows replicas, leaders and moves', { skip: skipWithoutBrowser }, async (t) => {
+  const browser = await openBrowser()
+  t.after(() => browser.close())
+  const nodeFlags = ['east', 'west', 'north'].map((domain) => ({ 'failure-domain': domain }))
+  await withCluster({ flags: { password: PASSWORD, shards: 3 }, nodeFlags }, async (cluster) => {
+    const visit = await ConsoleDriver.begin(browser, cluster)
+    await visit.logIn()
+    await visit.go('members')
+    const grid = visit.page.getByLabel('Placement')
+    await grid.getByRole('columnheader', { name: 'n2 west' }).waitFor()
+    await grid.getByText('leader').nth(2).waitFor()
+    const connection = await cluster.node(0).connect(PASSWORD)
+    await connection.command('KVORUM', 'SHARDS', 'SET', 'REPLICAS', 2).finally(() => connection.close())
+    await grid.getByText('moving out').first().waitFor()
+    await visit.page.screenshot({ path: '/tmp/shot.png', fullPage: true }) // SHOT
+    await visit.page.getByText('balanced', { exact: true }).waitFor()
+    assert.equal(await grid.locator('td:empty').count(), 3)
+    assert.deepEqual(visit.faults, [])
+  })
+})
