@@ -1,5 +1,5 @@
 /** Response types of the routes under /console (frontends/console/). Both sides compile against them. */
-import type { PlacementReport } from '../api/shard-map.ts'
+import type { PlacementReport } from '../protocol/placement-status.ts'
 
 /** The origin at which a browser reaches a member. */
 export interface MemberOrigin {

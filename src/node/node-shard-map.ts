@@ -2,14 +2,7 @@
 
 import type { Groups } from '../api/groups.ts'
 import type { NodeReports } from '../api/node-reports.ts'
-import type {
-  LocalShardState,
-  PlacementReport,
-  PlacementStatus,
-  ShardMap,
-  ShardMoveStatus,
-  ShardPlacementStatus,
-} from '../api/shard-map.ts'
+import type { LocalShardState, ShardMap } from '../api/shard-map.ts'
 import {
   allReplicas,
   isSwapped,
@@ -20,6 +13,12 @@ import {
 } from '../engine/shards/placement.ts'
 import { lowest } from '../lib/lowest.ts'
 import type { PeerId } from '../protocol/members.ts'
+import type {
+  PlacementReport,
+  PlacementStatus,
+  ShardMoveStatus,
+  ShardPlacementStatus,
+} from '../protocol/placement-status.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { RaftGroup } from '../replica/raft-group.ts'
 

@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
-import type { PlacementReport } from '../../api/shard-map.ts'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
+import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { HttpExchange, type TextResponse } from '../http-exchange.ts'
 import { type TargetOptions, withConnection } from '../target.ts'
 import { HOST, type LocalNode } from './layout.ts'

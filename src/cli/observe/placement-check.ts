@@ -1,5 +1,5 @@
 /** The check of `kvorum doctor` that says which failures the placement survives (M24). Nodes that are down count. */
-import type { PlacementReport } from '../../api/shard-map.ts'
+import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { counted } from '../progress.ts'
 import { balancerState } from '../shards/placement-text.ts'
 import { type CheckResult, type DoctorCheck, type NodeDiagnostics, pass, warn } from './findings.ts'

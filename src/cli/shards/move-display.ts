@@ -1,6 +1,6 @@
 /** Move display: follows the moves of a cluster, with a line for each and a progress bar on a terminal. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { PlacementReport } from '../../api/shard-map.ts'
+import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { statusOf } from '../cluster/probe.ts'
 import { note } from '../exit.ts'
 import { ProgressBar } from '../progress.ts'

@@ -1,5 +1,5 @@
 /** Text for the placement (M24): the tables of `kvorum shards`, and what the balancer is doing. */
-import type { PlacementReport, ShardPlacementStatus } from '../../api/shard-map.ts'
+import type { PlacementReport, ShardPlacementStatus } from '../../protocol/placement-status.ts'
 import { formatBytes } from '../../server/config-values.ts'
 import { bytesText } from '../progress.ts'
 import { formatTable } from '../table.ts'

@@ -1,8 +1,8 @@
 /** `kvorum shards ...`: shows the placement, waits for its moves, and changes the balancer's settings (M24). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, InvalidArgumentError } from 'commander'
-import type { PlacementReport } from '../../api/shard-map.ts'
 import type { Argument } from '../../client/connection.ts'
+import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { MOVE_RATE_MIN, REPLICAS_MAX } from '../../protocol/shards.ts'
 import { bytes } from '../../server/config-values.ts'
 import { statusOf } from '../cluster/probe.ts'

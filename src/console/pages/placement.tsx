@@ -1,5 +1,9 @@
 /** The grid of a sharded cluster's nodes against its shards, with leaders, sizes and moves. */
-import type { NodePlacementStatus, PlacementReport, ShardPlacementStatus } from '../../api/shard-map.ts'
+import type {
+  NodePlacementStatus,
+  PlacementReport,
+  ShardPlacementStatus,
+} from '../../protocol/placement-status.ts'
 import { displayText } from '../text/bytes.ts'
 import { size } from '../text/format.ts'
 import { Badge, Card } from '../ui/parts.tsx'

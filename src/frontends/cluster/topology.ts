@@ -4,10 +4,10 @@
  */
 
 import type { Executor, GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
-import type { ShardPlacementStatus } from '../../api/shard-map.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'
+import type { ShardPlacementStatus } from '../../protocol/placement-status.ts'
 import { firstSlotOf } from '../../protocol/shards.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { RedisClient } from '../connection/client.ts'

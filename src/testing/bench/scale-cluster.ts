@@ -1,6 +1,7 @@
 /** Cluster fixture of the scale-out benchmark: six shards, an account in each, and the loads that write to them. */
-import type { PlacementReport } from '../../api/shard-map.ts'
+
 import { must } from '../../lib/assert.ts'
+import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { runSql } from '../clients/sql-request.ts'
 import { freePorts } from '../free-ports.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'

@@ -18,7 +18,6 @@ test('the Members page shows replicas, leaders and moves', { skip: skipWithoutBr
     const connection = await cluster.node(0).connect(PASSWORD)
     await connection.command('KVORUM', 'SHARDS', 'SET', 'REPLICAS', 2).finally(() => connection.close())
     await grid.getByText('moving out').first().waitFor()
-    await visit.page.screenshot({ path: '/tmp/shot.png', fullPage: true }) // SHOT
     await visit.page.getByText('balanced', { exact: true }).waitFor()
     assert.equal(await grid.locator('td:empty').count(), 3)
     assert.deepEqual(visit.faults, [])

@@ -1,8 +1,8 @@
 /** Cluster fixture for placement (M24): simulated nodes in failure domains, which a test adds and removes. */
 import assert from 'node:assert/strict'
 import type { AdminRequest } from '../../api/execute.ts'
-import type { PlacementStatus } from '../../api/shard-map.ts'
 import { must } from '../../lib/assert.ts'
+import type { PlacementStatus } from '../../protocol/placement-status.ts'
 import { keySlot, shardOfSlot } from '../../protocol/shards.ts'
 import { addressOf, type Machine } from './machine.ts'
 import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'

@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict'
 import { Cluster } from 'ioredis'
-import type { PlacementReport } from '../../api/shard-map.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import { runSql } from '../clients/sql-request.ts'
 import { SMALL_STORAGE, type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -60,7 +60,8 @@ export async function scaleOut(options: ScaleOutOptions): Promise<object> {
     await inBatches(names, (name) =>
       administer(node, `CREATE USER ${name} WITH PASSWORD '${ACCOUNT_PASSWORD}'`),
     )
-    const fill = `INSERT INTO ballast SELECT i, repeat(md5(i::text), 32) FROM generate_series(1, ${options.rows}) AS g(i)`
+    const fill = `INSERT INTO ballast SELECT i, repeat(md5(i::text), 32)
+      FROM generate_series(1, ${options.rows}) AS g(i)`
     for (const name of names) await runSql(node, `EXECUTE AS USER '${name}' (${fill})`)
     const run = new ScaleOutRun(cluster, names, options.seed)
     return run.run().finally(() => run.close())
