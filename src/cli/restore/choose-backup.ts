@@ -5,6 +5,7 @@
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import type { MemberRestore } from '../../node/restore/member-restore.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { isS3Url } from '../../server/s3/s3-settings.ts'
@@ -59,6 +60,7 @@ export interface RestoreRequest {
   readonly skips?: readonly LogPosition[]
   /** The number of shards of the new cluster. Default: that of the backup. */
   readonly shards?: number | undefined
+  readonly asMember?: MemberRestore | undefined
   /** If the destination has backups of this cluster, those of other clusters are ignored. */
   readonly clusterId?: string
 }

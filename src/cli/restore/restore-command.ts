@@ -1,10 +1,11 @@
 /** Definition of `kvorum restore`, which restores a backup into new data directories or into a running cluster. */
 
 import type { Command } from 'commander'
+import type { MemberRestore } from '../../node/restore/member-restore.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { SHARDS_MAX } from '../../protocol/shards.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { nodeName } from '../../server/config-values.ts'
+import { members as memberList, nodeName } from '../../server/config-values.ts'
 import { NODES_MAX } from '../cluster/layout.ts'
 import { usageError } from '../exit.ts'
 import type { MissingFilter } from '../restore-missing/copy-missing.ts'
@@ -20,6 +21,8 @@ interface Options extends MissingOptions {
   readonly skip?: readonly LogPosition[]
   readonly cluster?: boolean
   readonly shards?: number
+  readonly members?: string
+  readonly restoreTime?: string
   readonly nodes?: number
   readonly peerPort?: number
 }
@@ -47,6 +50,14 @@ export function addRestoreCommand(program: Command): void {
       '--shards <COUNT>',
       "Number of shards of the new cluster (default: the backup's). If the backup has shards, a multiple of their number.",
       wholeNumber(1, SHARDS_MAX),
+    )
+    .option(
+      '--members <N1=HOST:PORT,...>',
+      'All nodes of a new cluster with shards. Restores only the shards of --node-id, so run it on every node.',
+    )
+    .option(
+      '--restore-time <TIME>',
+      'With --members: the current time, which must be the same on every node.',
     )
     .option(
       '--cluster',
@@ -89,7 +100,14 @@ async function restoreBackup(backup: string, options: Options, command: Command)
   const untilMs = until === undefined ? null : parseTimestampFlag(until, Date.now())
   if (Number.isNaN(untilMs))
     throw usageError(`Cannot use '${until}' for --until: expected ${TIMESTAMP_FORMATS}`)
-  const request = { backup, keyFile, untilMs, skips: options.skip ?? [], shards: options.shards }
+  const request = {
+    backup,
+    keyFile,
+    untilMs,
+    skips: options.skip ?? [],
+    shards: options.shards,
+    asMember: memberRestoreOf(options),
+  }
   // Imported lazily, so that other subcommands do not load the server code.
   if (missing !== null) {
     const { restoreMissing } = await import('../restore-missing/restore-missing.ts')
@@ -103,8 +121,28 @@ async function restoreBackup(backup: string, options: Options, command: Command)
   return restoreNode(request, data, nodeId)
 }
 
+function memberRestoreOf({ members: list, restoreTime, nodeId }: Options): MemberRestore | undefined {
+  if (list === undefined && restoreTime === undefined) return undefined
+  if (list === undefined) throw usageError('--restore-time requires --members')
+  const members = memberList.parse(list)
+  if (members === undefined || members.some(({ name }) => name === ''))
+    throw usageError(
+      `Cannot use '${list}' for --members: expected name=host:port pairs with unique names and addresses`,
+    )
+  if (!members.some(({ name }) => name === nodeId))
+    throw usageError('--members requires a --node-id that is one of them')
+  // A relative or local time would differ between the machines.
+  const timeMs = restoreTime?.endsWith('Z') ? parseTimestampFlag(restoreTime, Date.now()) : Number.NaN
+  if (Number.isNaN(timeMs))
+    throw usageError(
+      '--members requires --restore-time, in UTC',
+      `add --restore-time ${new Date().toISOString()} on every node`,
+    )
+  return { members: members.map(({ name, address }) => ({ name, peerAddress: address })), timeMs }
+}
+
 /** The options that only apply when restoring into a new data directory. */
-const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort', 'shards'] as const
+const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort', 'shards', 'members'] as const
 const MISSING_OPTIONS = ['dryRun', 'match', 'database', 'table'] as const
 
 interface MissingOptions extends Omit<MissingFilter, 'isDryRun'> {
@@ -137,7 +175,7 @@ function missingFilterOf(options: MissingOptions): MissingFilter | null {
   if (foreign.some(isGiven)) {
     const what =
       missing === true
-        ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --cluster, --nodes, --peer-port or --shards'
+        ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --members, --cluster, --nodes, --peer-port or --shards'
         : ''
     throw usageError(what || '--dry-run, --match, --database and --table require --missing')
   }

@@ -42,7 +42,9 @@ export async function restoreNode(request: RestoreRequest, data: string, name: s
     `To start the node, add its usual settings to this command: kvorum start --data ${shellQuote(folder)}`,
   )
   narrate(
-    'To add another node, start it with an empty data directory and run: kvorum node add NAME HOST:PORT',
+    request.asMember === undefined
+      ? 'To add another node, start it with an empty data directory and run: kvorum node add NAME HOST:PORT'
+      : "The counts cover only this member's shards. Before you start any member, check that all report the same cluster ID.",
   )
 }
 
@@ -60,7 +62,7 @@ async function restoreChosen(
   chosen: ChosenBackup,
   data: string,
   nodes: readonly RestoredNode[],
-  { skips = [], shards }: RestoreRequest,
+  { skips = [], shards, asMember }: RestoreRequest,
 ): Promise<RestoreResult> {
   const { path, source, entries, archive, untilMs, logEnd } = chosen
   const missing = nodes.filter(({ folder }) => !existsSync(folder))
@@ -94,6 +96,7 @@ async function restoreChosen(
           seams,
           skips,
           shards,
+          asMember,
           storeSizes: shards === undefined ? {} : RESHARD_SIZES,
           onWarning(text) {
             clear()

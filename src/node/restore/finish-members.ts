@@ -55,7 +55,7 @@ function readProgress(disk: Disk, folder: string, done: Callback<InitialMember>)
   })
 }
 
-/** The state of a restored member that has never run. */
+/** The state of a restored cluster that has never run. */
 export interface InitialState {
   readonly clusterId: string
   /** The last entry of the old cluster that the state includes. */
@@ -67,12 +67,18 @@ export interface InitialState {
   readonly shards: number
 }
 
-export function readInitialState(disk: Disk, folder: string, done: Callback<InitialState>): void {
-  readManifests(disk, folder, (error, files) => {
+export function readInitialState(disk: Disk, folders: readonly string[], done: Callback<InitialState>): void {
+  const files = new Map<number, Buffer | null>()
+  const read = (folder: string, next: Callback): void =>
+    readManifests(disk, folder, (error, found) => {
+      for (const [group, bytes] of found) files.set(group, bytes)
+      next(error)
+    })
+  eachInSeries(folders, read, (error) => {
     const manifests = [...files.values()].flatMap((bytes) => (bytes === null ? [] : decodeManifest(bytes)))
     const [first] = manifests
     if (error !== null || first === undefined)
-      return done(error ?? new Error(`${folder} has no manifest`), undefined as never)
+      return done(error ?? new Error(`${folders[0]} has no manifest`), undefined as never)
     const { members } = decodeMeta(first.meta)
     const { keys, rows, revision } = summarizeGroups(
       manifests.map(({ meta }) => summarizeState(decodeMeta(meta).engine)),

@@ -26,7 +26,7 @@ import type { AbortableSteps } from './abortable-steps.ts'
 import type { OfflineState } from './offline-state.ts'
 
 /** How far the old cluster may have been ahead of this machine's clock. */
-const AHEAD_MS = 3_600_000
+export const AHEAD_MS = 3_600_000
 /** The number of rows read at once. */
 const BATCH_ROWS = 10_000
 
@@ -38,6 +38,8 @@ export interface NewClusterOptions {
   /** The highest known term. */
   readonly term: number
   readonly clock: Clock
+  /** Default: the clock's. */
+  readonly wallMs?: number | undefined
   /** Aborted if the manifest cannot be written. */
   readonly attempt: AbortableSteps
 }
@@ -57,7 +59,10 @@ export function startNewCluster(options: NewClusterOptions, done: Callback): voi
     [
       ...tables.map((table) => forgetFiles(state, table)),
       (next) => {
-        const nowMs = Math.max(engine.stampMs, engine.wallTime.toLog(Math.floor(clock.wallMs())))
+        const nowMs = Math.max(
+          engine.stampMs,
+          engine.wallTime.toLog(Math.floor(options.wallMs ?? clock.wallMs())),
+        )
         engine.beginAfterRestore(nowMs + AHEAD_MS, nowMs)
         if (engine.engineLevel >= ACCOUNTS_LEVEL) {
           const { key, value } = restoreFloorRow(engine.tables.lastSeq)

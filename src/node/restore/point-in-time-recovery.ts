@@ -44,7 +44,7 @@ export class PointInTimeRecovery implements Pick<LogGroup, 'entries' | 'read'> {
   #entries: readonly Entry[] = []
   /** How many of #entries have been examined. */
   #seen = 0
-  /** The time and the term of the last entry taken. */
+  /** The time of the last entry taken, and the term of the last one applied. */
   timeMs: number
   term = 0
 
@@ -81,8 +81,8 @@ export class PointInTimeRecovery implements Pick<LogGroup, 'entries' | 'read'> {
     const isOver = this.#takeUntilTick()
     const last = this.#entries[this.#seen - 1]
     if (this.#seen > from && last !== undefined) {
-      this.term = last.term
       return replay.advance(last.index, (error) => {
+        this.term = this.entries(replay.index, replay.index + 1)[0]?.term ?? this.term
         if (error !== null || isOver || replay.hasEnded) done(error)
         else this.#replayBatch(replay, done)
       })

@@ -13,11 +13,15 @@ import {
   predecessorOf,
   type RowGroups,
 } from '../../engine/shards/key-distribution.ts'
+import { initialHolders } from '../../engine/shards/placement.ts'
 import type { GroupCounts } from '../../engine/shards/state-distribution.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { Member } from '../../protocol/members.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
+import { confOfVoters } from '../../raft/membership.ts'
+import { Configuration } from '../../replica/members/configuration.ts'
 import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
@@ -32,6 +36,7 @@ export interface ReshardOptions {
   /** Both are indexed by group. The old groups have passed startNewCluster(), and are changed further. */
   readonly from: readonly OfflineState[]
   readonly to: readonly OfflineState[]
+  readonly initialMembers: readonly Member[]
   readonly clock: Clock
   readonly attempt: AbortableSteps
   /** Reports how many more rows were read. */
@@ -142,7 +147,10 @@ class Resharding {
     for (const [group, { engine, configuration }] of to.entries()) {
       engine.load(must(engines[predecessorOf(group, this.#count, sharding.count)], 'old group').save())
       engine.becomeGroup({ ...shared, group, counts: must(this.#counts[group], 'counts') })
-      configuration.replace(must(from[META_GROUP], 'meta group').configuration)
+      const members = initialHolders(this.#options.initialMembers, group)
+      if (group === META_GROUP) configuration.replace(must(from[META_GROUP], 'meta group').configuration)
+      else
+        configuration.replace(new Configuration(confOfVoters(members.map(({ peerId }) => peerId)), members))
     }
   }
 }

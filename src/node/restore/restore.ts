@@ -1,11 +1,13 @@
 /**
  * Restore: builds data directories from a backup, for a new cluster of one node or of all initial members at once. Each
  * directory is marked as unfinished until the last step, so no node starts from an interrupted restore. With shards,
- * every group is replayed to the same restore point (M21). For another number of shards, the old groups are restored
- * into a temporary subdirectory, from which the new ones are filled (M22).
+ * every group is replayed to the same restore point (M21), in the first directory that holds it, and is copied to its
+ * other holders. For another number of shards, the old groups are restored into a temporary subdirectory, from which
+ * the new ones are filled (M22).
  */
 
 import { ENGINE_LEVEL, SHARDS_LEVEL } from '../../engine/level.ts'
+import { initialHolders } from '../../engine/shards/placement.ts'
 import { summarize, summarizeGroups, withoutStore } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
@@ -15,9 +17,7 @@ import { tryLoadAppliedState } from '../../replica/applied-state.ts'
 import { ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
-import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
 import { shardedManifestOf, storeManifests } from '../../storage/backup/sharded-manifest.ts'
-import type { BackupSource, BackupTarget } from '../../storage/backup/types.ts'
 import {
   type DirectoryIdentity,
   finished,
@@ -30,31 +30,28 @@ import type { Callback, DirectoryLock } from '../../storage/disk.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { decodeManifest, manifestSSTables, totalSize } from '../../storage/lsm/manifest.ts'
 import { StoreResources } from '../../storage/lsm/store-resources.ts'
-import type { StoreSizes } from '../../storage/lsm/types.ts'
 import { removeTree } from '../../storage/remove-tree.ts'
 import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 import type { Log } from '../../storage/wal/types.ts'
 import { openLog } from '../../storage/wal/write-ahead-log.ts'
 import { isConnectable } from '../../transport/address.ts'
 import { clusterIdOf } from '../bootstrap/bootstrap-record.ts'
+import { ALL_GROUPS } from '../missing-files.ts'
 import { selfMember } from '../node-storage.ts'
 import { AbortableSteps, attempted } from './abortable-steps.ts'
-import { copyState, type StateSource } from './copy-state.ts'
+import { copyState } from './copy-state.ts'
 import { finishInitialMembers, readInitialState } from './finish-members.ts'
 import { ADDRESS_UNKNOWN, beginLog, closeAll, writeBootstrapRecord } from './member-directory.ts'
+import { checkRestoreTime, derivedMembers } from './member-restore.ts'
 import { startNewCluster } from './new-cluster.ts'
-import {
-  type CollectionShapeOptions,
-  type OfflineState,
-  openOfflineState,
-  type RestoreSeams,
-} from './offline-state.ts'
+import { type OfflineState, openOfflineState } from './offline-state.ts'
 import { PointInTimeRecovery } from './point-in-time-recovery.ts'
-import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
+import { EntryReplay, reportEarlierFailure } from './replay.ts'
 import { reshard } from './reshard.ts'
 import { reshardRefusal, shardWarnings } from './reshard-checks.ts'
+import type { RestoredNode, RestoreOptions, RestoreProgress, RestoreResult } from './restore-options.ts'
 import { EARLIER_POINT, RestorePointReplay } from './restore-point-replay.ts'
-import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
+import { unmatchedError } from './skipped-commands.ts'
 import {
   clearDirectory,
   discardRestore,
@@ -64,60 +61,13 @@ import {
   traceRemoved,
 } from './target-directory.ts'
 
+export type { RestoredNode, RestoreOptions, RestoreResult }
+
 /** The space that a directory needs besides its SSTables, for log segments and replayed entries. */
 const EXTRA_BYTES = 64 * 1024 * 1024
 /** The old groups, the new ones, and room for their compactions. The old ones go before other nodes are filled. */
 const RESHARD_COPIES = 3
 const SALT_SIZE = 8
-
-export interface RestoredNode {
-  /** '' uses the name of the node that the backup was taken from. */
-  readonly name: string
-  readonly folder: string
-  /** Where the other nodes reach it. '' uses the address in the backup. */
-  readonly peerAddress: string
-}
-
-export interface RestoreProgress {
-  readonly what: 'points' | 'tables' | 'log' | 'shards' | 'copies'
-  /** In bytes, or in entries for points and the log, or in stored rows for shards. `total` is 0 if unknown. */
-  readonly done: number
-  readonly total: number
-}
-
-export interface RestoreOptions extends CollectionShapeOptions, SkipOptions {
-  readonly backup: BackupSource & StateSource
-  /** The archived log after the backup, for point-in-time recovery; null restores the backup alone. */
-  readonly entries: ArchivedEntries | null
-  /** M21: for a backup with shards, the destination that has the archived logs. It takes the place of `entries`. */
-  readonly archive?: BackupTarget | null
-  /** The target wall-clock time. Infinity replays everything up to the first gap. */
-  readonly untilMs: number
-  /** The initial members of the new cluster. Each directory must be empty or absent. */
-  readonly nodes: readonly RestoredNode[]
-  /** The number of shards of the new cluster. Default: that of the backup. */
-  readonly shards?: number | undefined
-  /** Is told, as early as possible, what may stop working with these shards, or will not be restored. */
-  readonly onWarning?: (text: string) => void
-  readonly seams: RestoreSeams
-  readonly storeSizes?: StoreSizes
-  readonly onProgress?: (progress: RestoreProgress) => void
-}
-
-export interface RestoreResult {
-  readonly clusterId: string
-  /** The last restored entry and its wall-clock time, which is NaN if an earlier call restored it. */
-  readonly index: number
-  readonly timeMs: number
-  readonly revision: number
-  /** In all databases, and in all SQL tables. */
-  readonly keys: number
-  readonly rows: number
-  /** The names of the nodes, in order. */
-  readonly names: readonly string[]
-  readonly shards: number
-  readonly skipped: readonly SkippedCommand[]
-}
 
 /**
  * Errors: NOT_EMPTY, LOCKED, UNSUPPORTED, ENOSPC; GAP, OTHER_LOG, FOREIGN (archive-reader.ts), TOO_LATE
@@ -144,12 +94,17 @@ export function restoreInto(options: RestoreOptions, done: Callback<RestoreResul
   const folders = options.nodes.map(({ folder }) => folder)
   finishInitialMembers(options.seams.disk, folders, (_error, isWhole) => {
     if (isWhole) {
-      const [folder = ''] = folders
-      return readInitialState(options.seams.disk, folder, (error, found) => {
+      return readInitialState(options.seams.disk, folders, (error, found) => {
         done(error, { ...found, timeMs: Number.NaN, skipped: [] })
       })
     }
-    run(restore)
+    if (options.asMember === undefined) return run(restore)
+    const refusal = checkRestoreTime(options.asMember, clock.wallMs()) ?? restore.refusal()
+    if (refusal !== null) return done(refusal, undefined as never)
+    // The members' identities depend on the restore point.
+    restore.choosePoint((error) =>
+      error === null ? run(new Restore(options, recovery)) : done(error, undefined as never),
+    )
   })
 }
 
@@ -162,6 +117,10 @@ function schemaIn(manifest: Buffer): Definitions {
   return withoutStore(decodeMeta(decodeManifest(manifest).meta).engine).tables.definitions
 }
 
+function groupsIn(states: readonly OfflineState[]): number[] {
+  return states.flatMap((_state, group) => group)
+}
+
 /** A data directory that is being built. */
 interface TargetDirectory {
   readonly folder: string
@@ -170,7 +129,7 @@ interface TargetDirectory {
   lock: DirectoryLock | null
   /** The directory's contents belong to this restore and may be deleted. */
   isOwn: boolean
-  /** Indexed by group. */
+  /** Indexed by group, with holes for the shards that it does not hold. */
   readonly states: OfflineState[]
   log: Log | null
   trace: ApplyTrace | null
@@ -181,9 +140,10 @@ class Restore {
   readonly #attempt = new AbortableSteps()
   readonly #targets: readonly TargetDirectory[]
   readonly #sharded: RestorePointReplay | null
-  /** Indexed by group. */
+  /** Both are indexed by the backup's groups. */
   readonly #manifests: readonly Buffer[]
-  readonly #bytes: number
+  readonly #bytes: readonly number[]
+  readonly #initialMembers: readonly Member[]
   readonly #shards: number
   /** M22: the groups of the backup, indexed by group, while they are open. */
   readonly #oldGroups: OfflineState[] = []
@@ -205,23 +165,31 @@ class Restore {
     this.#shards = options.shards ?? this.#manifests.length - 1
     this.#resources = new StoreResources(seams.clock, options.storeSizes ?? {})
     const stored = this.#manifests.map((manifest) => decodeManifest(manifest, 'manifest of the backup'))
-    this.#bytes = totalSize(stored.flatMap(manifestSSTables))
+    this.#bytes = stored.map((manifest) => totalSize(manifestSSTables(manifest)))
     const { members } = decodeMeta(must(stored[META_GROUP], 'manifest').meta)
     if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it contains an invalid node name')
+    const derived = options.asMember && derivedMembers(options.asMember, backup, recovery?.point.number ?? 0)
     this.#targets = nodes.map(({ name, folder, peerAddress }) => {
       const plain = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
         command: 'restore',
       })
-      const identity = this.#shards === 0 ? plain : sharded(plain)
+      const { incarnation } = derived?.find((one) => one.name === name) ?? plain
+      const identity = this.#shards === 0 ? plain : sharded({ ...plain, incarnation })
       const known = peerAddress || (members.find((one) => one.name === identity.node)?.peerAddress ?? '')
       const self = selfMember({ identity }, isConnectable(known) ? known : ADDRESS_UNKNOWN)
       return { folder, identity, self, lock: null, isOwn: false, states: [], log: null, trace: null }
     })
+    this.#initialMembers = derived ?? this.#targets.map(({ self }) => self)
+  }
+
+  choosePoint(done: Callback): void {
+    if (this.#sharded === null) done(null)
+    else this.#sharded.choosePoint(this.#counter('points', 0), done)
   }
 
   run(done: Callback): void {
     const { clock } = this.#options.seams
-    const refusal = this.#refusal()
+    const refusal = this.refusal()
     if (refusal !== null) return clock.defer(() => done(refusal))
     const [first, ...others] = this.#targets
     const filled = must(first, 'node to restore')
@@ -234,17 +202,20 @@ class Restore {
         ...each((target, next) => this.#lockAndClear(target, next)),
         // Only after all are cleared: they may share a disk that was full of an earlier attempt's files.
         ...each((target, next) => this.#markUnfinished(target, next)),
-        (next) =>
-          this.#sharded === null ? next(null) : this.#sharded.choosePoint(this.#counter('points', 0), next),
+        (next) => this.choosePoint(next),
         ...each((target, next) => this.#open(target, next)),
         (next) => (this.#isResharding ? this.#reshard(filled, next) : this.#fill(filled, next)),
-        ...each((target, next) => this.#copy(filled, target, next), others),
+        ...each((target, next) => this.#copy(target, next), others),
         ...each((target, next) => this.#initializeMember(target, next)),
         ...each((target, next) => this.#finish(target, next)),
       ],
       (error) => {
         this.#replay?.stop()
-        const files = this.#targets.map((target) => ({ ...target, lock: null }))
+        const files = this.#targets.map((target) => ({
+          ...target,
+          states: Object.values(target.states),
+          lock: null,
+        }))
         const old = { states: this.#oldGroups, log: null, lock: null }
         closeAll([old, ...files], () => this.#release(error !== null, () => done(error)))
       },
@@ -252,10 +223,10 @@ class Restore {
   }
 
   result(): RestoreResult {
-    const { states } = must(this.#targets[0], 'target')
+    const states = Object.values(this.#originals)
     const { keys, rows, revision } = summarizeGroups(states.map(({ engine }) => summarize(engine)))
     return {
-      clusterId: clusterIdOf(this.#initialMembers, states.length - 1),
+      clusterId: clusterIdOf(this.#initialMembers, this.#shards),
       index: this.#index,
       timeMs: this.#sharded?.point.timeMs ?? this.#timeMs,
       revision,
@@ -267,18 +238,34 @@ class Restore {
     }
   }
 
-  get #initialMembers(): readonly Member[] {
-    return this.#targets.map(({ self }) => self)
+  /** By group: the state in the first directory that holds it. */
+  get #originals(): readonly OfflineState[] {
+    return Object.assign([], ...this.#targets.map(({ states }) => states).reverse())
+  }
+
+  #groupsOf({ self }: TargetDirectory): number[] {
+    return ALL_GROUPS.slice(0, this.#shards + 1).filter((group) =>
+      initialHolders(this.#initialMembers, group).some(({ name }) => name === self.name),
+    )
+  }
+
+  #bytesOf(groups: Iterable<number>): number {
+    return [...groups].reduce((sum, group) => sum + (this.#bytes[group] ?? 0), 0)
   }
 
   get #isResharding(): boolean {
     return this.#shards !== this.#manifests.length - 1
   }
 
-  #refusal(): Error | null {
+  refusal(): Error | null {
     const { backup, skips = [] } = this.#options
     if (this.#sharded !== null && skips.length > 0)
       return codedError('UNSUPPORTED', '--skip is not supported for a backup of a cluster with shards')
+    if (this.#options.asMember !== undefined && (this.#sharded === null || this.#isResharding))
+      return codedError(
+        'UNSUPPORTED',
+        '--members requires a backup with shards, and cannot change their number',
+      )
     const { engineLevel, version } = backup.head
     if (engineLevel <= ENGINE_LEVEL) {
       const unreadable = unreadableState(this.#manifests)
@@ -327,8 +314,13 @@ class Restore {
   #markUnfinished({ folder, identity }: TargetDirectory, done: Callback): void {
     const { seams } = this.#options
     // There is no way to tell whether they share a disk.
-    const copies = Math.max(this.#targets.length, this.#isResharding ? RESHARD_COPIES : 1)
-    const wanted = copies * (this.#bytes + EXTRA_BYTES)
+    const held =
+      this.#bytesOf(this.#targets.flatMap((target) => this.#groupsOf(target))) +
+      this.#targets.length * EXTRA_BYTES
+    const temporary = this.#isResharding
+      ? RESHARD_COPIES * (this.#bytesOf(this.#bytes.keys()) + EXTRA_BYTES)
+      : 0
+    const wanted = Math.max(held, temporary)
     requireSpace(seams, folder, wanted, (error) => {
       if (error === null) writeIdentity(seams.disk, folder, identity, done)
       else done(error)
@@ -343,7 +335,7 @@ class Restore {
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
     }
-    this.#openGroups(target, this.#shards, (error) => {
+    this.#openGroups(target, this.#groupsOf(target), (error) => {
       if (error !== null) return done(error)
       openLog(logOptions, (failure, log) => {
         if (failure === null) target.log = log
@@ -352,7 +344,11 @@ class Restore {
     })
   }
 
-  #openGroups({ folder, identity, self, states }: TargetDirectory, shards: number, done: Callback): void {
+  #openGroups(
+    { folder, identity, self, states }: TargetDirectory,
+    groups: readonly number[],
+    done: Callback,
+  ): void {
     const { disk } = this.#options.seams
     const state = {
       ...this.#options,
@@ -369,18 +365,18 @@ class Restore {
           (then) => (group === META_GROUP ? then(null) : makeShardFolder(disk, folder, group, then)),
           (then) =>
             openOfflineState({ ...state, group }, (error, opened) => {
-              if (error === null) states.push(opened)
+              if (error === null) states[group] = opened
               then(error)
             }),
         ],
         next,
       )
-    this.#eachGroup(shards, openGroup, done)
+    this.#eachGroup(groups, openGroup, done)
   }
 
-  #eachGroup(shards: number, work: (group: number, next: Callback) => void, done: Callback): void {
+  #eachGroup(groups: readonly number[], work: (group: number, next: Callback) => void, done: Callback): void {
     eachInSeries(
-      Array.from({ length: shards + 1 }, (_, group) => group),
+      groups,
       (group, next) => {
         if (!this.#attempt.isOver) work(group, next)
       },
@@ -388,7 +384,7 @@ class Restore {
     )
   }
 
-  /** M22: fills the first directory from a temporary restore of the backup's own groups. */
+  /** M22: fills the new groups from a temporary restore of the backup's own groups. */
   #reshard(target: TargetDirectory, done: Callback): void {
     const { disk, clock } = this.#options.seams
     const from = this.#oldGroups
@@ -398,12 +394,22 @@ class Restore {
       // This includes overwritten and deleted rows, so the end may come early.
       const rows = from.reduce((sum, { store }) => sum + store.status().tableEntries, 0)
       const onRows = this.#counter('shards', rows)
-      reshard({ from, to: target.states, clock, attempt: this.#attempt, onRows }, next)
+      reshard(
+        {
+          from,
+          to: this.#originals,
+          initialMembers: this.#initialMembers,
+          clock,
+          attempt: this.#attempt,
+          onRows,
+        },
+        next,
+      )
     }
     steps(
       [
         (next) => disk.makeFolder(`${folder}/store`, next),
-        (next) => this.#openGroups(old, this.#manifests.length - 1, next),
+        (next) => this.#openGroups(old, [...this.#manifests.keys()], next),
         (next) => this.#fill(target, next, from),
         (next) => next(this.#checkSchema(must(from[META_GROUP], 'state').engine.tables.definitions)),
         distribute,
@@ -414,11 +420,11 @@ class Restore {
     )
   }
 
-  /** Fills the first directory, one group at a time: the backup, then its log, then the switch to a new cluster. */
-  #fill(target: TargetDirectory, done: Callback, states = target.states): void {
-    const { backup, seams, skips = [] } = this.#options
+  /** Fills one group at a time: the backup, then its log, then the switch to a new cluster. */
+  #fill(target: TargetDirectory, done: Callback, states = this.#originals): void {
+    const { backup, seams, asMember, skips = [] } = this.#options
     const { clock, random } = seams
-    const onBytes = this.#counter('tables', this.#bytes)
+    const onBytes = this.#counter('tables', this.#bytesOf(groupsIn(states)))
     const fillGroup = (group: number, filled: Callback): void => {
       const state = must(states[group], 'state')
       const { store, engine } = state
@@ -431,7 +437,7 @@ class Restore {
           (next) => copyState({ from, to: store, onBytes }, next),
           (next) => next(tryLoadAppliedState(state)),
           (next) => this.#openTrace(target, next),
-          (next) => this.#replayEntries({ ...target, states }, group, last, next),
+          (next) => this.#replayEntries({ ...target, states: [...states] }, group, last, next),
           (next) =>
             next(
               unmatchedError(skips, this.#replay?.skipped ?? []) ??
@@ -440,10 +446,11 @@ class Restore {
             ),
           (next) => {
             // Keys that have expired since, by this machine's clock, stay expired (docs/guides/ttl.md).
-            engine.beginEntry(engine.wallTime.toLog(clock.wallMs()))
+            engine.beginEntry(engine.wallTime.toLog(asMember?.timeMs ?? clock.wallMs()))
             if (this.#isResharding) engine.raiseLevel(SHARDS_LEVEL, random.bytes(SALT_SIZE))
+            const initialMembers = initialHolders(this.#initialMembers, group)
             startNewCluster(
-              { ...last, state, initialMembers: this.#initialMembers, clock, attempt: this.#attempt },
+              { ...last, state, initialMembers, clock, wallMs: asMember?.timeMs, attempt: this.#attempt },
               next,
             )
           },
@@ -451,7 +458,7 @@ class Restore {
         filled,
       )
     }
-    this.#eachGroup(states.length - 1, fillGroup, done)
+    this.#eachGroup(groupsIn(states), fillGroup, done)
   }
 
   /** An attempt that was killed has left its trace in the directory. It serves --skip, which shards do not have. */
@@ -509,19 +516,21 @@ class Restore {
     })
   }
 
-  /** Copies the state from the first directory to that of another initial member. */
-  #copy(from: TargetDirectory, to: TargetDirectory, done: Callback): void {
-    const snapshots = from.states.map(({ store }) => store.snapshot())
+  /** Copies the groups of a member that were filled in other directories. */
+  #copy(to: TargetDirectory, done: Callback): void {
+    const from = this.#originals
+    const groups = groupsIn(to.states).filter((group) => to.states[group] !== from[group])
+    const snapshots = groups.map((group) => must(from[group], 'state').store.snapshot())
     const onBytes = this.#counter('copies', totalSize(snapshots.flatMap(({ files }) => files)))
     const copyGroup = (group: number, next: Callback): void => {
-      const { store } = must(from.states[group], 'state')
+      const { store } = must(from[group], 'state')
       const source = {
-        manifest: must(snapshots[group], 'snapshot').manifest,
+        manifest: must(snapshots[groups.indexOf(group)], 'snapshot').manifest,
         read: store.readFile.bind(store),
       }
       copyState({ from: source, to: must(to.states[group], 'state').store, onBytes }, next)
     }
-    this.#eachGroup(this.#shards, copyGroup, (error) => {
+    this.#eachGroup(groups, copyGroup, (error) => {
       for (const snapshot of snapshots) snapshot.release()
       done(error)
     })
@@ -532,13 +541,13 @@ class Restore {
     const shared = { log: must(log, 'log'), clock, attempt: this.#attempt }
     steps(
       [
-        ...states.map(
+        ...states.flatMap(
           ({ store }, group): CallbackStep =>
             (next) =>
               beginLog({ ...shared, group, store }, next),
         ),
         traceRemoved(disk, folder),
-        writeBootstrapRecord(disk, folder, this.#initialMembers, states.length - 1),
+        writeBootstrapRecord(disk, folder, this.#initialMembers, this.#shards),
       ],
       done,
     )
