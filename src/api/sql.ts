@@ -151,6 +151,22 @@ export interface SqlRunResult {
   readonly workMs: number
   /** For a request of an interactive transaction: its state afterward, or null if it is over. */
   readonly transaction?: { readonly id: string; readonly status: 'open' | 'failed' } | null | undefined
+  /** M26: the revision of another node that has run some of it, which this node may not have reached yet. */
+  readonly revision?: number | undefined
+}
+
+/** The answer to a request that has no results. */
+export function failedRequest(error: StatementError, failed: number): SqlRunResult {
+  return {
+    results: [],
+    users: [],
+    error,
+    effect: effectOfError(error),
+    failed,
+    statements: 0,
+    isReplay: false,
+    workMs: 0,
+  }
 }
 
 export interface SqlExecutor {

@@ -5,18 +5,14 @@ import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type {
   ExportRequest,
-  FileReader,
   FileRequest,
   FileService,
   Upload,
   UploadPreview,
   UsableParts,
 } from '../api/files.ts'
-import type { Group, OwnCommand } from '../api/group.ts'
-import { clusterError, type StatementError } from '../api/sql.ts'
+import type { OwnCommand } from '../api/group.ts'
 import type { Random } from '../lib/random.ts'
-import type { ErrorCode } from '../protocol/errors.ts'
-import { OK_REPLY } from '../protocol/reply.ts'
 import { redactFailure } from '../query/authorization.ts'
 import {
   denialNoteOf,
@@ -28,15 +24,13 @@ import type { QueryHost } from '../query/host.ts'
 import { withGrants } from '../query/privileges/holders.ts'
 import { authorizeAccess } from '../query/privileges/object-access.ts'
 import { refuseUnderPolicies } from '../query/privileges/row-security.ts'
-import { absentShard } from '../query/runtime/outcome.ts'
-import { errorOfReply } from '../query/runtime/write-errors.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { TableDefinition } from '../sql/schema/definition.ts'
 import { FILE_ID_DIGITS } from '../sql/types/file-ref.ts'
+import { FileHomes, type OpenDone, refusal } from './file-homes.ts'
 import { openStoredFile } from './file-reader.ts'
-import { openExport } from './open-export.ts'
 import { StagedUpload, type UploadHost, type WriteDone } from './upload.ts'
 import { findUsableParts } from './usable-parts.ts'
 
@@ -44,10 +38,8 @@ import { findUsableParts } from './usable-parts.ts'
 const CHUNKS_IN_FLIGHT = 4
 const LOWEST_ID = 10n ** BigInt(FILE_ID_DIGITS - 1)
 
-type OpenDone = (file: FileReader | StatementError) => void
-
 interface QueuedChunk {
-  readonly group: Group
+  readonly group: number
   readonly command: OwnCommand
   readonly isWanted: () => boolean
   readonly done: WriteDone
@@ -55,15 +47,17 @@ interface QueuedChunk {
 
 export class FileStore implements FileService {
   readonly #host: QueryHost
+  readonly #homes: FileHomes
   readonly #uploads: UploadHost
   readonly #queue: QueuedChunk[] = []
   /** The group of each chunk that is unanswered. */
-  readonly #inFlight: Group[] = []
+  readonly #inFlight: number[] = []
 
   constructor(host: QueryHost, random: Random) {
     this.#host = host
+    this.#homes = new FileHomes(host)
     this.#uploads = {
-      hosts: host.hosts,
+      submit: (group, command) => this.#homes.submit(group, command, () => {}),
       clock: host.clock,
       newId: () => `${LOWEST_ID + (BigInt(`0x${random.bytes(16).toString('hex')}`) % (9n * LOWEST_ID))}`,
       sendChunk: (group, command, isWanted, done) =>
@@ -99,14 +93,10 @@ export class FileStore implements FileService {
       if (chunk === undefined) return
       if (!chunk.isWanted()) continue
       this.#inFlight.push(chunk.group)
-      chunk.group.submit(chunk.command, ({ error, reply }) => {
-        const failure = error !== null ? refusal(error) : reply.equals(OK_REPLY) ? null : errorOfReply(reply)
-        this.#host.clock.defer(() => {
-          this.#inFlight.splice(this.#inFlight.indexOf(chunk.group), 1)
-          this.#sendChunks()
-          if (failure === null) chunk.done(null)
-          else this.#host.hosts.explain(failure, chunk.done)
-        })
+      this.#homes.submit(chunk.group, chunk.command, (error) => {
+        this.#inFlight.splice(this.#inFlight.indexOf(chunk.group), 1)
+        this.#sendChunks()
+        chunk.done(error)
       })
     }
   }
@@ -169,16 +159,22 @@ export class FileStore implements FileService {
     done: OpenDone,
   ): void {
     const home = this.#host.hosts.idOfTable(table, owner)
-    const group = this.#host.hosts.serving(home)?.group
-    if (group === undefined) return done(absentShard(home).error)
-    if (group === this.#host.group) return openStoredFile(group, table, owner, id, done)
-    group.readBarrier(options, (code) =>
-      code === null ? openStoredFile(group, table, owner, id, done) : done(refusal(code)),
-    )
+    const { group } = this.#host
+    if (home === group.id) openStoredFile(group, table, owner, id, done)
+    else this.#homes.open({ table: table.oid ?? 0, owner, id }, options, done)
   }
 
-  openExport(request: ExportRequest, options: ExecuteOptions, done: OpenDone): void {
-    openExport(this.#host, request, options, done)
+  /** Only its owner can read an archive: no role gives access to the exports of others. */
+  openExport({ user, id }: ExportRequest, options: ExecuteOptions, done: OpenDone): void {
+    const { group, clock } = this.#host
+    const answer: OpenDone = (file) => clock.defer(() => done(file))
+    group.readBarrier({ ...options, consistency: 'linearizable' }, (code) => {
+      const caller = actorOf(options.principal)
+      if (code !== null || caller === null)
+        return answer(refusal(code ?? missingActorCode(options.principal)))
+      if (caller.user !== user) return answer({ kind: 'sql', failure: new SqlFailure('FOREIGN_EXPORT') })
+      this.#homes.open({ table: null, owner: caller.owner, id }, options, answer)
+    })
   }
 
   /** Throws SqlFailure. */
@@ -195,9 +191,4 @@ export class FileStore implements FileService {
       throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`])
     return table
   }
-}
-
-/** Whatever became of a chunk or a read, no row has changed. */
-function refusal(code: ErrorCode): StatementError {
-  return { ...clusterError(code), effect: 'none' }
 }

@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import type { FileWriter, Upload, UploadedFile } from '../api/files.ts'
-import type { Group, OwnCommand } from '../api/group.ts'
+import type { OwnCommand } from '../api/group.ts'
 import type { StatementError } from '../api/sql.ts'
 import { fileCommands, STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
 import { CHUNK_BYTES } from '../engine/files/file-records.ts'
@@ -13,7 +13,6 @@ import type { Timer } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { QueryHost } from '../query/host.ts'
-import { absentShard } from '../query/runtime/outcome.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { FILE_SUBFOLDER, type FileRef, fileRefText } from '../sql/types/file-ref.ts'
 
@@ -22,10 +21,11 @@ const RENEWAL_MS = STAGED_FILE_TTL_MS / 6
 export type WriteDone = (error: StatementError | null) => void
 
 /** What an upload needs from the node. */
-export interface UploadHost extends Pick<QueryHost, 'hosts' | 'clock'> {
+export interface UploadHost extends Pick<QueryHost, 'clock'> {
   newId(): string
   /** Sends a chunk when its turn comes, unless it is no longer wanted by then. */
-  sendChunk(group: Group, command: OwnCommand, isWanted: () => boolean, done: WriteDone): void
+  sendChunk(group: number, command: OwnCommand, isWanted: () => boolean, done: WriteDone): void
+  submit(group: number, command: OwnCommand): void
 }
 
 export class StagedUpload implements Upload {
@@ -80,10 +80,7 @@ export class StagedUpload implements Upload {
       return true
     }
     const command = { code: fileCommands.storeFileChunk.code, args: [Buffer.from(id), ...args] }
-    const home = this.#host.hosts.serving(this.#group)
-    if (home === undefined)
-      return this.#host.clock.defer(() => this.#isClosed || done(absentShard(this.#group).error))
-    this.#host.sendChunk(home.group, command, isWanted, (error) => {
+    this.#host.sendChunk(this.#group, command, isWanted, (error) => {
       if (!this.#isClosed) done(error)
     })
   }
@@ -97,9 +94,7 @@ export class StagedUpload implements Upload {
 
   /** The outcome does not matter: the TTL covers a lost discard, and the next renewal a lost one. */
   #submit(code: number): void {
-    this.#host.hosts
-      .serving(this.#group)
-      ?.group.submit({ code, args: [...this.#staged].map((id) => Buffer.from(id)) }, () => {})
+    this.#host.submit(this.#group, { code, args: [...this.#staged].map((id) => Buffer.from(id)) })
   }
 }
 

@@ -102,7 +102,7 @@ export class NodeServices {
       onBug,
     })
     const host = this.hosts.meta
-    this.sql = new QueryService(host)
+    this.sql = new QueryService(host, options.sessions)
     this.fileStore = new FileStore(host, random)
     this.live = new LiveService(host, this.sql.reads)
     this.topics = new TopicService(host)

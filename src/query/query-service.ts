@@ -1,6 +1,6 @@
 /**
  * QueryService: the entry point for SQL requests and connections. It waits until the cluster version supports SQL,
- * parses the request, and runs its statements.
+ * parses the request, and runs its statements here or on a node that serves their shard (M26).
  */
 
 import { actorOf, roleOf } from '../api/actor.ts'
@@ -8,6 +8,7 @@ import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import {
   clusterError,
+  failedRequest,
   type SqlExecutor,
   type SqlRequest,
   type SqlRunResult,
@@ -23,15 +24,27 @@ import type { ExecutableStatement } from './call.ts'
 import { ConnectionSession } from './connection/connection.ts'
 import { type ConnectionDeps, executeOptionsOf } from './connection/connection-state.ts'
 import { PreparedPools } from './connection/prepared-statements.ts'
+import {
+  canUseShard,
+  destinationOf,
+  isUnavailable,
+  onlyReads,
+  remoteShardOf,
+} from './forwarding/destination.ts'
+import { ForwardingServer, type SessionSource } from './forwarding/forwarding-server.ts'
+import { RemoteRun } from './forwarding/remote-run.ts'
+import { RemoteTransactions } from './forwarding/remote-transactions.ts'
+import type { ReplyStream } from './forwarding/reply-stream.ts'
 import type { QueryHost } from './host.ts'
 import { withGrants } from './privileges/holders.ts'
 import { roleMayEnter } from './privileges/object-access.ts'
 import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
-import { type AnswerCallback, RequestRun } from './request/request-run.ts'
+import { type AnswerCallback, isRepeatable, RequestRun } from './request/request-run.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from './runtime/kept-values.ts'
 import { outcomeOfThrown } from './runtime/outcome.ts'
 import { reportOf } from './runtime/reports.ts'
+import { ResultType } from './runtime/result-type.ts'
 import type { SqlReads } from './scans/reads.ts'
 import { NotificationHub } from './session/notification-hub.ts'
 import { OpenTransactions } from './session/open-transactions.ts'
@@ -49,8 +62,10 @@ export class QueryService implements SqlExecutor {
   readonly #services: StatementServices
   readonly #connections: ConnectionDeps
   readonly #interactive: InteractiveTransactions
+  readonly #remoteTransactions: RemoteTransactions
+  readonly #forwarded: ForwardingServer
 
-  constructor(host: QueryHost) {
+  constructor(host: QueryHost, sessions: SessionSource) {
     this.#host = host
     const services = statementServices(host)
     this.#services = services
@@ -64,6 +79,15 @@ export class QueryService implements SqlExecutor {
       hub: new NotificationHub(host),
     }
     this.#interactive = new InteractiveTransactions(this.#connections)
+    this.#remoteTransactions = new RemoteTransactions(services)
+    this.#forwarded = new ForwardingServer(services, sessions, (request, options, done, reply) =>
+      this.#run(request, options, done, reply),
+    )
+  }
+
+  /** Whether other nodes are waiting for answers from this one. */
+  get hasForwardedWork(): boolean {
+    return this.#forwarded.inFlightBytes > 0
   }
 
   /** The query memory (Q11) that this node's statements and transactions hold. */
@@ -82,12 +106,16 @@ export class QueryService implements SqlExecutor {
   }
 
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
+    this.#run(request, options, done)
+  }
+
+  #run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback, reply?: ReplyStream): void {
     const { clock, group } = this.#host
     const level = levelOf(request)
     clock.defer(() => {
-      if (group.state.engineLevel >= level) return this.#begin(request, options, done)
+      if (group.state.engineLevel >= level) return this.#begin(request, options, done, reply)
       this.#catchUp(level, options, (error) =>
-        error === null ? this.#begin(request, options, done) : done(refused(request, error)),
+        error === null ? this.#begin(request, options, done, reply) : done(refused(request, error)),
       )
     })
   }
@@ -140,9 +168,16 @@ export class QueryService implements SqlExecutor {
     else clock.setTimer(POLL_MS, () => this.#whenSupported(level, untilMs, then))
   }
 
-  #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
-    if (request.transaction !== undefined)
-      return this.#interactive.run(request, request.transaction, options, done)
+  /** A request that has come through a tunnel has a `reply`, and is not forwarded again. */
+  #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback, reply?: ReplyStream): void {
+    const mayForward = reply === undefined && this.#host.hosts.hasShards
+    const { transaction } = request
+    if (transaction !== undefined) {
+      const runHere = (): void => this.#interactive.run(request, transaction, options, done)
+      return mayForward
+        ? this.#remoteTransactions.run(request, transaction, options, runHere, done)
+        : runHere()
+    }
     const beganMs = this.#host.clock.monotonicMs()
     let statements: readonly ExecutableStatement[]
     let answer: AnswerCallback
@@ -153,7 +188,50 @@ export class QueryService implements SqlExecutor {
       const { error, statement } = outcomeOfThrown(this.#host, thrown)
       return done(refused(request, error, statement))
     }
-    new RequestRun(this.#services, request, options, statements, answer).begin(beganMs)
+    const columns = reply?.step?.columns
+    if (columns !== undefined)
+      statements = statements.map((parsed) => ({ ...parsed, resultType: new ResultType(columns) }))
+    if (mayForward) this.#route(request, options, statements, beganMs, answer)
+    else new RequestRun(this.#services, request, options, statements, answer, reply).begin(beganMs)
+  }
+
+  #route(
+    request: SqlRequest,
+    options: ExecuteOptions,
+    statements: readonly ExecutableStatement[],
+    beganMs: number,
+    done: AnswerCallback,
+  ): void {
+    const host = this.#host
+    const runHere = (sinceMs: number, end: AnswerCallback): void =>
+      new RequestRun(this.#services, request, options, statements, end).begin(sinceMs)
+    const forward = (shard: number, onRefused: () => void): void => {
+      const mayWrite = (): boolean => {
+        const isEnforced = isRepeatable(request, statements)
+        return !statements.every((parsed) => onlyReads(host, parsed, isEnforced))
+      }
+      new RemoteRun(
+        this.#services,
+        { shard, request, rows: request.rows, options, mayWrite },
+        (answer, source) => {
+          if (typeof source === 'object') done(answer)
+          else if (source === 'refused' && isUnavailable(answer.error)) onRefused()
+          else done({ ...answer, statements: statements.length })
+        },
+      ).start()
+    }
+    const shard = destinationOf(host, options.principal, statements)
+    if (shard !== null) return forward(shard, () => runHere(host.clock.monotonicMs(), done))
+    runHere(beganMs, (answer) => {
+      // The replica has left meanwhile, or the names did not show that it is needed. Later steps see to that themselves.
+      const isRefused = isUnavailable(answer.error) && answer.effect === 'none' && answer.results.length === 0
+      const moved =
+        isRefused && statements.some(canUseShard)
+          ? remoteShardOf(host, options.principal, statements[0])
+          : null
+      if (moved === null) done(answer)
+      else forward(moved, () => done(answer))
+    })
   }
 
   /** Q11: a query counts its own plan, but also keeps the other statements while it runs. Throws SqlFailure. */
@@ -184,14 +262,5 @@ function levelOf({ dialect, transaction }: SqlRequest): number {
 }
 
 function refused({ batch }: SqlRequest, error: StatementError, statement = -1): SqlRunResult {
-  return {
-    results: [],
-    users: [],
-    error,
-    effect: 'none',
-    failed: batch === undefined ? 0 : statement,
-    statements: 0,
-    isReplay: false,
-    workMs: 0,
-  }
+  return { ...failedRequest(error, batch === undefined ? 0 : statement), effect: 'none' }
 }

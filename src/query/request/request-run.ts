@@ -15,12 +15,16 @@ import {
   type StatementResult,
 } from '../../api/sql.ts'
 import { assert } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { hasUncountedWrites, writeOf } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
+import { routeStep } from '../forwarding/forward-step.ts'
+import type { ReplyStream } from '../forwarding/reply-stream.ts'
+import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
 import type { StepCallback, StepOutcome } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
@@ -36,7 +40,7 @@ import {
   mayChange,
 } from '../statements/changes.ts'
 import { StatementExecutor } from '../statements/executor.ts'
-import { needsTransaction, needsWriteSet } from '../statements/grouping.ts'
+import { isPlainQuery, needsTransaction, needsWriteSet } from '../statements/grouping.ts'
 import { Lookahead } from '../statements/lookahead.ts'
 import type { StatementServices } from '../statements/services.ts'
 import { endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
@@ -56,6 +60,11 @@ export class RequestRun {
   readonly #results: StatementResult[] = []
   /** The user that each statement ran as. */
   readonly #users: string[] = []
+  /** Set if another node has forwarded the request, or one of its steps (M26). */
+  readonly #reply: ReplyStream | undefined
+  /** The answer of the node that has run the current step; undefined if that is this one. */
+  #remote: SqlRunResult | undefined
+  #revision: number | undefined
   #at = 0
   #isReplay = false
   /** Whether any statement may change the schema; null until a step needs to know. */
@@ -78,22 +87,25 @@ export class RequestRun {
     options: ExecuteOptions,
     statements: readonly ExecutableStatement[],
     done: AnswerCallback,
+    reply?: ReplyStream,
   ) {
-    const session = new SessionState(
-      options.principal,
-      services.host.backends.statements,
-      services.host.hosts.tables,
-    )
+    const session = reply?.step
+      ? openStepSession(services.host, options.principal, reply.step, reply)
+      : new SessionState(options.principal, services.host.backends.statements, services.host.hosts.tables)
     session.skipsInsertTriggers = request.skipsInsertTriggers === true
     const scope = { services, session, client: request, options, isRequest: true }
     this.#host = services.host
-    this.#executor = new StatementExecutor(scope, new RunControl(), request.rows)
+    this.#executor = new StatementExecutor(scope, reply?.control ?? new RunControl(), request.rows)
     this.#executor.actor = actorOf(options.principal)
     this.#request = request
     this.#statements = statements
     this.#done = done
-    this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
-    session.isRepeatable = request.idempotency === null && looksLikeRead(request, statements)
+    this.#reply = reply
+    this.#idempotency =
+      request.idempotency !== null && (reply?.step?.usesKey ?? statements.some(usesKey))
+        ? request.idempotency
+        : null
+    session.isRepeatable = reply?.step?.isRepeatable ?? isRepeatable(request, statements)
   }
 
   /** Starts the request. `beganMs` is when parsing began. */
@@ -141,21 +153,18 @@ export class RequestRun {
     return statements.slice(at, (end < statements.length ? end : at) + 1)
   }
 
+  #keyOfStep(idempotency: SqlRequest['idempotency']): SqlRequest['idempotency'] {
+    if (idempotency === null || this.#at === 0) return idempotency
+    return { ...idempotency, key: Buffer.concat([idempotency.key, Buffer.from(`#${this.#at}`)]) }
+  }
+
   #recordOf(step: readonly ParsedStatement[]): StepRecord | null {
-    const idempotency = this.#idempotency
-    if (idempotency === null) return null
-    const key =
-      this.#at === 0 ? idempotency.key : Buffer.concat([idempotency.key, Buffer.from(`#${this.#at}`)])
-    return new StepRecord(
-      this.#host,
-      this.#executor.options,
-      { ...idempotency, key },
-      step,
-      this.#request.rows,
-    )
+    const key = this.#keyOfStep(this.#idempotency)
+    return key && new StepRecord(this.#host, this.#executor.options, key, step, this.#request.rows)
   }
 
   #step(): void {
+    this.#remote = undefined
     if (this.#at === this.#statements.length) return this.#end(null)
     const step = this.#stepAt(this.#at)
     const { failure } = this.#executor.control
@@ -163,14 +172,81 @@ export class RequestRun {
     const record = this.#recordOf(step)
     this.#record = record
     this.#executor.beginStep(step, record)
-    if (record === null) return this.#execute(this.#finish)
+    if (this.#reply !== undefined)
+      this.#executor.control.output = step.every(isPlainQuery) ? this.#reply : null
+    // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
+    if (this.#host.hosts.hasShards && step.length < this.#statements.length) this.#route()
+    else this.#runHere(this.#finish)
+  }
+
+  #route(): void {
+    const client = this.#request
+    const routed = {
+      executor: this.#executor,
+      client,
+      rows: client.rows,
+      idempotency: this.#keyOfStep(client.idempotency),
+      usesKey: this.#idempotency !== null,
+      isFirst: this.#at === 0,
+      runHere: (done: StepCallback) => this.#runHere(done),
+    }
+    routeStep(this.#executor.services, routed, (outcome, answer) => {
+      if (answer === undefined) return this.#finish(outcome)
+      const { effect, isReplay, error, revision = 0 } = answer
+      this.#remote = answer
+      this.#revision = Math.max(this.#revision ?? 0, revision)
+      this.#isReplay ||= isReplay
+      this.#hasHiddenChanges = effect !== 'none'
+      if (effect !== 'none') this.#idempotency = client.idempotency
+      this.#endStep(outcome, isReplay && error?.kind === 'cluster' && error.code === 'REPLY_NOT_KEPT')
+    })
+  }
+
+  #runHere(done: StepCallback): void {
+    const record = this.#record
+    const context = this.#reply?.step
+    if (record === null)
+      return this.#execute(context === undefined ? done : (outcome) => done(this.#forSender(outcome)))
     this.#changesSchema ??= this.#statements.some(
       (parsed) => isSchemaChange(parsed) || specOf(parsed.statement).changes === 'nested',
     )
-    record.begin(this.#changesSchema, (earlier) => {
-      if (earlier !== null) this.#finish(earlier)
-      else this.#execute((outcome) => record.end(outcome, this.#at === 0, this.#finish))
+    // The rest of a forwarded step's request is not known here.
+    record.begin(this.#changesSchema || context !== undefined, (earlier) => {
+      if (earlier !== null) done(earlier)
+      else
+        this.#execute((outcome) =>
+          record.end(this.#forSender(outcome), context?.isFirst ?? this.#at === 0, done),
+        )
     })
+  }
+
+  /** How much further the statements are in the client's text than in this request. */
+  get #shift(): number {
+    const context = this.#reply?.step
+    return context === undefined
+      ? 0
+      : context.position - (this.#statements[0] as ParsedStatement).statement.at
+  }
+
+  /** The outcome of a forwarded step as its client must see it. */
+  #forSender(outcome: StepOutcome): StepOutcome {
+    if (this.#reply?.step === undefined) return outcome
+    if (outcome.kind === 'results') {
+      // The client would believe that it holds a lock which ends with this step.
+      if (!this.#executor.session.holder?.sessionLocks.size) return outcome
+      const failure = new SqlFailure('NOT_SUPPORTED', [
+        'a session advisory lock in a statement that runs on another node',
+        'take the lock in a statement of its own',
+      ])
+      return { kind: 'error', error: { kind: 'sql', failure, effect: 'applied' } }
+    }
+    const { error } = outcome
+    if (error.kind !== 'sql' || error.failure.at < 0) return outcome
+    const { code, values, at, row, cause } = error.failure
+    return {
+      ...outcome,
+      error: { ...error, failure: new SqlFailure(code, values, at + this.#shift, row).causedBy(cause) },
+    }
   }
 
   /** P11: a request tries a write plan first. */
@@ -194,6 +270,7 @@ export class RequestRun {
   }
 
   #runOnWriteSet(done: StepCallback): void {
+    this.#executor.control.output = null
     const transaction = new RequestTransaction(this.#executor, this.#record, (outcome) => {
       // A stored answer does not say whether its step has made such changes.
       this.#hasHiddenChanges =
@@ -218,12 +295,12 @@ export class RequestRun {
   readonly #finish = (outcome: StepOutcome): void =>
     this.#executor.confirmInShards(outcome, this.#endStep, null, this.#record?.isReplay)
 
-  readonly #endStep = (outcome: StepOutcome): void => {
+  readonly #endStep = (outcome: StepOutcome, isLost = this.#record?.isLost): void => {
     const executor = this.#executor
     const { step, session } = executor
     executor.endStep()
     this.#isReplay ||= this.#record?.isReplay === true
-    if (this.#record?.isLost === true) {
+    if (isLost === true) {
       // The later steps still have to run, in case the earlier request did not get to them.
       if (this.#lostAt < 0) this.#lostAt = this.#at
       this.#hasChanged ||= mayChange(step)
@@ -236,7 +313,7 @@ export class RequestRun {
       }
       this.#hasChanged ||= hasChanged(step, outcome.results)
       // A request of queries stores answers only if it notifies or calls a volatile routine.
-      this.#hasChanged ||= this.#isReplay && !this.#statements.some(usesKey)
+      this.#hasChanged ||= this.#isReplay && !(this.#reply?.step?.usesKey ?? this.#statements.some(usesKey))
     }
     this.#hasChanged ||= this.#hasHiddenChanges
     this.#hasHiddenChanges = false
@@ -256,7 +333,7 @@ export class RequestRun {
 
   /** `inner` is the failed statement within a transaction. */
   #end(error: StatementError | null, inner?: number): void {
-    if (error === null) this.#answer(null)
+    if (error === null || this.#remote !== undefined) this.#answer(error, inner)
     else this.#executor.report(error, (shown) => this.#answer(shown, inner))
   }
 
@@ -276,7 +353,9 @@ export class RequestRun {
       statements: this.#statements.length,
       isReplay: this.#isReplay,
       workMs: workMs + control.waits.lockMs,
+      revision: this.#revision,
     }
+    if (this.#reply?.step) this.#reply.changeSession(sessionChanges(session, this.#reply.step))
     // The advisory locks of the request end with it.
     if (session.holder === null) this.#done(answer)
     else session.holder.unlockAll(() => this.#done(answer))
@@ -288,7 +367,7 @@ export class RequestRun {
     if (this.#request.batch !== undefined) return error?.kind === 'sql' ? (inner ?? at - 1) : -1
     if (inner !== undefined) return at + 1 + inner
     if (error?.kind !== 'sql') return at
-    const position = error.failure.at
+    const position = error.failure.at - this.#shift
     return Math.max(
       at,
       this.#statements.findLastIndex(({ statement }) => statement.at <= position),
@@ -316,7 +395,11 @@ function usesKey(parsed: ParsedStatement): boolean {
 }
 
 /** F3: clients send a request that seems only to read again after a failure, even if it has no key. */
-function looksLikeRead({ batch }: SqlRequest, statements: readonly ParsedStatement[]): boolean {
+export function isRepeatable(
+  { batch, idempotency }: SqlRequest,
+  statements: readonly ParsedStatement[],
+): boolean {
+  if (idempotency !== null) return false
   return (batch === undefined ? statements : statements.slice(1, -1)).every((parsed) => {
     const { statement } = parsed
     if (statement.kind === 'explain') return !statement.isAnalyze

@@ -106,6 +106,11 @@ export class RunControl {
     return this.isWriting ? null : this.#failure
   }
 
+  /** Like `failure`, but also during a write. */
+  get cancellation(): SqlFailure | null {
+    return this.#failure
+  }
+
   /** Only a query that streams needs to stop at once. Any other serves its sleep at the end of its time slice. */
   get mayPause(): boolean {
     return this.output !== null

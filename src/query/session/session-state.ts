@@ -93,7 +93,7 @@ interface CommonSettings {
 
 const NO_VALUES: SettingValues = new Map()
 const DEFAULT_COMMON = commonSettings(NO_VALUES, NO_VALUES)
-const NO_CONNECTION: SessionConnection = {
+export const NO_CONNECTION: SessionConnection = {
   processId: 0,
   deallocate: (name) => name === null,
   terminate: () => {},

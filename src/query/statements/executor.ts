@@ -38,6 +38,7 @@ import {
   impersonatedName,
 } from '../execute-as.ts'
 import { checkFileTargets } from '../file-placeholders.ts'
+import { routeStep } from '../forwarding/forward-step.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
 import { withoutHiddenValues } from '../privileges/hidden-values.ts'
 import { refreshed, sessionActor } from '../privileges/holders.ts'
@@ -206,13 +207,41 @@ export class StatementExecutor implements SessionExecutor {
     this.findImpersonated(step, end, () => {
       if (this.control.failure !== null) return end(failed(this.control.failure))
       this.beginStep(step, null)
-      if (work === null) return this.runStep(end)
+      if (work === null) return this.#mayForward() ? this.#route(end, done) : this.runStep(end)
       this.#attempt((actor, done) => {
         const parsed = step[0] as ExecutableStatement
         work(this.#call(this.#authorize(parsed, actor), parsed), (outcome) =>
           done(outcome.kind === 'result' ? { kind: 'results', results: [outcome.result] } : outcome),
         )
       }, end)
+    })
+  }
+
+  /** M26: a connection runs on a node of its own shard, but the users that it impersonates can be anywhere. */
+  #mayForward(): boolean {
+    return (
+      this.#host.hosts.hasShards &&
+      this.isWholeStep &&
+      this.transaction === null &&
+      this.step.every(isImpersonation)
+    )
+  }
+
+  #route(endHere: StepCallback, done: StepCallback): void {
+    const routed = {
+      executor: this,
+      client: this.#scope.client,
+      rows: this.#rows,
+      idempotency: null,
+      usesKey: false,
+      isFirst: true,
+      runHere: (end: StepCallback) => this.runStep(end),
+    }
+    routeStep(this.services, routed, (outcome, answer) => {
+      if (answer === undefined) return endHere(outcome)
+      // The target has audited and redacted the outcome.
+      this.endStep()
+      done(outcome)
     })
   }
 

@@ -1,5 +1,6 @@
 /** StatementServices: the pools and plan caches that all statements on a node share. */
 
+import { ReviewTimer } from '../forwarding/review-timer.ts'
 import type { QueryHost } from '../host.ts'
 import { selectPlans } from '../reads/select.ts'
 import { SqlReads } from '../scans/reads.ts'
@@ -8,11 +9,12 @@ import type { WriteDeps } from '../writes/statement-part.ts'
 
 export interface StatementServices extends WriteDeps {
   readonly dispatcher: SqlDispatcher
+  readonly reviews: ReviewTimer
 }
 
 export function statementServices(host: QueryHost): StatementServices {
   const reads = new SqlReads(host)
   const selects = selectPlans(host)
   const dispatcher = new SqlDispatcher(host, reads, selects)
-  return { host, reads, selects, dispatcher }
+  return { host, reads, selects, dispatcher, reviews: new ReviewTimer(host.clock) }
 }

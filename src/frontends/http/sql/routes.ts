@@ -123,8 +123,8 @@ async function query(
   // In a batch that did not parse, an open quote could hide the literals of later statements from redaction.
   if (batch === undefined || answer.statements > 0)
     frontend.slow.noteSql(text, { peer: peerOf(call.request.raw.socket), user }, answer.workMs)
-  // The request's writes are applied here, so any node that has reached this revision sees them.
-  reply.header('x-kvorum-revision', frontend.executor.position().revision)
+  // The request's writes are visible on any node that has reached this revision.
+  reply.header('x-kvorum-revision', Math.max(answer.revision ?? 0, frontend.executor.position().revision))
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
   const failure =
     budget.failure(answer) ?? (batch === undefined ? failureIn(answer, text) : batchFailure(answer, batch))

@@ -1,0 +1,139 @@
+/**
+ * The choice of a node for SQL (M26), from the names in its syntax. It need not be exact: any node can run what needs
+ * no shard, and a statement that finds its shard absent has done nothing and is forwarded then.
+ */
+
+import { actorOf } from '../../api/actor.ts'
+import type { Principal } from '../../api/execute.ts'
+import type { StatementError } from '../../api/sql.ts'
+import { foldName } from '../../sql/names/name-match.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { walkSyntax } from '../../sql/parser/walk.ts'
+import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
+import type { StatementKind } from '../call.ts'
+import { effectiveSyntax, hasUncountedWrites } from '../effect.ts'
+import { impersonatedName } from '../execute-as.ts'
+import type { QueryHost } from '../host.ts'
+
+/** The kinds of statements that can need their owner's shard, and whether their names tell. */
+const SHARD_USE: Partial<Record<StatementKind, 'by names' | 'always'>> = {
+  select: 'by names',
+  insert: 'by names',
+  update: 'by names',
+  delete: 'by names',
+  explain: 'by names',
+  'execute as': 'by names',
+  'create table': 'by names',
+  'lock table': 'always',
+  do: 'always',
+  call: 'always',
+  'export user data': 'always',
+  'show export': 'always',
+}
+const SYSTEM_NAMESPACES = ['system', 'pg_catalog', 'information_schema']
+
+/** All are folded. */
+interface SyntaxNames {
+  readonly relations: Set<string>
+  readonly functions: Set<string>
+  hasSystemTable: boolean
+}
+
+const syntaxNames = new WeakMap<StatementSyntax, SyntaxNames>()
+const shardNames = new WeakMap<Definitions, ReadonlySet<string>>()
+
+function namesIn(statement: StatementSyntax): SyntaxNames {
+  const known = syntaxNames.get(statement)
+  if (known !== undefined) return known
+  const names: SyntaxNames = { relations: new Set(), functions: new Set(), hasSystemTable: false }
+  walkSyntax(statement, null, (node) => {
+    const { table, name } = node as { readonly table?: QualifiedName; readonly name?: unknown }
+    if (node.kind === 'call' && typeof name === 'string') names.functions.add(foldName(name))
+    if (typeof table?.name !== 'string') return null
+    if (SYSTEM_NAMESPACES.includes(foldName(table.namespace))) names.hasSystemTable = true
+    else names.relations.add(foldName(table.name))
+    return null
+  })
+  syntaxNames.set(statement, names)
+  return names
+}
+
+/** The sharded tables, and the stored code that may use them. */
+function shardNamesOf(definitions: Definitions): ReadonlySet<string> {
+  let names = shardNames.get(definitions)
+  if (names === undefined) {
+    const tables = definitions.tables.filter((table) => isOwned(table) || table.triggers !== undefined)
+    const code = definitions.objects.filter(({ kind }) => kind === 'view' || kind === 'routine')
+    names = new Set([...tables, ...code].map(({ name }) => foldName(name)))
+    shardNames.set(definitions, names)
+  }
+  return names
+}
+
+export function canUseShard({ statement }: ParsedStatement): boolean {
+  return SHARD_USE[statement.kind] !== undefined
+}
+
+export function seemsToUseShard({ hosts }: QueryHost, { statement }: ParsedStatement): boolean {
+  const use = SHARD_USE[statement.kind]
+  if (use !== 'by names') return use === 'always'
+  const sharded = shardNamesOf(hosts.tables.definitions)
+  const { relations, functions } = namesIn(statement)
+  for (const name of relations) if (sharded.has(name)) return true
+  for (const name of functions) if (sharded.has(name)) return true
+  return false
+}
+
+/** The shard of the statement's owner, or of the caller without a statement. Null if it takes new work on this node. */
+export function remoteShardOf(
+  { hosts, shardMap }: QueryHost,
+  principal: Principal,
+  parsed?: ParsedStatement,
+): number | null {
+  const shard = hosts.idOfOwner((parsed && impersonatedName(parsed)) || (actorOf(principal)?.owner ?? ''))
+  return shardMap.localState(shard) === 'serving' ? null : shard
+}
+
+/** The shard that takes the whole request. If it is null, the request runs here and may forward single steps. */
+export function destinationOf(
+  host: QueryHost,
+  principal: Principal,
+  statements: readonly ParsedStatement[],
+): number | null {
+  const isSingle = statements.length === 1
+  const shard = remoteShardOf(host, principal, isSingle ? statements[0] : undefined)
+  if (shard === null) return null
+  let isNeeded = false
+  for (const parsed of statements) {
+    if (seemsToUseShard(host, parsed)) isNeeded ||= isSingle || parsed.statement.kind !== 'execute as'
+    else if (concernsNode(parsed)) return null
+  }
+  return isNeeded ? shard : null
+}
+
+function concernsNode({ statement }: ParsedStatement): boolean {
+  if (statement.kind === 'select') return namesIn(statement).hasSystemTable
+  return ['cluster', 'backup database', 'check', 'check storage', 'compact', 'kill live'].includes(
+    statement.kind,
+  )
+}
+
+/** Errs toward false. `isRepeatable` is that of SessionState, under which the target lets no routine write. */
+export function onlyReads(host: QueryHost, parsed: ParsedStatement, isRepeatable: boolean): boolean {
+  const { kind } = effectiveSyntax(parsed)
+  if (kind !== 'select') return isRepeatable || kind === 'show export'
+  const { relations, functions } = namesIn(parsed.statement)
+  if (hasUncountedWrites(parsed) || functions.has('pg_notify') || functions.has('setval')) return false
+  if (isRepeatable) return true
+  // This node may not know the newest routines and views yet, so an unknown name proves nothing.
+  const { tables, objects } = host.hosts.tables.definitions
+  const has = (all: readonly { readonly name: string }[], name: string): boolean =>
+    all.some((one) => foldName(one.name) === name)
+  return functions.size === 0 && [...relations].every((name) => has(tables, name) && !has(objects, name))
+}
+
+/** Whether the node or its replica is the problem, so that another node may succeed. */
+export function isUnavailable(error: StatementError | null): boolean {
+  return error?.kind === 'cluster' && (error.code === 'NOT_READY' || error.code === 'SHUTTING_DOWN')
+}

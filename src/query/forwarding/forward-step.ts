@@ -1,0 +1,94 @@
+/**
+ * Step forwarding (M26): runs one step of a request or a connection on a node that serves its owner's shard. The step
+ * takes the session's settings and sequence values along, and brings their changes back.
+ */
+
+import { effectOfError, type SqlRequest, type SqlRunResult } from '../../api/sql.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ExecutableStatement, SessionExecutor } from '../call.ts'
+import { ADVISORY_LOCK } from '../routing/home.ts'
+import { failed, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
+import { isChange } from '../statements/changes.ts'
+import { canUseShard, isUnavailable, onlyReads, remoteShardOf, seemsToUseShard } from './destination.ts'
+import type { ForwardedRequest } from './messages.ts'
+import { type ForwardingDeps, RemoteRun } from './remote-run.ts'
+
+export interface RoutedStep {
+  readonly executor: SessionExecutor & {
+    readonly step: readonly ExecutableStatement[]
+    readonly namespace: string
+    workMs: number
+  }
+  readonly client: Omit<ForwardedRequest, 'text' | 'parameters' | 'idempotency'>
+  readonly rows: SqlRequest['rows']
+  readonly idempotency: SqlRequest['idempotency']
+  /** See StepContext. */
+  readonly usesKey: boolean
+  readonly isFirst: boolean
+  readonly runHere: (done: StepCallback) => void
+}
+
+/** `answer` is set if the step has run on another node. */
+type RoutedDone = (outcome: StepOutcome, answer?: SqlRunResult) => void
+
+/** Runs the executor's current step on one node or the other. The session must have no open transaction. */
+export function routeStep(deps: ForwardingDeps, routed: RoutedStep, done: RoutedDone): void {
+  const { host } = deps
+  const { step, options } = routed.executor
+  const shard = remoteShardOf(host, options.principal, step[0])
+  if (shard !== null && step.some((parsed) => seemsToUseShard(host, parsed)))
+    return forward(deps, shard, routed, done)
+  routed.runHere((outcome) => {
+    const isRefused =
+      outcome.kind === 'error' && isUnavailable(outcome.error) && effectOfError(outcome.error) === 'none'
+    const moved = isRefused && step.some(canUseShard) ? remoteShardOf(host, options.principal, step[0]) : null
+    if (moved === null) done(outcome)
+    else forward(deps, moved, routed, done)
+  })
+}
+
+function forward(deps: ForwardingDeps, shard: number, routed: RoutedStep, done: RoutedDone): void {
+  const { executor, rows } = routed
+  const { step, session, control, options } = executor
+  // P18: as in fixHome(), which cannot see this session's locks on the target.
+  if (session.holder?.sessionLocks.size && step.some(isChange))
+    return done(
+      failed(
+        new SqlFailure('CROSS_GROUP', ['a sharded table', ADVISORY_LOCK, 'take the lock in another session']),
+      ),
+    )
+  const mayWrite = (): boolean => !step.every((parsed) => onlyReads(deps.host, parsed, session.isRepeatable))
+  const work = { shard, request: requestOf(routed), rows, options, mayWrite, control, session }
+  new RemoteRun(deps, work, (answer, source) => {
+    const { error, results, effect } = answer
+    if (source === 'refused' && isUnavailable(error)) return routed.runHere(done)
+    executor.workMs += answer.workMs
+    if (error === null) return done({ kind: 'results', results }, answer)
+    const reason = error.kind === 'sql' && error.failure.code === 'CANCELED' ? control.cancellation : null
+    const own = { ...(reason === null ? error : failed(reason).error), effect }
+    done({ kind: 'error', error: own, ...(answer.failed > 0 && { statement: answer.failed - 1 }) }, answer)
+  }).start()
+}
+
+function requestOf({ executor, client, idempotency, usesKey, isFirst }: RoutedStep): ForwardedRequest {
+  const { step, session, control, options, namespace } = executor
+  const first = step[0] as ExecutableStatement
+  return {
+    ...client,
+    text: step.map(({ text }) => text).join(';'),
+    parameters: first.values,
+    namespace,
+    idempotency,
+    step: {
+      session: { settings: [...session.saveSettings().values], sequences: [...session.sequenceValues] },
+      columns: first.resultType?.columns,
+      position: first.statement.at,
+      transactionMs: session.transactionMs,
+      isFirst,
+      usesKey,
+      isRepeatable: session.isRepeatable,
+      isStreaming: !executor.isRequest && control.output !== null,
+      awaitsOutcome: options.awaitsOutcome === true,
+    },
+  }
+}

@@ -1,0 +1,244 @@
+/**
+ * Codec for forwarded SQL (M26). The sender opens a tunnel with a request, and may follow it with signals. Each message
+ * of the target is a series of records, and the last record is the answer.
+ */
+
+import type {
+  ParameterizedSql,
+  RequestEffect,
+  ResultColumn,
+  RowSink,
+  SqlRequest,
+  SqlRunResult,
+  StatementResult,
+} from '../../api/sql.ts'
+import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { readType, writeType } from '../../sql/types/type-codec.ts'
+import type { Integer } from '../../sql/types/value.ts'
+import { readValue, writeValue } from '../../sql/types/value-codec.ts'
+import {
+  readExactText,
+  readParameter,
+  readStatementError,
+  writeExactText,
+  writeParameter,
+  writeStatementError,
+} from '../results/tunnel-codec.ts'
+
+export const SQL_SERVICE = 'sql'
+
+/** A message ends with `more`, `answer` or `busy`. Sinks are numbered in the order of their `open` records. */
+export const ReplyRecord = {
+  more: 0,
+  open: 1,
+  row: 2,
+  discard: 3,
+  notice: 4,
+  session: 5,
+  answer: 6,
+  busy: 7,
+} as const
+
+/** `full` is followed by the number of a sink that has exceeded its limit. */
+export const SenderSignal = { cancel: 1, disconnect: 2, full: 3 } as const
+
+/** The part of a session that a step can read and change. A null setting has been reset. */
+export interface SessionValues {
+  readonly settings: readonly (readonly [string, string | null])[]
+  readonly sequences: readonly (readonly [number, Integer])[]
+}
+
+/** What a step needs of the request or connection that it was taken from. */
+export interface StepContext {
+  readonly session: SessionValues
+  /** See ResultType. */
+  readonly columns: readonly DescribedColumn[] | undefined
+  /** The source position of its first statement in the client's text. */
+  readonly position: number
+  readonly transactionMs: number | null
+  readonly isFirst: boolean
+  /** It stores its answer even if it only reads. */
+  readonly usesKey: boolean
+  /** See SessionState. */
+  readonly isRepeatable: boolean
+  /** The sender passes the rows of a plain query on at once. */
+  readonly isStreaming: boolean
+  readonly awaitsOutcome: boolean
+}
+
+export interface ForwardedRequest extends Omit<SqlRequest, 'rows' | 'transaction'> {
+  readonly transaction?: Pick<NonNullable<SqlRequest['transaction']>, 'id' | 'isNew' | 'peer'> | undefined
+  readonly step?: StepContext | undefined
+}
+
+export interface OpenedSink {
+  readonly columns: readonly ResultColumn[]
+  readonly sink: RowSink
+}
+
+function writeIfSet<T>(writer: ByteWriter, value: T | null | undefined, write: (value: T) => void): void {
+  writer.u8(Number(value != null))
+  if (value != null) write(value)
+}
+
+function readIfSet<T>(reader: ByteReader, read: () => T): T | undefined {
+  return reader.u8() === 1 ? read() : undefined
+}
+
+/** For the fields that most requests lack. */
+export function writeJsonField(writer: ByteWriter, value: unknown): void {
+  writer.text(value === undefined ? '' : JSON.stringify(value))
+}
+
+export function readJsonField<T>(reader: ByteReader): T | undefined {
+  const text = reader.text()
+  return text === '' ? undefined : (JSON.parse(text) as T)
+}
+
+/** Throws SqlFailure, like writeType(). */
+export function encodeForwarded(request: ForwardedRequest): Buffer {
+  const writer = new ByteWriter()
+  const writeSql = ({ text, parameters }: ParameterizedSql): void => {
+    writeExactText(writer, text)
+    writer.list(parameters, (value) => writeParameter(writer, value))
+  }
+  writeSql(request)
+  writeIfSet(writer, request.batch, (batch) => writer.list(batch, writeSql))
+  writeJsonField(writer, request.transaction)
+  writeJsonField(writer, request.files && [...request.files])
+  writeJsonField(writer, request.database)
+  writer.text(request.namespace)
+  writer.text(request.address ?? '')
+  writeIfSet(writer, request.idempotency, ({ key, fingerprint }) => {
+    writer.bytes(key)
+    writer.bytes(fingerprint)
+  })
+  for (const flag of [
+    request.dialect === 'postgres',
+    request.skipsInsertTriggers,
+    request.isRootOpen,
+    request.isSecure,
+  ])
+    writer.u8(Number(flag === true))
+  writeIfSet(writer, request.step, ({ session, columns, ...rest }) => {
+    writeJsonField(writer, rest)
+    writeSessionValues(writer, session)
+    writeIfSet(writer, columns, (all) =>
+      writer.list(all, ({ name, type }) => {
+        writer.text(name)
+        writeType(writer, type)
+      }),
+    )
+  })
+  return writer.finish()
+}
+
+export function decodeForwarded(
+  payload: Buffer,
+  rows: SqlRequest['rows'],
+): ForwardedRequest & Pick<SqlRequest, 'rows'> {
+  const reader = new ByteReader(payload)
+  const readSql = (): ParameterizedSql => ({
+    text: readExactText(reader),
+    parameters: reader.list(() => readParameter(reader)),
+  })
+  const { text, parameters } = readSql()
+  const batch = readIfSet(reader, () => reader.list(readSql))
+  const transaction = readJsonField<ForwardedRequest['transaction']>(reader)
+  const files = readJsonField<SqlRequest['files']>(reader)
+  return {
+    text,
+    parameters,
+    batch,
+    transaction,
+    rows,
+    files: files && new Map(files),
+    database: readJsonField(reader),
+    namespace: reader.text(),
+    address: reader.text(),
+    idempotency:
+      readIfSet(reader, () => ({
+        key: Buffer.from(reader.bytes()),
+        fingerprint: Buffer.from(reader.bytes()),
+      })) ?? null,
+    dialect: reader.u8() === 1 ? 'postgres' : undefined,
+    skipsInsertTriggers: reader.u8() === 1,
+    isRootOpen: reader.u8() === 1,
+    isSecure: reader.u8() === 1,
+    step: readIfSet(reader, () => ({
+      ...(readJsonField(reader) as StepContext),
+      session: readSessionValues(reader),
+      columns: readIfSet(reader, () => reader.list(() => ({ name: reader.text(), type: readType(reader) }))),
+    })),
+  }
+}
+
+export function writeSessionValues(writer: ByteWriter, { settings, sequences }: SessionValues): void {
+  writeJsonField(writer, settings)
+  writer.list(sequences, ([oid, value]) => {
+    writer.u32(oid)
+    writeValue(writer, value)
+  })
+}
+
+export function readSessionValues(reader: ByteReader): SessionValues {
+  return {
+    settings: readJsonField(reader) ?? [],
+    sequences: reader.list(() => [reader.u32(), readValue(reader) as Integer]),
+  }
+}
+
+export function writeAnswer(
+  writer: ByteWriter,
+  answer: SqlRunResult,
+  revision: number,
+  numberOf: (sink: RowSink) => number,
+): void {
+  writer.list(answer.results, (result) => {
+    writer.text(result.kind === 'changed' ? result.verb : result.kind)
+    if (result.kind === 'done') return writeJsonField(writer, result)
+    writer.u64(result.count)
+    writeIfSet(writer, result.kind === 'rows' ? result : result.returned, ({ sink, count }) => {
+      writer.u32(numberOf(sink))
+      writer.u64(count)
+    })
+  })
+  writer.list(answer.users, (user) => writer.text(user))
+  writeIfSet(writer, answer.error, (error) => writeStatementError(writer, error))
+  writer.text(answer.effect)
+  writeValue(writer, answer.failed)
+  writer.u32(answer.statements)
+  writer.u8(Number(answer.isReplay))
+  writer.u64(Math.round(1000 * answer.workMs))
+  writeJsonField(writer, answer.transaction)
+  writer.u64(revision)
+}
+
+export function readAnswer(reader: ByteReader, sinks: readonly OpenedSink[]): SqlRunResult {
+  const readResult = (): StatementResult => {
+    const kind = reader.text() as 'done' | 'rows' | 'insert' | 'update' | 'delete'
+    if (kind === 'done') return readJsonField(reader) as StatementResult
+    const count = reader.u64()
+    const returned = readIfSet(reader, () => {
+      const { columns, sink } = sinks[reader.u32()] as OpenedSink
+      return { kind: 'rows', columns, sink, count: reader.u64() } as const
+    })
+    return kind === 'rows'
+      ? (returned as StatementResult)
+      : { kind: 'changed', verb: kind, count, returned: returned ?? null }
+  }
+  return {
+    results: reader.list(readResult),
+    users: reader.list(() => reader.text()),
+    error: readIfSet(reader, () => readStatementError(reader)) ?? null,
+    effect: reader.text() as RequestEffect,
+    failed: readValue(reader) as number,
+    statements: reader.u32(),
+    isReplay: reader.u8() === 1,
+    workMs: reader.u64() / 1000,
+    transaction: readJsonField(reader),
+    revision: reader.u64(),
+  }
+}

@@ -1,0 +1,259 @@
+/**
+ * RemoteRun (M26): the sender's side of a forwarded request or step. It passes the target's rows to the caller's sinks.
+ * It sends the work again only if the last attempt had no effect, and has shown the client no row.
+ */
+
+import { errorOf } from '../../api/command-error.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { TunnelError } from '../../api/shard-tunnels.ts'
+import {
+  clusterError,
+  failedRequest,
+  type SqlRequest,
+  type SqlRunResult,
+  type StatementError,
+} from '../../api/sql.ts'
+import { backoffMs } from '../../lib/backoff.ts'
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { readValue } from '../../sql/types/value-codec.ts'
+import type { Tunnel } from '../../transport/tunnel.ts'
+import type { QueryHost } from '../host.ts'
+import { readColumn } from '../results/memo.ts'
+import type { RunControl } from '../runtime/run-control.ts'
+import type { SessionState } from '../session/session-state.ts'
+import { isUnavailable } from './destination.ts'
+import {
+  encodeForwarded,
+  type ForwardedRequest,
+  type OpenedSink,
+  ReplyRecord,
+  readAnswer,
+  readJsonField,
+  readSessionValues,
+  SenderSignal,
+  SQL_SERVICE,
+} from './messages.ts'
+import type { ReviewTimer } from './review-timer.ts'
+
+const BACKOFF = { initialMs: 10, maxMs: 250 }
+/** For targets that accept the work and then fail. A busy one is asked again until the deadline. */
+const RETRIES_MAX = 4
+/** The target answers by the deadline, unless it has stalled. */
+const GRACE_MS = 5_000
+
+export interface ForwardingDeps {
+  readonly host: QueryHost
+  readonly reviews: ReviewTimer
+}
+
+export interface RemoteWork {
+  readonly shard: number
+  readonly node?: PeerId | undefined
+  readonly request: ForwardedRequest
+  readonly rows: SqlRequest['rows']
+  readonly options: ExecuteOptions
+  /** Is asked only after a failure. */
+  readonly mayWrite: () => boolean
+  /** A step has these two. */
+  readonly control?: RunControl
+  readonly session?: SessionState
+}
+
+/** `source` is the tunnel that has brought the answer, or else says whether a target may have begun the work. */
+export type RemoteDone = (answer: SqlRunResult, source: Tunnel | 'refused' | 'lost') => void
+
+export class RemoteRun {
+  readonly #deps: ForwardingDeps
+  readonly #work: RemoteWork
+  readonly #done: RemoteDone
+  #tunnel: Tunnel | null = null
+  #sinks: (OpenedSink & { bytes: number })[] = []
+  /** The rest of a message, while the client has no room for its rows. */
+  #unread: ByteReader | null = null
+  #retries = 0
+  #isStreamed = false
+  #isSignaled = false
+
+  constructor(deps: ForwardingDeps, work: RemoteWork, done: RemoteDone) {
+    this.#deps = deps
+    this.#work = work
+    this.#done = done
+  }
+
+  start(): void {
+    const { host } = this.#deps
+    const { shard, node, request, options, control } = this.#work
+    let payload: Buffer[]
+    try {
+      if (control?.failure) throw control.failure
+      payload = [encodeForwarded(request)]
+    } catch (thrown) {
+      return this.#fail(errorOf(host, thrown), 'refused')
+    }
+    if (control !== undefined) control.isWriting = control.output === null
+    host.tunnels.open(
+      { shard, node, service: SQL_SERVICE, payload, isRepeatable: false },
+      options,
+      (opened) => this.#attach(opened),
+    )
+  }
+
+  #attach(opened: Tunnel | TunnelError): void {
+    if ('kind' in opened)
+      return opened.code === 'UNKNOWN_OUTCOME' ? this.#lose() : this.#fail(opened, 'refused')
+    this.#tunnel = opened
+    this.#deps.reviews.add(this)
+    opened.onMessage((message) => this.#read(new ByteReader(message)))
+    opened.onClose(() => {
+      if (this.#tunnel === opened) this.#lose()
+    })
+    const { control } = this.#work
+    if (control !== undefined) control.wake = this.#wake
+  }
+
+  /** The target decides what a cancellation means, because only it knows whether a write has been sent (P20). */
+  review(nowMs: number): void {
+    const { options, control } = this.#work
+    const tunnel = this.#tunnel
+    if (nowMs >= options.deadlineMs + GRACE_MS) return tunnel?.destroy()
+    if (this.#isSignaled || !(options.session.closed || control?.cancellation)) return
+    this.#isSignaled = true
+    tunnel?.send([Buffer.of(options.session.closed ? SenderSignal.disconnect : SenderSignal.cancel)])
+    this.#wake()
+  }
+
+  readonly #wake = (): void => {
+    const { clock } = this.#deps.host
+    clock.defer(() => {
+      if (this.#tunnel === null) return
+      this.review(clock.monotonicMs())
+      const reader = this.#unread
+      if (reader === null) return
+      this.#unread = null
+      this.#tunnel.resume()
+      this.#read(reader)
+    })
+  }
+
+  #read(reader: ByteReader): void {
+    const { control } = this.#work
+    const tunnel = this.#tunnel as Tunnel
+    let record: number
+    try {
+      for (;;) {
+        if (control?.output?.isFull && this.#sinks.length > 0 && !this.#isSignaled) {
+          this.#unread = reader
+          tunnel.pause()
+          return control.pause(this.#wake)
+        }
+        record = reader.u8()
+        if (!this.#apply(record, reader)) break
+      }
+    } catch (thrown) {
+      tunnel.destroy()
+      const error = errorOf(this.#deps.host, thrown)
+      return this.#fail(this.#mayHaveWritten() ? { ...error, effect: 'unknown' } : error, 'lost')
+    }
+    if (record === ReplyRecord.answer) {
+      const answer = readAnswer(reader, this.#sinks)
+      if (!(isUnavailable(answer.error) && answer.effect === 'none' && this.#repeats()))
+        this.#end(answer, tunnel)
+    } else if (record === ReplyRecord.busy && !this.#retriesLater())
+      this.#fail(clusterError('OVERLOADED', 'the node that serves the shard is busy'), 'refused')
+  }
+
+  /** Returns false for a record that ends its message. */
+  #apply(record: number, reader: ByteReader): boolean {
+    const { session } = this.#work
+    if (record === ReplyRecord.row) this.#addRow(reader)
+    else if (record === ReplyRecord.open) this.#openSink(reader)
+    else if (record === ReplyRecord.discard) this.#sinks[reader.u32()]?.sink.discard?.()
+    else if (record === ReplyRecord.notice) session?.connection.notice(readJsonField(reader) as ErrorReport)
+    else if (record === ReplyRecord.session && session !== undefined) {
+      const { settings, sequences } = readSessionValues(reader)
+      for (const [name, value] of settings) session.set(name, value, false)
+      session.sequenceValues.clear()
+      for (const [oid, value] of sequences) session.sequenceValues.set(oid, value)
+    } else return false
+    return true
+  }
+
+  #openSink(reader: ByteReader): void {
+    const { rows, control } = this.#work
+    const isPaced = reader.u8() === 1
+    // F3: the query has turned out to call routines that may write, so its rows must wait for its commit.
+    if (control !== undefined && !isPaced) {
+      control.output = null
+      control.isWriting = true
+    }
+    const columns = reader.list(() =>
+      control === undefined ? readColumn(reader) : { ...readColumn(reader), origin: readJsonField(reader) },
+    )
+    const sink = rows(columns)
+    this.#isStreamed ||= sink.isStreaming === true
+    this.#sinks.push({ columns, sink, bytes: 0 })
+  }
+
+  /** The limit of a result counts the bytes that its frontend keeps, which the target cannot know. */
+  #addRow(reader: ByteReader): void {
+    const number = reader.u32()
+    const opened = this.#sinks[number] as OpenedSink & { bytes: number }
+    const bytes = opened.sink.add(opened.columns.map(() => readValue(reader)))
+    if (opened.sink.isStreaming || opened.bytes > limits.queryBytes) return
+    opened.bytes += bytes
+    if (opened.bytes <= limits.queryBytes) return
+    const writer = new ByteWriter()
+    writer.u8(SenderSignal.full)
+    writer.u32(number)
+    this.#tunnel?.send([writer.finish()])
+  }
+
+  #mayHaveWritten(): boolean {
+    return !this.#isStreamed && this.#work.mayWrite()
+  }
+
+  #lose(): void {
+    const detail = 'the connection to the node that serves the shard was lost'
+    if (this.#mayHaveWritten()) this.#fail(clusterError('UNKNOWN_OUTCOME', detail), 'lost')
+    else if (!this.#repeats()) this.#fail(clusterError('NOT_READY', detail), 'lost')
+  }
+
+  #repeats(): boolean {
+    const isBound = this.#isStreamed || this.#work.request.transaction !== undefined
+    return !isBound && this.#retries < RETRIES_MAX && this.#retriesLater()
+  }
+
+  #retriesLater(): boolean {
+    const { clock } = this.#deps.host
+    const { session, deadlineMs } = this.#work.options
+    const delayMs = backoffMs(BACKOFF, this.#retries++)
+    if (session.closed || clock.monotonicMs() + delayMs >= deadlineMs) return false
+    this.#detach()
+    for (const { sink } of this.#sinks.splice(0)) sink.discard?.()
+    clock.setTimer(delayMs, () => this.start())
+    return true
+  }
+
+  #detach(): void {
+    const { control } = this.#work
+    this.#tunnel = null
+    this.#unread = null
+    this.#deps.reviews.delete(this)
+    if (control === undefined) return
+    control.wake = null
+    control.isWriting = false
+  }
+
+  #fail(error: StatementError, source: 'refused' | 'lost'): void {
+    this.#end(failedRequest(error, this.#work.request.batch === undefined ? 0 : -1), source)
+  }
+
+  #end(...outcome: Parameters<RemoteDone>): void {
+    this.#detach()
+    this.#done(...outcome)
+  }
+}

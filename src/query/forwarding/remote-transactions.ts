@@ -1,0 +1,75 @@
+/**
+ * RemoteTransactions (M26): the interactive transactions that this node's clients have open on other nodes. The tunnel
+ * of the first request stays open for as long as its transaction, so either node can end it for both.
+ */
+
+import { actorOf } from '../../api/actor.ts'
+import type { ExecuteOptions, Principal } from '../../api/execute.ts'
+import type { InteractiveClient, SqlRequest, SqlRunResult } from '../../api/sql.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
+import type { Tunnel } from '../../transport/tunnel.ts'
+import { isUnavailable, remoteShardOf } from './destination.ts'
+import { type ForwardingDeps, RemoteRun } from './remote-run.ts'
+
+const MAY_COMMIT = /\b(commit|end)\b/i
+
+export class RemoteTransactions {
+  readonly #deps: ForwardingDeps
+  /** By owner and id. */
+  readonly #open = new Map<string, Tunnel>()
+
+  constructor(deps: ForwardingDeps) {
+    this.#deps = deps
+  }
+
+  run(
+    request: SqlRequest,
+    client: InteractiveClient,
+    options: ExecuteOptions,
+    runHere: () => void,
+    done: (answer: SqlRunResult) => void,
+  ): void {
+    const { principal } = options
+    const key = JSON.stringify([actorOf(principal)?.owner, client.id])
+    const first = this.#open.get(key)
+    // A later request needs only the node, where the transaction knows whether it has lost a replica that it used.
+    const shard = client.isNew ? remoteShardOf(this.#deps.host, principal) : first ? META_GROUP : null
+    if (shard === null) return runHere()
+    const work = {
+      shard,
+      node: first?.peer,
+      request,
+      rows: request.rows,
+      options,
+      mayWrite: () => MAY_COMMIT.test(request.text),
+    }
+    new RemoteRun(this.#deps, work, (answer, source) => {
+      if (typeof source === 'object') {
+        if (client.isNew && answer.transaction) this.#keep(key, source, client, principal)
+        return done(answer)
+      }
+      if (client.isNew && source === 'refused' && isUnavailable(answer.error)) return runHere()
+      // The transaction must not commit without the statements of this request.
+      this.#open.delete(key)
+      first?.destroy()
+      done({ ...answer, transaction: null })
+    }).start()
+  }
+
+  #keep(key: string, tunnel: Tunnel, client: InteractiveClient, principal: Principal): void {
+    const { host, reviews } = this.#deps
+    const release = principal.account?.hold(() => {})
+    const watch = {
+      review(): void {
+        if (client.isGone() || host.holders.isLeaving || actorOf(principal) === null) tunnel.destroy()
+      },
+    }
+    this.#open.set(key, tunnel)
+    reviews.add(watch)
+    tunnel.onClose(() => {
+      if (this.#open.get(key) === tunnel) this.#open.delete(key)
+      reviews.delete(watch)
+      release?.()
+    })
+  }
+}
