@@ -117,7 +117,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
     'topic-statements',
   ],
   ['roles'],
-  ['policies'],
+  ['policies', 'forwarding'],
   ['statements'],
   ['connection'],
   ['request'],

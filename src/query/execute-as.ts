@@ -12,7 +12,7 @@ import { clusterError } from '../api/sql.ts'
 import { type Account, type AccountRole, isAtLeast, ownerOf } from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import type { ParsedStatement } from '../sql/parser/syntax.ts'
+import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { StepLoop } from './runtime/step-loop.ts'
 
 const SUBJECT_LENGTH = 128
@@ -130,4 +130,13 @@ function noteOf(action: string, actor: string, name: string, address: string): A
   const subject = name.slice(0, SUBJECT_LENGTH)
   const details = JSON.stringify({ success: action === 'EXECUTE_AS_USER' })
   return { action, actor, subject, target: `user:${subject}`, details, address }
+}
+
+export function isImpersonation({ statement }: ParsedStatement): boolean {
+  return statement.kind === 'execute as'
+}
+
+/** A transaction covers the rows of only one owner. Throws SqlFailure. */
+export function checkSameOwner({ note }: EffectiveStatement, { at }: StatementSyntax): void {
+  if (note !== null) throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], at)
 }

@@ -223,7 +223,7 @@ export class QueryService implements SqlExecutor {
     const shard = destinationOf(host, options.principal, statements)
     if (shard !== null) return forward(shard, () => runHere(host.clock.monotonicMs(), done))
     runHere(beganMs, (answer) => {
-      // The replica has left meanwhile, or the names did not show that it is needed. Later steps see to that themselves.
+      // The replica has left meanwhile, or the names did not show that it is needed.
       const isRefused = isUnavailable(answer.error) && answer.effect === 'none' && answer.results.length === 0
       const moved =
         isRefused && statements.some(canUseShard)

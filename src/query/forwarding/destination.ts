@@ -72,7 +72,9 @@ function shardNamesOf(definitions: Definitions): ReadonlySet<string> {
 }
 
 export function canUseShard({ statement }: ParsedStatement): boolean {
-  return SHARD_USE[statement.kind] !== undefined
+  if (statement.kind !== 'select') return SHARD_USE[statement.kind] !== undefined
+  const { relations, hasSystemTable } = namesIn(statement)
+  return relations.size > 0 || !hasSystemTable
 }
 
 export function seemsToUseShard({ hosts }: QueryHost, { statement }: ParsedStatement): boolean {

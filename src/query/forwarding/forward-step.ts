@@ -6,9 +6,9 @@
 import { effectOfError, type SqlRequest, type SqlRunResult } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ExecutableStatement, SessionExecutor } from '../call.ts'
+import { queryEffectsOf, writeOf } from '../effect.ts'
 import { ADVISORY_LOCK } from '../routing/home.ts'
 import { failed, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
-import { isChange } from '../statements/changes.ts'
 import { canUseShard, isUnavailable, onlyReads, remoteShardOf, seemsToUseShard } from './destination.ts'
 import type { ForwardedRequest } from './messages.ts'
 import { type ForwardingDeps, RemoteRun } from './remote-run.ts'
@@ -21,10 +21,10 @@ export interface RoutedStep {
   }
   readonly client: Omit<ForwardedRequest, 'text' | 'parameters' | 'idempotency'>
   readonly rows: SqlRequest['rows']
-  readonly idempotency: SqlRequest['idempotency']
+  readonly idempotency?: SqlRequest['idempotency']
   /** See StepContext. */
-  readonly usesKey: boolean
-  readonly isFirst: boolean
+  readonly usesKey?: boolean
+  readonly isFirst?: boolean
   readonly runHere: (done: StepCallback) => void
 }
 
@@ -51,7 +51,7 @@ function forward(deps: ForwardingDeps, shard: number, routed: RoutedStep, done: 
   const { executor, rows } = routed
   const { step, session, control, options } = executor
   // P18: as in fixHome(), which cannot see this session's locks on the target.
-  if (session.holder?.sessionLocks.size && step.some(isChange))
+  if (session.holder?.sessionLocks.size && step.some((parsed) => writeOf(parsed) ?? queryEffectsOf(parsed)))
     return done(
       failed(
         new SqlFailure('CROSS_GROUP', ['a sharded table', ADVISORY_LOCK, 'take the lock in another session']),
@@ -70,8 +70,14 @@ function forward(deps: ForwardingDeps, shard: number, routed: RoutedStep, done: 
   }).start()
 }
 
-function requestOf({ executor, client, idempotency, usesKey, isFirst }: RoutedStep): ForwardedRequest {
-  const { step, session, control, options, namespace } = executor
+function requestOf({
+  executor,
+  client,
+  idempotency = null,
+  usesKey = false,
+  isFirst = true,
+}: RoutedStep): ForwardedRequest {
+  const { step, session, control, namespace } = executor
   const first = step[0] as ExecutableStatement
   return {
     ...client,
@@ -88,7 +94,6 @@ function requestOf({ executor, client, idempotency, usesKey, isFirst }: RoutedSt
       usesKey,
       isRepeatable: session.isRepeatable,
       isStreaming: !executor.isRequest && control.output !== null,
-      awaitsOutcome: options.awaitsOutcome === true,
     },
   }
 }

@@ -95,11 +95,6 @@ export class ForwardingServer {
       if (staysOpen || isClosed) claim.release()
       else tunnel.end()
     }
-    this.#run(
-      { ...request, transaction: client },
-      step?.awaitsOutcome ? { ...options, awaitsOutcome: true } : options,
-      done,
-      reply,
-    )
+    this.#run({ ...request, transaction: client }, options, done, reply)
   }
 }

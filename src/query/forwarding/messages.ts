@@ -65,7 +65,6 @@ export interface StepContext {
   readonly isRepeatable: boolean
   /** The sender passes the rows of a plain query on at once. */
   readonly isStreaming: boolean
-  readonly awaitsOutcome: boolean
 }
 
 export interface ForwardedRequest extends Omit<SqlRequest, 'rows' | 'transaction'> {

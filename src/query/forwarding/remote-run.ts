@@ -94,7 +94,7 @@ export class RemoteRun {
     } catch (thrown) {
       return this.#fail(errorOf(host, thrown), 'refused')
     }
-    if (control !== undefined) control.isWriting = control.output === null
+    if (control !== undefined) control.isWriting = true
     host.tunnels.open(
       { shard, node, service: SQL_SERVICE, payload, isRepeatable: false },
       options,
@@ -186,15 +186,13 @@ export class RemoteRun {
     const { rows, control } = this.#work
     const isPaced = reader.u8() === 1
     // F3: the query has turned out to call routines that may write, so its rows must wait for its commit.
-    if (control !== undefined && !isPaced) {
-      control.output = null
-      control.isWriting = true
-    }
+    if (control !== undefined && !isPaced) control.output = null
     const columns = reader.list(() =>
       control === undefined ? readColumn(reader) : { ...readColumn(reader), origin: readJsonField(reader) },
     )
     const sink = rows(columns)
     this.#isStreamed ||= sink.isStreaming === true
+    if (control !== undefined) control.isWriting = !this.#isStreamed
     this.#sinks.push({ columns, sink, bytes: 0 })
   }
 

@@ -1,4 +1,4 @@
-/** Codec for the parameters and errors that tunnels carry (M26). Unlike a memo, it loses nothing and is never stored. */
+/** Codec for the parameters and errors in tunnels (M26). Unlike a memo, it loses nothing and is never stored. */
 
 import type { ParameterValue, StatementError } from '../../api/sql.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
@@ -76,5 +76,6 @@ function jsonOf({ code, values, at, row, cause }: SqlFailure): FailureJson {
 }
 
 function failureOf({ code, values, at, row, cause }: FailureJson): SqlFailure {
-  return new SqlFailure(code, values, at, row).causedBy(cause && failureOf(cause))
+  const failure = new SqlFailure(code, values, at, row)
+  return cause === undefined ? failure : failure.causedBy(failureOf(cause))
 }

@@ -3,6 +3,7 @@
  * planned against the meta group's catalog, so that all shards share the plans.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import { NestedError } from '../../api/command-error.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -42,6 +43,7 @@ export function enterHome(
   const home = homeOf(uses)
   const { anchor, foreign } = home
   const usesShard = isInShard(anchor) || isInShard(foreign)
+  if (usesShard) given.session.usesOwnShard ||= given.actor.owner === actorOf(given.session.principal)?.owner
   const call =
     usesShard && given.options.minRevision ? { ...given, options: linearizableInShard(given.options) } : given
   const isolation = isolationOf(call, home)

@@ -95,3 +95,9 @@ export function isConflict({ form: { state } }: SqlFailure): boolean {
 
 /** The SQLSTATEs of cancellations, timeouts and conflicts, which end a valid statement or its wait. */
 export const ENDED_WAIT = /^(57|55P03|40)/
+
+/** Planning such a statement again would stall the node a second time. */
+export function isTooExpensive(error: StatementError): boolean {
+  const codes = ['CPU_LIMIT', 'MEMORY_LIMIT', 'PLAN_TOO_COMPLEX', 'QUERIES_TOO_LARGE']
+  return error.kind === 'sql' && codes.includes(error.failure.code)
+}

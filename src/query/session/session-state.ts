@@ -132,6 +132,8 @@ export class SessionState implements GatewaySession {
   skipsInsertTriggers = false
   /** F3: it is a request that its client may send again without an idempotency key, so its routines must not write. */
   isRepeatable = false
+  /** M26: a statement has needed the shard of the session's account. */
+  usesOwnShard = false
   /** F26: it is running the code of a service, which must not change the settings of administrators. */
   isConfined = false
   /** F26: it is running a stored routine, which must not set the role. */

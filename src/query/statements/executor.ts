@@ -15,7 +15,7 @@ import { effectOfError, type SqlRequest, type StatementError } from '../../api/s
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { NameResolution } from '../../sql/schema/resolver.ts'
 import { authorizeStatement, checkOwned, redactFailure } from '../authorization.ts'
 import {
@@ -30,12 +30,14 @@ import {
 } from '../call.ts'
 import { hasUncountedWrites } from '../effect.ts'
 import {
+  checkSameOwner,
   denialNoteOf,
   type EffectiveStatement,
   effectiveStatement,
   findImpersonatedUsers,
   type ImpersonatedUsers,
   impersonatedName,
+  isImpersonation,
 } from '../execute-as.ts'
 import { checkFileTargets } from '../file-placeholders.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
@@ -49,6 +51,7 @@ import {
   absentShard,
   atStatement,
   failed,
+  isTooExpensive,
   outcomeOfThrown,
   refusedWith,
   type StatementCallback,
@@ -207,7 +210,7 @@ export class StatementExecutor implements SessionExecutor {
     this.findImpersonated(step, end, () => {
       if (this.control.failure !== null) return end(failed(this.control.failure))
       this.beginStep(step, null)
-      if (work === null) return this.#mayForward() ? this.#route(end, done) : this.runStep(end)
+      if (work === null) return this.#host.hosts.hasShards ? this.#route(end, done) : this.runStep(end)
       this.#attempt((actor, done) => {
         const parsed = step[0] as ExecutableStatement
         work(this.#call(this.#authorize(parsed, actor), parsed), (outcome) =>
@@ -218,25 +221,11 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   /** M26: a connection runs on a node of its own shard, but the users that it impersonates can be anywhere. */
-  #mayForward(): boolean {
-    return (
-      this.#host.hosts.hasShards &&
-      this.isWholeStep &&
-      this.transaction === null &&
-      this.step.every(isImpersonation)
-    )
-  }
-
   #route(endHere: StepCallback, done: StepCallback): void {
-    const routed = {
-      executor: this,
-      client: this.#scope.client,
-      rows: this.#rows,
-      idempotency: null,
-      usesKey: false,
-      isFirst: true,
-      runHere: (end: StepCallback) => this.runStep(end),
-    }
+    if (!this.isWholeStep || this.transaction !== null || !this.step.every(isImpersonation))
+      return this.runStep(endHere)
+    const runHere = (end: StepCallback): void => this.runStep(end)
+    const routed = { executor: this, client: this.#scope.client, rows: this.#rows, runHere }
     routeStep(this.services, routed, (outcome, answer) => {
       if (answer === undefined) return endHere(outcome)
       // The target has audited and redacted the outcome.
@@ -606,19 +595,4 @@ export class StatementExecutor implements SessionExecutor {
     const { bodyForm, dependsOn } = routine.definition
     return bodyForm === 'string' ? environment : { ...environment, dependsOn }
   }
-}
-
-function isImpersonation({ statement }: ParsedStatement): boolean {
-  return statement.kind === 'execute as'
-}
-
-/** A transaction covers the rows of only one owner. Throws SqlFailure. */
-function checkSameOwner({ note }: EffectiveStatement, { at }: StatementSyntax): void {
-  if (note !== null) throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], at)
-}
-
-/** Planning such a statement again would stall the node a second time. */
-function isTooExpensive(error: StatementError): boolean {
-  const codes = ['CPU_LIMIT', 'MEMORY_LIMIT', 'PLAN_TOO_COMPLEX', 'QUERIES_TOO_LARGE']
-  return error.kind === 'sql' && codes.includes(error.failure.code)
 }

@@ -1,0 +1,309 @@
+/** Tests of SQL and files on a node that forwards them to their shard (M26). */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { FileReader } from '../../api/files.ts'
+import type { SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
+import { JsonNumber } from '../../lib/exact-json.ts'
+import { groupOfOwner } from '../../protocol/shards.ts'
+import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
+import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
+import { RowList } from '../../testing/queries/sql-node.ts'
+
+/** One user of each shard. */
+const USERS = [1, 2, 3].map((shard) =>
+  must(
+    [...'abcdefghijklm'].find((name) => groupOfOwner(name, 3) === shard),
+    'user',
+  ),
+)
+const keyed = (key: string) => ({ idempotency: { key: Buffer.from(key), fingerprint: Buffer.alloc(32) } })
+const nodeOf = ({ machine }: ClusterSqlClient) => must(machine.node, 'node')
+
+/** Three shards on three nodes. `near` has root's shard, and `far` lacks it unless every node has it. */
+function setUp(replicas = 1) {
+  const cluster = new PlacedCluster(3)
+  const place = (count: number) => {
+    cluster.request({ kind: 'setPlacement', settings: { replicas: count } })
+    cluster.settle()
+  }
+  place(replicas)
+  const clients = [0, 1, 2].map((at) => clientOf(cluster.nodes, 'root', at))
+  const hasShard = (client: ClusterSqlClient) =>
+    nodeOf(client).groups.get(groupOfOwner('root', 3)) !== undefined
+  const near = must(clients.find(hasShard), 'client')
+  const far = clients.find((client) => !hasShard(client)) ?? near
+  const created = far.request(`CREATE USER TABLE notes (id INT PRIMARY KEY, n INT, doc FILE);
+    CREATE SHARED TABLE common (id INT PRIMARY KEY); INSERT INTO notes (id, n) VALUES (1, 0)`)
+  assert.equal(created, 'OK 1')
+  const start = (
+    client: ClusterSqlClient,
+    text: string,
+    more: Partial<SqlRequest> = {},
+    options = client.options(),
+  ) => {
+    let answer: SqlRunResult | undefined
+    const request: SqlRequest = {
+      text,
+      parameters: [],
+      namespace: 'default',
+      idempotency: null,
+      rows: (columns) => new RowList(columns),
+      ...more,
+    }
+    client.machine.sim.process.schedule(0, 'request', () =>
+      nodeOf(client).sql.run(request, options, (given) => {
+        answer = given
+      }),
+    )
+    return () => {
+      cluster.nodes.until(text, () => answer !== undefined)
+      return must(answer, 'answer')
+    }
+  }
+  const awaitIdle = () =>
+    cluster.await(
+      'the end of all tunnels',
+      () => clients.map(nodeOf).every(({ tunnels }) => tunnels.count === 0),
+      2_000,
+    )
+  return { cluster, clients, near, far, place, start, awaitIdle }
+}
+
+function summaryOf({
+  results,
+  workMs: _workMs,
+  revision: _revision,
+  transaction: _transaction,
+  ...rest
+}: SqlRunResult) {
+  const shown = results.map((result) => {
+    const found = result.kind === 'rows' ? result : result.kind === 'changed' ? result.returned : null
+    return [
+      result.kind,
+      result.count,
+      found?.columns.map(({ name, type, isKey }) => [name, type, isKey]),
+      (found?.sink as RowList | undefined)?.rows,
+    ]
+  })
+  return { ...rest, shown }
+}
+
+test('M26: a forwarded request has the answer of a local one', () => {
+  const { near, far, start, awaitIdle } = setUp()
+  const batch = ['UPDATE notes SET n = $1', 'SELECT 1 / n, $1 FROM notes'].map((text) => ({
+    text,
+    parameters: [0],
+  }))
+  const requests: [string, Partial<SqlRequest>?][] = [
+    ['SELECT * FROM notes; UPDATE notes SET n = 0 RETURNING id; SELECT nope FROM notes'],
+    [
+      "SELECT $1, $2::jsonb, ARRAY[n], ROW(1, 'é'), '1 day'::interval FROM notes",
+      { dialect: 'postgres', parameters: [new JsonNumber('1.50'), { json: '[1]' }] },
+    ],
+    ['SELECT $1 FROM notes', { parameters: ['\ud800'] }],
+    ["SELECT i, repeat('x', 1000) FROM notes, generate_series(1, 2000) g(i)"],
+    ["DO $$ BEGIN PERFORM * FROM notes; RAISE 'no' USING ERRCODE = '22012'; END $$", { dialect: 'postgres' }],
+    ['INSERT INTO notes (id) VALUES (2), (1)'],
+    ['SHOW EXPORT'],
+    ['', { batch }],
+  ]
+  for (const [text, more] of requests)
+    assert.deepEqual(summaryOf(start(far, text, more)()), summaryOf(start(near, text, more)()), text)
+  const replays = [far, near, far].map(
+    (client) => start(client, 'UPDATE notes SET n = n + 1', keyed('k'))().isReplay,
+  )
+  assert.deepEqual(replays, [false, true, true])
+  const self = 'SELECT * FROM system.cluster WHERE is_self'
+  assert.match(far.request(`SELECT n FROM notes; ${self}`), new RegExp(far.machine.name))
+  const rows = () => ({ add: () => 2 ** 20 })
+  assert.match(
+    far.request("SELECT repeat('x', 1000) FROM notes, generate_series(1, 9000)", { rows }),
+    /^ERROR 5.*The result/,
+  )
+  awaitIdle()
+})
+
+test('M26: EXECUTE AS USER reaches several owners, with the key and the session of its client', () => {
+  const { clients, far, start, awaitIdle } = setUp()
+  const inserts = USERS.map(
+    (user, at) => `EXECUTE AS USER '${user}' (INSERT INTO notes (id, n) VALUES (1, ${at}))`,
+  )
+  const text = `UPDATE notes SET n = n + 1; ${inserts.join(';')}; EXECUTE AS USER 'a' (SELECT nope FROM notes)`
+  for (const [at, client] of clients.entries()) {
+    const { users, effect, failed, isReplay } = start(client, text, keyed('k'))()
+    assert.deepEqual([users, effect, failed, isReplay], [['root', ...USERS], 'partial', 4, at > 0])
+  }
+  far.query("SET app.tag = 'x'")
+  for (const [at, user] of USERS.entries()) {
+    const as = (inner: string) => `EXECUTE AS USER '${user}' (${inner})`
+    const positions = clients
+      .map((client) => start(client, `SELECT 1; ${as('SELECT nope FROM notes')}`)().error)
+      .map((error) => error?.kind === 'sql' && error.failure.at)
+    assert.deepEqual(positions, [9, 9, 9])
+    assert.equal(
+      far.query(
+        as("SELECT n, set_config('app.tag', current_setting('app.tag') || n, false) > '' FROM notes"),
+      ),
+      `${at}|t`,
+    )
+    assert.equal(far.query(as('UPDATE notes SET n = 7')), 'UPDATE 1')
+    far.query('BEGIN')
+    assert.equal(far.query(as('SELECT n FROM notes')), '7')
+    assert.match(far.query(as('DELETE FROM notes')), /^ERROR.*EXECUTE AS USER/)
+    far.query('ROLLBACK; SET statement_timeout = 200')
+    assert.match(far.query(as('SELECT pg_sleep(9) FROM notes')), /^ERROR 57014.*timeout/)
+    far.query('RESET statement_timeout')
+  }
+  assert.equal(far.query('SHOW app.tag'), 'x012')
+  awaitIdle()
+})
+
+test('M26: a transaction keeps its target, and a client that leaves ends its work there', () => {
+  const { cluster, near, far, start, awaitIdle } = setUp()
+  let isGone = false
+  const within = (id: string, isNew = false) => ({
+    transaction: {
+      id,
+      isNew,
+      peer: '',
+      isGone: () => isGone,
+      redact: String,
+      openSession: () => nodeOf(far).openSession(),
+      closeSession() {},
+    },
+  })
+  assert.equal(far.request('BEGIN; UPDATE notes SET n = 5', within('a', true)), 'OK 1')
+  assert.deepEqual(
+    [far.request('SELECT n FROM notes', within('a')), near.request('SELECT n FROM notes')],
+    ['5', '0'],
+  )
+  assert.equal(start(far, 'COMMIT', within('a'))().effect, 'applied')
+  awaitIdle()
+  assert.equal(far.request('BEGIN; UPDATE notes SET n = 6', within('b', true)), 'OK 1')
+  const options = far.options()
+  start(far, 'SELECT pg_sleep(60) FROM notes', { dialect: 'postgres' }, options)
+  cluster.nodes.pass(100)
+  assert.equal(nodeOf(near).tunnels.count, 2)
+  isGone = options.session.closed = true
+  awaitIdle()
+  assert.equal(near.request('UPDATE notes SET n = n + 1 RETURNING n'), '6')
+})
+
+test('M26: the death of the target makes only writes unknown, and fails only sharded statements', () => {
+  const { cluster, near, far, start } = setUp()
+  const pending = ['SELECT pg_sleep(3) FROM notes', 'DELETE FROM notes; SELECT pg_sleep(3)'].map(
+    (text, at) => {
+      cluster.nodes.pass(100 * at)
+      return start(far, text, { dialect: 'postgres' })
+    },
+  )
+  cluster.nodes.pass(100)
+  near.machine.kill()
+  const ends = pending
+    .map((wait) => wait())
+    .map(({ error, effect }) => `${error?.kind === 'cluster' && error.code} ${effect}`)
+  assert.deepEqual(ends, ['NOT_READY none', 'UNKNOWN_OUTCOME unknown'])
+  const { effect, failed } = start(far, 'INSERT INTO common VALUES (1); SELECT * FROM notes')()
+  assert.deepEqual([effect, failed], ['partial', 1])
+})
+
+test('M26: requests wait for a target that has reached its limit', () => {
+  const { far, start, cluster } = setUp()
+  const beganMs = cluster.nodes.world.nowMs
+  const more = { dialect: 'postgres', parameters: ['x'.repeat(4 << 20)] } as const
+  const pending = [1, 2, 3, 4, 5].map(() =>
+    start(far, 'SELECT pg_sleep(2), $1 IS NULL FROM notes', more, { ...far.options(), deadlineMs: Infinity }),
+  )
+  for (const wait of pending) assert.equal(wait().error, null)
+  assert.ok(cluster.nodes.world.nowMs - beganMs >= 4_000)
+})
+
+test('M26: no request fails or waits for a second while replicas leave and return', () => {
+  const { cluster, clients, near, place } = setUp(3)
+  const problems: unknown[] = []
+  let [writes, running, isOver] = [0, 0, false]
+  const write = 'UPDATE notes SET n = n + 1'
+  for (const client of clients) {
+    for (const text of [write, `SELECT count(*) FROM notes; ${write}; SELECT n FROM notes WHERE id = 1`]) {
+      const send = (): unknown =>
+        client.machine.sim.process.schedule(30, 'request', () => {
+          const beganMs = cluster.nodes.world.nowMs
+          const request: SqlRequest = {
+            text,
+            parameters: [],
+            namespace: 'default',
+            idempotency: null,
+            rows: (columns) => new RowList(columns),
+          }
+          nodeOf(client).sql.run(request, client.options(), ({ error }) => {
+            const tookMs = cluster.nodes.world.nowMs - beganMs
+            if (error !== null || tookMs >= 1_000) problems.push([text, error, tookMs])
+            writes++
+            if (isOver) running--
+            else send()
+          })
+        })
+      running++
+      send()
+    }
+  }
+  place(1)
+  place(2)
+  isOver = true
+  cluster.await('the last answers', () => running === 0)
+  assert.deepEqual(problems, [])
+  assert.equal(near.request('SELECT n FROM notes'), `${writes}`)
+})
+
+test('M26: files and exports pass through any node, and a download outlasts its replica', () => {
+  const { cluster, clients, far, place } = setUp()
+  const content = Buffer.alloc(700_000, 'abcdefg')
+  const open = (client: ClusterSqlClient, id: string, user?: string) =>
+    cluster.nodes.ask<FileReader>(client.machine, ({ fileStore }, answer) => {
+      const done = (file: FileReader | StatementError) =>
+        answer('ref' in file ? file : assert.fail(JSON.stringify(file)))
+      if (user === undefined) fileStore.openExport({ user: 'root', id }, client.options(), done)
+      else fileStore.open({ namespace: 'default', table: 'notes', id, user }, client.options(), done)
+    })
+  const read = (client: ClusterSqlClient, file: FileReader) => {
+    let all = Buffer.alloc(0)
+    while (all.length < file.ref.size)
+      all = Buffer.concat([
+        all,
+        cluster.nodes.ask(client.machine, (_node, done) => file.read(all.length, done)) as Buffer,
+      ])
+    return all
+  }
+  const ids = USERS.map((user, at) => {
+    const upload = nodeOf(far).fileStore.upload()
+    const writer = upload.add({ part: 'a', name: 'a', mime: '', group: at + 1 })
+    assert.deepEqual(
+      cluster.nodes.ask(far.machine, (_node, done) =>
+        writer.write(content, () => writer.end((error) => done([error]))),
+      ),
+      [null],
+    )
+    assert.equal(
+      far.request(`EXECUTE AS USER '${user}' (INSERT INTO notes VALUES (1, 1, FILE("a")))`, {
+        files: upload.files,
+      }),
+      'OK 1',
+    )
+    const { id } = must(upload.files.get('a'), 'file')
+    assert.ok(read(far, open(far, id, user)).equals(content))
+    return id
+  })
+  assert.equal(far.request('EXPORT USER DATA'), 'OK 0')
+  for (let tries = 0; tries < 50 && !far.request('SHOW EXPORT').includes('/v1/exports'); tries++)
+    cluster.nodes.pass(200)
+  assert.equal(
+    read(far, open(far, far.request('SHOW EXPORT').replace(/\|.*/, ''))).toString('latin1', 0, 2),
+    'PK',
+  )
+  place(3)
+  const downloads = clients.map((client) => [client, open(client, must(ids[0], 'id'), USERS[0])] as const)
+  place(1)
+  for (const [client, file] of downloads) assert.ok(read(client, file).equals(content))
+})
