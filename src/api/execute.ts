@@ -76,6 +76,8 @@ export interface ExecuteOptions {
   readonly note?: Buffer
   /** Once the write has left this node, wait for its outcome without a deadline, even if the client is gone. */
   readonly awaitsOutcome?: boolean
+  /** M26: if this node lacks the session's shard, another runs the command. Redis clients are redirected instead. */
+  readonly mayForward?: boolean
 }
 
 export interface ExecuteResult {

@@ -68,6 +68,10 @@ export class FileStore implements FileService {
     }
   }
 
+  get hasForwardedWork(): boolean {
+    return this.#homes.served > 0
+  }
+
   upload(): Upload {
     return new StagedUpload(this.#uploads)
   }

@@ -27,6 +27,7 @@ import type { PasswordHasher } from '../services/accounts/passwords.ts'
 import { BlockedByGroup } from '../services/blocking/blocked-by-group.ts'
 import { leaderJobs } from '../services/jobs/leader-jobs.ts'
 import { Listings } from '../services/listings.ts'
+import { ShardKeys } from '../services/shard-keys/shard-keys.ts'
 import { catalogJobs } from '../services/shards/catalog-jobs.ts'
 import { Relay } from '../services/shards/relay.ts'
 import { TunnelService, type TunnelServiceOptions } from '../services/tunnels/tunnel-service.ts'
@@ -34,6 +35,10 @@ import { WatchHistory } from '../services/watches/watch-history.ts'
 import { WatchHub } from '../services/watches/watch-hub.ts'
 import type { Jobs } from '../storage/jobs.ts'
 import { TopicService } from '../topics/topic-service.ts'
+
+/** R17: the work of other nodes gets as long to finish as that of this node's own clients. */
+const DRAIN_MS = 5_000
+const DRAIN_POLL_MS = 20
 
 export interface NodeServicesOptions extends Pick<TunnelServiceOptions, 'shardMap' | 'peers' | 'sessions'> {
   readonly clock: Clock
@@ -63,12 +68,14 @@ export class NodeServices {
   readonly tunnels: TunnelService
   readonly sql: QueryService
   readonly fileStore: FileStore
+  readonly shardKeys: ShardKeys
   readonly live: LiveService
   readonly topics: TopicService
   readonly waiting: BlockedByGroup
   readonly hosts: GroupHosts
   readonly #relay: Relay
   readonly #files: NodeServicesOptions['files']
+  #drainsUntilMs = 0
 
   constructor(meta: Group, options: NodeServicesOptions) {
     const { clock, blockingClock = clock, scheduler, random, backends, status, files, onBug } = options
@@ -104,6 +111,12 @@ export class NodeServices {
     const host = this.hosts.meta
     this.sql = new QueryService(host, options.sessions)
     this.fileStore = new FileStore(host, random)
+    this.shardKeys = new ShardKeys({
+      ...host,
+      listings: this.listings,
+      sessions: options.sessions,
+      groupOf: (shard) => this.hosts.require(shard).group,
+    })
     this.live = new LiveService(host, this.sql.reads)
     this.topics = new TopicService(host)
     this.waiting = new BlockedByGroup(blockingClock)
@@ -136,8 +149,18 @@ export class NodeServices {
 
   /** R17: from now on, no statement waits for a lock, and other nodes send their clients elsewhere. */
   leave(): void {
+    this.#drainsUntilMs = this.hosts.meta.clock.monotonicMs() + DRAIN_MS
     this.tunnels.isLeaving = true
     for (const { holders } of this.hosts.all) holders.isLeaving = true
+  }
+
+  /** R17: after leave(), calls `done` when the requests that other nodes have forwarded are answered. */
+  drain(done: () => void): void {
+    const { clock } = this.hosts.meta
+    const isBusy = [this.sql, this.fileStore, this.shardKeys].some((service) => service.hasForwardedWork)
+    if (isBusy && clock.monotonicMs() < this.#drainsUntilMs)
+      clock.setTimer(DRAIN_POLL_MS, () => this.drain(done))
+    else done()
   }
 
   /** R17: calls `done` when the SQL locks are released and the commands of blocked clients are settled. */

@@ -115,7 +115,7 @@ export function markReplayed(reply: Buffer): Buffer {
   return marked
 }
 
-function encodeItem(writer: ByteWriter, item: KvItem): void {
+export function encodeItem(writer: ByteWriter, item: KvItem): void {
   writer.u64(item.createRevision)
   writer.u64(item.modRevision)
   writer.u64(item.version)
@@ -169,7 +169,7 @@ function decodeResult(reader: ByteReader): KvResult {
   return { found: (flags & FOUND) !== 0, item, previous }
 }
 
-function decodeItem(reader: ByteReader): KvItem {
+export function decodeItem(reader: ByteReader): KvItem {
   const createRevision = reader.u64()
   const modRevision = reader.u64()
   const version = reader.u64()

@@ -149,6 +149,7 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
       frontend.clock.monotonicMs(),
       consistency,
     )
+    if (this.shard !== undefined) return { ...options, minRevision, mayForward: true }
     return minRevision === 0 ? options : { ...options, minRevision }
   }
 

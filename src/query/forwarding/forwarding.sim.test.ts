@@ -272,7 +272,7 @@ test('M26: files and exports pass through any node, and a download outlasts its 
     while (all.length < file.ref.size)
       all = Buffer.concat([
         all,
-        cluster.nodes.ask(client.machine, (_node, done) => file.read(all.length, done)) as Buffer,
+        cluster.nodes.ask<unknown>(client.machine, (_node, done) => file.read(all.length, done)) as Buffer,
       ])
     return all
   }
