@@ -3,6 +3,7 @@
  * as the placement changes (M25), one at a time.
  */
 
+import { resolve } from 'node:path'
 import { Groups } from '../api/groups.ts'
 import { NodeReports } from '../api/node-reports.ts'
 import { KvEngine } from '../engine/engine.ts'
@@ -146,7 +147,13 @@ export class NodeReplicas {
     this.reports.tick(seams.clock.monotonicMs(), () => ({
       domain: settings.failureDomain ?? this.#resources.self.name,
       isEligible: meta.isEligible,
-      replicas: shards.map((shard) => shard.report()),
+      replicas: shards.map((shard) => {
+        const report = shard.report()
+        return {
+          ...report,
+          receivedBytes: report.receivedBytes + (this.exports[shard.id]?.receivedBytes ?? 0),
+        }
+      }),
     }))
     this.shardMap.announce()
     if (this.#afterChange === null)
@@ -170,15 +177,17 @@ export class NodeReplicas {
     if (change === null) return done()
     this.#afterChange = () => {
       if (!change.isDeleted) this.#add(change)
-      this.#follow(placement, done)
+      if (!this.#isLeaving) this.#follow(placement, done)
     }
-    if (change.isDeleted) this.#remove(change)
-    storage.groups.change(change.shard, change, (error) => {
+    const finish = (error: Error | null): void => {
       const next = this.#afterChange
       this.#afterChange = null
       if (error === null) next?.()
       else this.#options.onFatal(error)
-    })
+    }
+    const record = (): void => storage.groups.change(change.shard, change, finish)
+    if (change.isDeleted) this.#remove(change, () => (this.#isLeaving ? finish(null) : record()))
+    else record()
   }
 
   #add({ shard, generation }: ReplicaChange): void {
@@ -189,7 +198,9 @@ export class NodeReplicas {
     this.#startGroup(group, this.#start, () => {})
   }
 
-  #remove({ shard, generation }: ReplicaChange): void {
+  /** The Parquet files go before the deletion is recorded, so a node that stops halfway deletes the replica again. */
+  #remove({ shard, generation }: ReplicaChange, done: () => void): void {
+    const files = this.exports[shard]
     const group = must(this.groups.get(shard), 'shard to delete')
     this.#options.logger.info('Deleting a replica that its shard no longer needs', {
       event: 'replica_deleted',
@@ -200,6 +211,10 @@ export class NodeReplicas {
     this.groups.remove(group)
     for (const byGroup of [this.stores, this.engines, this.exports]) delete byGroup[shard]
     this.shardMap.announce()
+    // Other nodes may share a storage root that is outside the data directory.
+    const { folder, storageRoot } = this.#options.settings
+    if (files === undefined || !storageRoot.startsWith(`${resolve(folder)}/`)) done()
+    else files.removeFiles({ meta: this.groups.meta.state, isWanted: () => !this.#isLeaving }, done)
   }
 
   #loggerOf(group: number): Logger {
@@ -245,6 +260,7 @@ export class NodeReplicas {
       engineLevelMax: settings.engineLevel ?? ENGINE_LEVEL,
       onFatal,
       onDead,
+      awaitsFiles: () => this.exports[group]?.awaitsFiles(clock.monotonicMs()) === true,
       onLeaderChange: meta === null ? this.#hooks.onLeaderChange : () => this.reports.sendSoon(),
     }
     const whyNotReady = (): string | undefined =>

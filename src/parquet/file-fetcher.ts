@@ -34,6 +34,8 @@ export interface FileFetcherOptions {
   readonly send: (to: PeerId, message: FileMessage) => void
   /** Peers that may have a file, the most likely first. */
   readonly sources: () => readonly PeerId[]
+  /** A whole file has been copied. */
+  readonly onFetched: (bytes: number) => void
 }
 
 interface FetchRequest {
@@ -59,6 +61,7 @@ export class FileFetcher {
   /** Keyed by fileKey(). The first one is in progress. */
   readonly #requests = new Map<string, FetchRequest>()
   #isBusy = false
+  #isStopped = false
   #receiving: Receiving | null = null
 
   constructor(options: FileFetcherOptions) {
@@ -111,6 +114,12 @@ export class FileFetcher {
     })
   }
 
+  /** Fails all fetches and closes their file, because no tick or chunk will come any more. */
+  stop(): void {
+    this.#isStopped = true
+    if (this.#receiving?.isWriting === false) this.#close(this.#receiving, stopped())
+  }
+
   get #first(): FetchRequest {
     const [first] = this.#requests.values()
     return must(first, 'file being fetched')
@@ -119,6 +128,7 @@ export class FileFetcher {
   #next(): void {
     if (this.#isBusy || this.#requests.size === 0) return
     this.#isBusy = true
+    if (this.#isStopped) return this.#options.clock.defer(() => this.#end(stopped()))
     const { root, disk } = this.#options
     const { ref, file } = this.#first
     root.folder(ref.folder, (error, folder) => {
@@ -190,6 +200,7 @@ export class FileFetcher {
   }
 
   #requestChunk(receiving: Receiving): void {
+    if (this.#isStopped) return this.#close(receiving, stopped())
     const { ref, sources, file } = this.#first
     const bytes = Math.min(this.#pace.bytes, file.bytes - receiving.offset)
     receiving.attempts++
@@ -212,7 +223,10 @@ export class FileFetcher {
         (next) => disk.rename(`${path}${TEMP_SUFFIX}`, path, next),
         (next) => disk.syncFolder(directoryOf(path), next),
       ],
-      (error) => this.#close(receiving, error),
+      (error) => {
+        if (error === null) this.#options.onFetched(receiving.offset)
+        this.#close(receiving, error)
+      },
     )
   }
 
@@ -228,6 +242,10 @@ export class FileFetcher {
     for (const each of done) each(error)
     this.#next()
   }
+}
+
+function stopped(): Error {
+  return codedError('UNAVAILABLE', 'the shard has moved to another node')
 }
 
 /**
@@ -251,6 +269,10 @@ export class FetchLanes implements Pick<FileFetcher, 'fetch' | 'chunk' | 'tick'>
 
   tick(nowMs: number): void {
     for (const lane of this.#lanes) lane.tick(nowMs)
+  }
+
+  stop(): void {
+    for (const lane of this.#lanes) lane.stop()
   }
 
   /** All messages about one file go to the same lane. */

@@ -25,7 +25,8 @@ import { FetchLanes, FileFetcher, readChunk } from './file-fetcher.ts'
 import type { FileMessage } from './file-frames.ts'
 import { FileOffers } from './file-offers.ts'
 import { OwnersReconciler } from './owners/owners-reconciler.ts'
-import { ARCHIVES_FOLDER, isInside } from './paths.ts'
+import { ARCHIVES_FOLDER, isInBucket, isInside } from './paths.ts'
+import { removeShardFiles, type ShardFilesOptions } from './shard-files.ts'
 import { SharedReconciler } from './shared-reconciler.ts'
 import { StorageRoot } from './storage-root.ts'
 import { UserArchives, type UserArchivesOptions } from './user-exports/user-archives.ts'
@@ -55,6 +56,9 @@ const FILE_LIMITS: ExportFileLimits = {
   owners: limits.fileOwners,
 }
 
+/** A move waits this long for the next file, because the rest may be lost on every node. */
+const MISSING_FILES_MS = 60_000
+
 /** A destination with its reconcilers. */
 interface ExportLane {
   readonly destination: ExportDestination
@@ -69,8 +73,11 @@ export class ParquetExport {
   readonly #offers: FileOffers
   readonly bucket: BucketDestination
   readonly archives: UserArchives
-  readonly #jobs: ParquetExportJob[] = []
   readonly #lanes: readonly ExportLane[]
+  /** The bytes of files that other nodes have sent. */
+  receivedBytes = 0
+  /** Since when a move has waited for files without getting any, and when it last asked. */
+  #wait: { readonly sinceMs: number; askedMs: number } | null = null
 
   constructor(options: ParquetExportOptions) {
     const { group, self, clusterId, clock, transport, disk, objects, reserveBytes } = options
@@ -84,7 +91,7 @@ export class ParquetExport {
     })
     const send = (to: PeerId, message: FileMessage): void => this.#send(to, message)
     const sources = (): readonly PeerId[] => this.#sources()
-    const fetching = { clock, disk, transport, root, send, sources }
+    const fetching = { clock, disk, transport, root, send, sources, onFetched: this.#onFetched }
     const offering = { self: self.peerId, voters: () => group.cluster.voters, send }
     const fetcher = new FetchLanes(fetching)
     const offers = new FileOffers(offering)
@@ -102,6 +109,11 @@ export class ParquetExport {
       fetcher: new FileFetcher(fetching),
       offers: new FileOffers(offering),
     })
+  }
+
+  readonly #onFetched = (bytes: number): void => {
+    this.receivedBytes += bytes
+    this.#wait = null
   }
 
   /** What all leader jobs of the export need. */
@@ -125,13 +137,43 @@ export class ParquetExport {
       markDirty: (folder) => this.markDirty(folder),
     })
     group.addLeaderJob(exportJob)
-    this.#jobs.push(exportJob)
     return { destination, shared: new SharedReconciler(host), owners: new OwnersReconciler(host) }
   }
 
-  /** For a replica that was deleted. Its jobs must give up their turns in the node's queues. */
+  /** For a replica that was deleted. */
   stop(): void {
-    for (const job of [...this.#jobs, this.archives.job]) job.stop()
+    this.#fetcher.stop()
+    this.archives.fetcher.stop()
+  }
+
+  /** Removes a stopped shard's files from the storage root, which no other node may use. A failure is only logged. */
+  removeFiles(given: Pick<ShardFilesOptions, 'meta' | 'isWanted'>, done: () => void): void {
+    const { disk, group, logger } = this.#options
+    const destination = this.destinationOf(ARCHIVES_FOLDER)
+    removeShardFiles({ ...given, disk, destination, root: this.root, shard: group.state }, (error) => {
+      if (error !== null && given.isWanted())
+        logger.warn('Cannot remove the Parquet files of a deleted replica', {
+          event: 'parquet_reconcile_failed',
+          folder: this.root.path,
+          error: error.message,
+        })
+      done()
+    })
+  }
+
+  /** M24: whether a move must wait, because this replica of a shard has yet to fetch files from the others. */
+  awaitsFiles(nowMs: number): boolean {
+    const isComplete = [...this.#options.group.state.tables.parquet.directories]
+      .filter(({ folder, tableId }) => tableId !== 0 && isPerOwner(folder) && !isInBucket(folder))
+      .every(({ folder }) => this.isReconciled(folder) && !this.hasFailed(folder))
+    if (isComplete && this.archives.isReconciled) {
+      this.#wait = null
+      return false
+    }
+    if (this.#wait === null || nowMs - this.#wait.askedMs > MISSING_FILES_MS)
+      this.#wait = { sinceMs: nowMs, askedMs: nowMs }
+    this.#wait.askedMs = nowMs
+    return nowMs - this.#wait.sinceMs < MISSING_FILES_MS
   }
 
   tick(nowMs: number): void {

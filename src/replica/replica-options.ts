@@ -55,6 +55,8 @@ export interface GroupOptions {
   readonly onFatal: (error: Error) => void
   /** R4: the log's disk hangs for good; every socket must close and the process must die. */
   readonly onDead: () => void
+  /** M24: this replica has yet to fetch Parquet files from the others. */
+  readonly awaitsFiles?: () => boolean
   /** The leader that this node knows has changed, or it knows none any more. */
   readonly onLeaderChange?: () => void
 }

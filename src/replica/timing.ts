@@ -12,6 +12,8 @@ export interface Timing {
   readonly silenceMs: number
   /** R15: how long a command waits for a leader, or for its outcome. */
   readonly holdMs: number
+  /** M24: how long a demoted replica stays a member. Only simulations shorten it. */
+  readonly departureMs?: number
 }
 
 export const DEFAULT_TIMING: Timing = {

@@ -1,14 +1,14 @@
 /**
  * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
- * --shards | --triggers | --clocks] [--from S]`): deterministic simulation of the Raft core, and of whole nodes with
- * each workload or with wrong clocks. It prints progress, every failing seed with its
+ * --shards | --placement | --triggers | --clocks] [--from S]`): deterministic simulation of the Raft core, and of
+ * whole nodes with each workload or with wrong clocks. It prints progress, every failing seed with its
  * last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
 import { parseArgs } from 'node:util'
 import { runClockHistories, runClockHistory } from './clock-sim/simulation.ts'
 import { runCoreSeed, runCoreSeeds } from './core-sim/simulation.ts'
 import { runMigrationSeed } from './migration-sim/simulation.ts'
-import { OWNERS, TRANSACTORS, TRIGGER_WRITERS } from './node-sim/params.ts'
+import { MOVING_OWNERS, OWNERS, TRANSACTORS, TRIGGER_WRITERS } from './node-sim/params.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
@@ -18,12 +18,19 @@ const DEFAULT_SEEDS = {
   nodes: 50,
   transactions: 50,
   shards: 50,
+  placement: 50,
   triggers: 50,
   migrations: 200,
   clocks: 50,
 }
-const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS, shards: OWNERS, triggers: TRIGGER_WRITERS }
-const NODE_KINDS = ['nodes', 'transactions', 'shards', 'triggers'] as const
+const NODE_PARAMS = {
+  nodes: {},
+  transactions: TRANSACTORS,
+  shards: OWNERS,
+  placement: MOVING_OWNERS,
+  triggers: TRIGGER_WRITERS,
+}
+const NODE_KINDS = ['nodes', 'transactions', 'shards', 'placement', 'triggers'] as const
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
 
@@ -46,6 +53,7 @@ function main(): number {
       nodes: { type: 'boolean', default: false },
       transactions: { type: 'boolean', default: false },
       shards: { type: 'boolean', default: false },
+      placement: { type: 'boolean', default: false },
       triggers: { type: 'boolean', default: false },
       migrations: { type: 'boolean', default: false },
       clocks: { type: 'boolean', default: false },
@@ -57,6 +65,7 @@ function main(): number {
     nodes: all || values.nodes,
     transactions: all || values.transactions,
     shards: all || values.shards,
+    placement: all || values.placement,
     triggers: all || values.triggers,
     migrations: all || values.migrations,
     clocks: all || values.clocks,

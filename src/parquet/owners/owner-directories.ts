@@ -1,6 +1,6 @@
 /** Finds the owners' directories at the destination, including those that the replicated state no longer has. */
 
-import { OWNER } from '../../engine/tables/parquet/directories.ts'
+import { isPerOwner, OWNER } from '../../engine/tables/parquet/directories.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type GroupIdentity, groupOfOwner, shardOfSlot } from '../../protocol/shards.ts'
@@ -36,6 +36,20 @@ export function findOwnerDirectories(
     })
   }
   search([], (error) => done(error, found))
+}
+
+/** Removes the directory of an owner, and its parents up to the one that is named after the owner. */
+export function removeOwnerDirectory(
+  destination: ExportDestination,
+  folder: string,
+  path: string,
+  done: Callback,
+): void {
+  const parts = path.split('/')
+  const named = parts.slice(folder.split('/').findIndex(isPerOwner))
+  const paths = named.map((_, i) => parts.slice(0, parts.length - i).join('/'))
+  // A directory that is not empty holds other data, and stays.
+  eachInSeries(paths, (each, next) => destination.removeDirectory(each, () => next(null)), done)
 }
 
 /** Whether `path` is the directory of one of the table's owners. */

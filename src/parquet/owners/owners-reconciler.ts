@@ -21,7 +21,13 @@ import { eachInSeries } from '../../storage/steps.ts'
 import { manifestText } from '../manifest.ts'
 import { ownerDirectory } from '../paths.ts'
 import type { ReconcilerOptions } from '../shared-reconciler.ts'
-import { findOwnerDirectories, isOfGroup, isOwnerDirectory, ownerOfDirectory } from './owner-directories.ts'
+import {
+  findOwnerDirectories,
+  isOfGroup,
+  isOwnerDirectory,
+  ownerOfDirectory,
+  removeOwnerDirectory,
+} from './owner-directories.ts'
 
 /** The number of owner records that are read together. */
 const BATCH_SIZE = 100
@@ -297,10 +303,6 @@ export class OwnersReconciler {
       this.#dirty.add(path)
       return done(null)
     }
-    const parts = path.split('/')
-    const named = parts.slice(folder.split('/').findIndex(isPerOwner))
-    const paths = named.map((_, i) => parts.slice(0, parts.length - i).join('/'))
-    // A directory that is not empty holds other data, and stays.
-    eachInSeries(paths, (each, next) => destination.removeDirectory(each, () => next(null)), done)
+    removeOwnerDirectory(destination, folder, path, done)
   }
 }

@@ -55,6 +55,14 @@ export class UserArchives {
     options.group.addLeaderJob(this.job)
   }
 
+  get isReconciled(): boolean {
+    return (
+      !this.#isBusy &&
+      !this.#hasFailed &&
+      this.#reconciled === this.#options.group.state.tables.parquet.userExports
+    )
+  }
+
   /** An archive was added to the directory and may have become an orphan. */
   markDirty(): void {
     this.#reconciled = null

@@ -38,7 +38,9 @@ function grow(count: number, domains: readonly number[]) {
       { ...NO_PLACEMENT, settings, nodes, shards },
       { reports, stalled: [], reachable: all, eligible: all },
     )
-    assert.ok(shards.filter(({ move }) => move).length <= 1)
+    assert.ok(shards.filter(({ move }) => move).length <= Math.max(1, nodes.length / 4))
+    const ends = shards.flatMap(({ move }) => (move ? [move.from?.node, move.to?.node] : []))
+    assert.equal(new Set(ends).size, ends.length)
     for (const shard of shards) assert.ok(spreadOf(movedReplicas(shard)) >= spreadOf(shard.replicas))
   }
   for (const shard of shards) assert.equal(spreadOf(shard.replicas), Math.min(3, new Set(domains).size))

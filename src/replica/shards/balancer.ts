@@ -1,6 +1,6 @@
 /**
  * Balancer (M24): a pure function from the placement and the state of the cluster to the shards' next placement. It
- * ends finished moves, begins all repairs, begins at most one other move, and finally balances the preferred leaders.
+ * ends finished moves, begins all repairs, begins a few other moves, and finally balances the preferred leaders.
  *
  * No move for balance puts more of a shard's replicas into one failure domain, or touches a shard with a silent
  * replica.
@@ -20,6 +20,9 @@ import { lowest } from '../../lib/lowest.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { majority } from '../members/configuration.ts'
 import { balanceLeaders, leaderCount } from './preferred-leaders.ts'
+
+/** The balancer copies one replica at a time for every so many nodes. No node takes part in two such moves. */
+const NODES_PER_COPY = 4
 
 export interface BalancerInputs {
   /** Both lists have shard K at index K - 1. */
@@ -77,8 +80,7 @@ class Balancer {
     for (const [at, shard] of shards.entries())
       if (shard.move === null) this.#begin('repair', this.#repairOf(shard, at))
     const { isPaused } = this.#placement.settings
-    if (!isPaused && !shards.some((shard, at) => this.#isCopying(shard, at)))
-      this.#begin('balance', this.#bestMove())
+    if (!isPaused) this.#beginBalancing()
     for (const [at, shard] of shards.entries()) shards[at] = this.#withLeader(shard)
     return isPaused || shards.some(({ move }) => move !== null) ? shards : balanceLeaders(shards)
   }
@@ -115,6 +117,18 @@ class Balancer {
     )
   }
 
+  #beginBalancing(): void {
+    const copies = this.#shards.filter((shard, at) => this.#isCopying(shard, at))
+    const busy = new Set(copies.flatMap(({ move }) => [move?.from?.node ?? 0, move?.to?.node ?? 0]))
+    const most = Math.max(1, Math.floor(this.#domains.size / NODES_PER_COPY))
+    for (let count = copies.length; count < most; count++) {
+      const move = this.#bestMove(busy)
+      if (move === undefined) return
+      this.#begin('balance', move)
+      busy.add(move.from?.node ?? 0).add(move.to ?? 0)
+    }
+  }
+
   #isCopying({ move }: ShardPlacement, at: number): boolean {
     const { voters } = must(this.#inputs.reports[at], 'report of a shard').configuration
     return move?.to != null && move.kind !== 'cancelled' && !isSwapped(move, voters)
@@ -141,19 +155,19 @@ class Balancer {
   }
 
   /** Removing a surplus replica comes first, then spreading over domains, and then evening out the counts. */
-  #bestMove(): CandidateMove | undefined {
+  #bestMove(busy: ReadonlySet<PeerId>): CandidateMove | undefined {
     const { reachable, eligible } = this.#inputs
     const moves: (CandidateMove & { readonly rank: readonly number[] })[] = []
     for (const [at, shard] of this.#shards.entries()) {
       const isHealthy = shard.replicas.every(({ node }) => reachable.has(node) && this.#domains.has(node))
       if (shard.move !== null || !isHealthy) continue
-      const targets = this.#nodesWithout(shard).filter((node) => eligible.has(node))
+      const targets = this.#nodesWithout(shard).filter((node) => eligible.has(node) && !busy.has(node))
       for (const from of shard.replicas) {
         const [neighbors, load] = [this.#neighbors(shard, from, from.node), this.#load(from.node)]
         const leads = Number(from.node === shard.preferredLeader)
         if (shard.replicas.length > wantedReplicas(this.#placement))
           moves.push({ at, from, to: null, rank: [0, -neighbors, -load, leads] })
-        for (const to of targets) {
+        for (const to of busy.has(from.node) ? [] : targets) {
           const [crowding, gap] = [this.#neighbors(shard, from, to) - neighbors, load - this.#load(to)]
           if (crowding < 0 || (crowding === 0 && gap > 1))
             moves.push({ at, from, to, rank: [1, crowding, -gap, leads] })

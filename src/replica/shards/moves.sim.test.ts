@@ -1,11 +1,16 @@
 /** Tests of moving replicas (M24, M25). */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { ParquetExport } from '../../parquet/parquet-export.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
-import { compact } from '../../testing/node-sim/shard-helpers.ts'
+import { compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
+import { runSql } from '../../testing/node-sim/sql-client.ts'
+import { patch } from '../../testing/patch.ts'
 import { MOVE_STALL_MS } from './move-watchdog.ts'
+import { DEPARTURE_MS } from './placement-reconciler.ts'
 
 const KEYS = Array.from({ length: 24 }, (_, at) => `key${at}`)
 
@@ -108,6 +113,47 @@ test('M24: a move without progress is reverted, and its node deletes the partial
   assert.ok(cluster.nodes.world.nowMs - sinceMs > MOVE_STALL_MS - 2_000)
   cluster.settle()
   assert.deepEqual([cluster.layout, storedShards(a2)], [['a1 b1 c1', 'a1 b1 c1'], []])
+})
+
+for (const [root, kept] of [
+  ['/data/storage', 0],
+  ['/shared', 2],
+] as const) {
+  test(`M24: the only replica leaves after its exported files are copied, and ${kept} of them stay in ${root}`, (t) => {
+    const cluster = new PlacedCluster(1, { names: ['a1'], params: { replicas: 1 } })
+    const filesOn = ({ sim }: Machine) =>
+      sim.disk.folders.paths().filter((path) => /\.(parquet|zip)$/.test(path))
+    const a1 = cluster.named('a1')
+    a1.kill()
+    a1.storageRoot = root
+    cluster.nodes.startAll()
+    runSql(cluster.nodes, a1, 'CREATE NAMESPACE app; CREATE USER TABLE t (id INT PRIMARY KEY)')
+    runSql(cluster.nodes, a1, 'INSERT INTO t VALUES (1); STORAGE FLUSH TABLE t; EXPORT USER DATA')
+    cluster.await('the files', () => filesOn(a1).length === 2)
+    const b1 = cluster.add('b1')
+    const resume = patch(ParquetExport.prototype, 'receive', () => () => {})
+    t.after(resume)
+    b1.ask({ kind: 'removeNode', name: 'a1' }, () => {})
+    cluster.nodes.pass(2 * DEPARTURE_MS)
+    assert.equal(groupOn(b1, 1).isVoter, false)
+    resume()
+    cluster.await('the deletion', () => storedShards(a1).length === 0)
+    assert.deepEqual([filesOn(a1).length, filesOn(b1).length], [kept, 2])
+  })
+}
+
+test('M25: a replica that is stopped answers its pending admin requests', () => {
+  const { nodes, machines } = new PlacedCluster(1)
+  const answers: (string | null)[] = []
+  for (const machine of machines) {
+    nodes.ask(machine, (_node, done) => {
+      const shard = groupOn(machine, 1)
+      shard.admin({ kind: 'transferLeader', to: null }, (error) => answers.push(error))
+      shard.stop()
+      done(true)
+    })
+  }
+  assert.equal(answers.filter(Boolean).length, 3)
 })
 
 const copyOn = (cluster: PlacedCluster) => cluster.named('a2').node?.groups.shards[0]?.replica

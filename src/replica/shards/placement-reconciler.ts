@@ -22,7 +22,7 @@ const CAMPAIGN_TICKS = 3
 
 export interface PlacementReconcilerOptions
   extends PlacementSource,
-    Pick<ReplicaOptions, 'group' | 'self' | 'clock' | 'transport' | 'timing'> {
+    Pick<ReplicaOptions, 'group' | 'self' | 'clock' | 'transport' | 'timing' | 'awaitsFiles'> {
   readonly meta: MetaReplica
   readonly replica: Replica
   readonly membership: Membership
@@ -71,10 +71,11 @@ export class PlacementReconciler {
 
   /** Records whether this replica is being copied. Returns true if it has no vote, and its node copies any shard. */
   noteCopy(isBehind: boolean): boolean {
-    const { replica, meta, group, self } = this.#options
+    const { replica, meta, group, self, awaitsFiles } = this.#options
     const { configuration } = replica
     const isVoter = configuration.isVoter(self.peerId)
-    if (isVoter || (configuration.contains(self.peerId) && !isBehind)) meta.copying.delete(group)
+    if (isVoter || (configuration.contains(self.peerId) && !isBehind && !awaitsFiles?.()))
+      meta.copying.delete(group)
     else meta.copying.add(group)
     return !isVoter && meta.copying.size > 0
   }
@@ -123,10 +124,12 @@ export class PlacementReconciler {
   }
 
   #hasDeparted(peer: PeerId, nowMs: number): boolean {
-    const { transport, timing } = this.#options
+    const { transport, timing, awaitsFiles } = this.#options
     if (this.#departing.peer !== peer) this.#departing = { peer, sinceMs: nowMs }
+    // It may have the only copy of a file that was committed just before the change.
+    if (awaitsFiles?.()) return false
     return (
-      nowMs - this.#departing.sinceMs >= DEPARTURE_MS ||
+      nowMs - this.#departing.sinceMs >= (timing.departureMs ?? DEPARTURE_MS) ||
       nowMs - transport.lastHeardMs(peer) > timing.silenceMs
     )
   }

@@ -27,6 +27,8 @@ import { type PlacementSource, placementIn } from './shard-placement.ts'
 
 /** How often the balancer runs while nothing changes. */
 const IDLE_MS = 1_000
+/** Every shard applies and reports each placement, so the balancer pauses after one for this long per shard. */
+const PAUSE_MS_PER_SHARD = 10
 
 export interface PlacerOptions
   extends PlacementSource,
@@ -47,6 +49,7 @@ export class Placer {
   readonly #requests: SettingsRequest[] = []
   #isProposing = false
   #nextMs = 0
+  #pauseEndMs = 0
 
   constructor(options: PlacerOptions) {
     this.#options = options
@@ -214,6 +217,7 @@ export class Placer {
   tick(nowMs: number): void {
     const { configuration, engine, nodeReports } = this.#options
     if (this.#isProposing || nowMs < this.#nextMs || engine.sharding.version === 0) return
+    if (nowMs < this.#pauseEndMs && this.#requests.length === 0) return
     const placement = this.#placement()
     if (placement.shards.every(({ move }) => move === null)) this.#nextMs = nowMs + IDLE_MS
     const nodes = placement.nodes
@@ -232,7 +236,9 @@ export class Placer {
       reachable: new Set(reachable),
       eligible: new Set(reachable.filter((node) => nodeReports.of(node)?.isEligible)),
     })
-    if (!isDeepStrictEqual({ ...next, shards }, placement)) this.#propose({ ...next, shards })
+    if (isDeepStrictEqual({ ...next, shards }, placement)) return
+    this.#pauseEndMs = nowMs + PAUSE_MS_PER_SHARD * shards.length
+    this.#propose({ ...next, shards })
   }
 
   /** This node does not lead. */

@@ -23,7 +23,7 @@ const COEXIST_MS = 1_000
 /** The destination may have been full, so the leader may be retrying with backoff. */
 const ARCHIVED_MS = 60_000
 const POLL_MS = 20
-const NEW_NAMES = ['x1', 'x2', 'x3']
+const NEW_NAMES = ['x1', 'x2', 'x3', 'x4', 'x5']
 
 export function verifyBackups(simulation: NodeSimulation, backups: BackupWorkload): void {
   const random = new SeededRandom(simulation.world.seed).fork('restores')
@@ -32,10 +32,10 @@ export function verifyBackups(simulation: NodeSimulation, backups: BackupWorkloa
   checkAllExist(simulation, backups, members, pick(members))
 
   const { destination, open, survivors } = backups
-  const isDestroyed = members.length === 1 || random.below(3) > 0
+  const isDestroyed = members.length < 3 || random.below(3) > 0
   const isAtHome = !isDestroyed || random.below(2) === 0
   const first = random.below(members.length)
-  const count = isDestroyed ? pick([1, 1, 2, 3]) : 1
+  const count = isDestroyed ? pick(simulation.params.movesReplicas ? [1, 3, 4, 5] : [1, 1, 2, 3]) : 1
   const old = members.map(({ name }) => name)
   const names = isAtHome ? old.slice(first, first + count) : NEW_NAMES.slice(0, count)
   for (const machine of members) {

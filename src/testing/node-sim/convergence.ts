@@ -16,8 +16,9 @@ import type { SimRequest } from './connection.ts'
 import { replicaName } from './invariants.ts'
 import type { Machine } from './machine.ts'
 import { hasNoPendingChange } from './migrator.ts'
+import { holdersOf } from './placement-checker.ts'
 import { RETRY_TIMEOUT_MS, retryUntilAnswered } from './retry-until-answered.ts'
-import { storeOf } from './shard-helpers.ts'
+import { misplacedOn, storeOf } from './shard-helpers.ts'
 import type { NodeSimulation } from './simulation.ts'
 import { readRowsOf } from './user-admin-client.ts'
 import { check } from './violation.ts'
@@ -76,6 +77,7 @@ export class Convergence {
     this.#await(LEVEL_MS, 'the engine level is raised on all members', () =>
       this.#members().every(({ node }) => node?.engine.engineLevel === params.engineLevel),
     )
+    if (params.shards > 0) this.#awaitBalance()
     this.#simulation.transactions?.finish(this.#members())
     this.#simulation.owners?.finish(this.#members())
     this.#simulation.triggers?.finish(this.#members())
@@ -115,8 +117,31 @@ export class Convergence {
       .join('; ')
   }
 
-  #members(): Machine[] {
-    return this.#simulation.machines.filter((machine) => !machine.removed)
+  /** M24: resumes the moves if they are paused, and waits for their end. */
+  #awaitBalance(): void {
+    const { world, placement } = this.#simulation
+    const problem = (): string => this.#members().map(misplacedOn).find(Boolean) ?? ''
+    let askMs = 0
+    this.#poll(
+      MEMBERS_MS,
+      () => `the moves end: ${problem()}`,
+      () => {
+        const paused = this.#members().find(({ node }) => node?.engine.sharding.placement.settings.isPaused)
+        if (paused !== undefined && world.nowMs >= askMs) {
+          askMs = world.nowMs + ASK_AGAIN_MS
+          paused.ask({ kind: 'setPlacement', settings: { isPaused: false } }, () => {})
+        }
+        return paused === undefined && this.#sameIndex() && problem() === ''
+      },
+    )
+    placement.checkBalance(this.#members())
+  }
+
+  #members(group = 0): Machine[] {
+    return holdersOf(
+      this.#simulation.machines.filter((machine) => !machine.removed),
+      group,
+    )
   }
 
   /** Starts every stopped member, now and whenever a node exits. */
@@ -313,7 +338,7 @@ export class Convergence {
   }
 
   #sameIndex(group = 0): boolean {
-    const indexes = this.#members().map((machine) => {
+    const indexes = this.#members(group).map((machine) => {
       const replica = machine.node?.groups.get(group)?.replica
       return replica == null || replica.applier.index < replica.core.commitIndex ? -1 : replica.applier.index
     })
@@ -323,7 +348,7 @@ export class Convergence {
   /** The stored state of every member, or null if one of them is down. */
   #contents(group: number): Content[] | null {
     const found: Content[] = []
-    const members = this.#members()
+    const members = this.#members(group)
     for (const machine of members) {
       const { node } = machine
       const applier = node?.groups.get(group)?.replica?.applier

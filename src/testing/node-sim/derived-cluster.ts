@@ -134,6 +134,7 @@ export class DerivedCluster {
     if (old === undefined) return done()
     const name = replicaName(machine.name, group)
     const node = must(machine.node, 'node')
+    if (node.groups.get(group) === undefined) return this.#compare(machine, group + 1, done)
     const { clusterId } = node.status()
     const { revision, tables } = must(node.engines[group], 'engine')
     check(clusterId !== oldId, () => `${name} is of the old cluster`)

@@ -51,6 +51,7 @@ export class FaultInjector {
     this.#beginWorldFaults(params)
     this.#every('partition', params.partitionMs, (random) => this.#partition(random))
     this.#every('membership', params.membershipMs, (random) => membership.change(random))
+    this.#every('placement', params.placementMs, (random) => membership.configure(random))
     this.#every('spoil', params.spoilMs, (random) => membership.corruptMember(random))
     this.#everyOnMachine('groupStall', params.groupStallMs, (machine, random) =>
       this.#stallGroup(machine, random),

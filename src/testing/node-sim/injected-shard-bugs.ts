@@ -1,10 +1,12 @@
 /** Injected bugs of clusters with shards (see injected-bugs.ts). */
+
 import type { AppliedState } from '../../api/group.ts'
 import { Groups } from '../../api/groups.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { LockTable } from '../../engine/locks/lock-table.ts'
 import { shardCommands } from '../../engine/shards/commands.ts'
 import { decodeItem } from '../../engine/shards/numbered-log.ts'
+import { movedReplicas, replicaId } from '../../engine/shards/placement.ts'
 import { ShardTaskList } from '../../engine/shards/task-list.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { Tables } from '../../engine/tables/tables.ts'
@@ -16,9 +18,11 @@ import { LogRetention } from '../../replica/durable/log-retention.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { CatalogHold } from '../../replica/shards/catalog-hold.ts'
 import { CatalogOrder } from '../../replica/shards/catalog-order.ts'
+import { PlacementReconciler } from '../../replica/shards/placement-reconciler.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { EntryIndex } from '../../storage/wal/entry-index.ts'
 import { FrameBuffer } from '../../storage/wal/frame-buffer.ts'
+import { GroupLog } from '../../storage/wal/group-log.ts'
 import { Relocation } from '../../storage/wal/relocation.ts'
 import { intercept, patch, patchGetter, undoAll } from '../patch.ts'
 
@@ -211,4 +215,30 @@ export const shardBugs = {
         }),
       ),
     ),
+  /** M24: a move promotes the new replica in one change, and demotes the old one in another. */
+  promotedBeforeDemotion: () =>
+    intercept(PlacementReconciler.prototype, 'promotionOf', ({ original }, learner) =>
+      original(learner).slice(0, 1),
+    ),
+  /** M25: the record of a deletion lacks the generation, so an old placement creates the replica again. */
+  replicaRevived: () =>
+    intercept(GroupLog.prototype, 'setReplica', ({ self, original }, replica, done) => {
+      if (!replica.isDeleted) return original(replica, done)
+      self.state.replica = { generation: 0, isDeleted: false }
+      original({ generation: 0, isDeleted: true }, done)
+    }),
+  /** M25: a node deletes a replica as soon as the shard reports its successor, even as a learner. */
+  replicaDeletedEarly: () =>
+    intercept(RaftGroup.prototype, 'placementOf', ({ self, original }, start) => {
+      const placement = original(start)
+      return () => ({
+        ...placement(),
+        shards: placement().shards.map((shard, at) => {
+          const to = shard.move?.to
+          const isAdded =
+            to && self.state.sharding.reports[at]?.configuration.learners.includes(replicaId(to))
+          return isAdded ? { ...shard, replicas: movedReplicas(shard), move: null } : shard
+        }),
+      })
+    }),
 } satisfies Record<string, () => Undo>

@@ -1,6 +1,6 @@
 /** The directed schedules for the injected bugs of shards, and what each violation must say. */
 import type { shardBugs } from './injected-shard-bugs.ts'
-import { NO_FAULTS, type NodeSimParams, OWNERS } from './params.ts'
+import { MOVING_OWNERS, NO_FAULTS, type NodeSimParams, OWNERS } from './params.ts'
 
 type Findings = Partial<Record<keyof typeof shardBugs, RegExp>>
 
@@ -93,6 +93,14 @@ export const SHARD_SCHEDULES: readonly (readonly [Partial<NodeSimParams>, Findin
   [
     { ...ONE_NODE, ownerMix: 'files', relayFaultRate: 0, faultyMs: 600, finalCrash: true },
     { foreignFilesRemoved: /every member has \S+parquet/ },
+  ],
+  [
+    MOVING_OWNERS,
+    {
+      promotedBeforeDemotion: /lowered its fault tolerance/,
+      replicaRevived: /revived the deleted replica/,
+      replicaDeletedEarly: /deleted the voter/,
+    },
   ],
   [FILLING, { segmentsNotFreed: /log segments/ }],
   [

@@ -12,7 +12,9 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { LogGroup } from '../../storage/wal/types.ts'
 import type { SimNetwork } from '../sim/network.ts'
+import type { SimProcess } from '../sim/process.ts'
 import type { Machine } from './machine.ts'
+import type { PlacementChecker } from './placement-checker.ts'
 import { QuorumChecker } from './quorum-checker.ts'
 import { check } from './violation.ts'
 
@@ -48,11 +50,12 @@ export function shardInvariants(
   machines: readonly Machine[],
   network: SimNetwork,
   shards: number,
+  placement?: PlacementChecker,
 ): Invariants[] {
-  return Array.from(
-    { length: shards },
-    (_, at) => new Invariants(machines, new QuorumChecker(network), at + 1),
-  )
+  return Array.from({ length: shards }, (_, at) => {
+    const copies = new QuorumChecker(network, (...change) => placement?.checkChange(at + 1, ...change))
+    return new Invariants(machines, copies, at + 1)
+  })
 }
 
 export function replicaName(machine: string, group: number): string {
@@ -90,10 +93,11 @@ export class Invariants {
     return this.#committed.get(index)?.term
   }
 
-  /** Call after every event. */
-  afterEvent(): void {
+  /** Call after every event. An event of a process changes no other machine. */
+  afterEvent(process: SimProcess | null = null): void {
     const look = this.#events++ % EVENTS_PER_FULL_CHECK === 0
     for (const machine of this.#machines) {
+      if (!look && process !== null && process.name !== machine.name) continue
       const seen = this.#seenOf(machine)
       if (seen === null) continue
       this.#checkCore(seen.name, seen)

@@ -121,6 +121,8 @@ export class Machine {
   confirmOutageUntil = 0
   /** The --shards of its next process. */
   shards: number
+  /** The --storage-root of its next process. */
+  storageRoot = `${DATA_DIRECTORY}/storage`
   /** Its failure domain. */
   domain: string
   /** The groups whose frames it does not receive, which stalls single replicas. */
@@ -141,12 +143,12 @@ export class Machine {
     const { network, name, params } = options
     this.name = name
     this.shards = params.shards
-    this.domain = name
     this.version = options.version ?? params.engineLevel
     this.newestVersion = this.version
     this.#options = options
     const { latencyMs, syncMs, clockSkewMs, clockDrift, slowSync } = params
     const random = network.world.random.fork(`machine ${name}`)
+    this.domain = params.domains === 0 ? name : `d${random.below(params.domains)}`
     const around = (width: number): number => (random.float() * 2 - 1) * width
     this.sim = new SimNode(network, name, {
       catalog: JOBS,
@@ -328,7 +330,7 @@ export class Machine {
       }),
       name: this.name,
       folder: DATA_DIRECTORY,
-      storageRoot: `${DATA_DIRECTORY}/storage`,
+      storageRoot: this.storageRoot,
       fileLimits: SMALL_FILES,
       peerListen: { host: '', port: PEER_PORT },
       peerAddress: addressOf(this.name),
@@ -347,7 +349,7 @@ export class Machine {
       trailingLogBytes: params.trailingLogBytes,
       watchHistoryBytes: params.watchHistoryBytes,
       lowSpaceBytes: LOW_SPACE_BYTES,
-      timing: this.#options.timing ?? DEFAULT_TIMING,
+      timing: { ...(this.#options.timing ?? DEFAULT_TIMING), departureMs: params.departureMs },
       confirmOutageUntil: this.confirmOutageUntil,
       coreLimits: { appendBytes: params.appendBytes },
       engineLevel: this.version,

@@ -7,6 +7,7 @@ import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_REPLICAS } from '../../protocol/shards.ts'
+import { DEPARTURE_MS } from '../../replica/shards/placement-reconciler.ts'
 import { pick } from '../random-choice.ts'
 import { OWNER_MIXES } from './owners/mixes.ts'
 import { TRANSACTION_MIXES } from './transactions/mixes.ts'
@@ -15,8 +16,16 @@ export interface NodeSimParams {
   readonly nodes: number
   /** The --shards flag of every node. It is drawn only in seeds with owners. */
   readonly shards: number
-  /** The --replicas flag of every node. */
+  /** The --replicas flag of every node. Below three, no disk is ever lost. */
   readonly replicas: number
+  /** The number of failure domains from which each machine draws its own; 0 = one for each machine. */
+  readonly domains: number
+  /** Selects clusters of up to seven nodes whose replicas move often. Requires `owners`. */
+  readonly movesReplicas: boolean
+  /** Mean milliseconds between changes of the placement's settings; 0 = never. */
+  readonly placementMs: number
+  /** Timing.departureMs */
+  readonly departureMs: number
   /** Accounts with rows in a USER table. 0 unless requested; they then replace most other clients. */
   readonly owners: number
   /** The owners' connections. There is an administrator for every three. */
@@ -195,6 +204,7 @@ const WITHOUT_OTHER_CLIENTS: Partial<NodeSimParams> = {
 export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {}): NodeSimParams {
   const params = { ...drawAll(random), ...given }
   if (params.transactors > 0) return { ...params, ...drawForTransactions(random, params), ...given }
+  if (params.movesReplicas) return { ...params, ...drawForPlacement(random, params), ...given }
   if (params.owners > 0) return { ...params, ...drawForOwners(random, params), ...given }
   if (params.triggerWriters > 0) return { ...params, ...drawForTriggers(random, params), ...given }
   // The backup checks assume that all table rows are bank accounts.
@@ -252,6 +262,7 @@ function drawAll(random: Random): NodeSimParams {
     transactionMix: 'all',
     outageMs: 0,
     ...{ shards: 0, replicas: DEFAULT_REPLICAS, groupStallMs: 0, laggingGroup: null, relayFaultRate: 0 },
+    ...{ domains: 0, movesReplicas: false, placementMs: 0, departureMs: DEPARTURE_MS },
     ...{ owners: 0, ownerClients: 6, ownerMix: 'all', warmsUp: false },
 
     engineLevel: ENGINE_LEVEL,
@@ -348,6 +359,30 @@ function drawForOwners(random: Random, drawn: NodeSimParams): Partial<NodeSimPar
   }
 }
 
+/** Clients are slow and departures short, so that most of a seed's cost goes into moves. */
+function drawForPlacement(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
+  const { between, sometimes, pick } = drawing(random)
+  return {
+    ...drawForOwners(random, drawn),
+    // A move takes many round trips, and some must end while there are still faults.
+    ...Object.fromEntries(DISRUPTIONS.map((kind) => [kind, drawn[kind] * 3])),
+    nodes: pick(1, 2, 3, 3, 3, 3, 4, 4, 4, 5, 6, 7),
+    shards: pick(1, 1, 2, 2, 2, 3, 4),
+    replicas: pick(1, 1, 2, 2, 3, 3, 3, 3, 3, 5),
+    domains: pick(0, 1, 2, 3, 3, 4),
+    membershipMs: between(200, 800),
+    placementMs: sometimes(0.6, 300, 1_500),
+    departureMs: pick(0, 100, 400),
+    groupStallMs: sometimes(0.4, 600, 2_000),
+    faultyMs: between(2_000, 4_000),
+    clients: pick(0, 0, 0, 1),
+    thinkMs: 300,
+    ownerClients: 3,
+    transactorThinkMs: pick(500, 1_000),
+    backupMs: random.below(4) === 0 ? 2 * drawn.backupMs : 0,
+  }
+}
+
 /** Followers often stop applying, so that they plan with outdated triggers and functions. */
 function drawForTriggers(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
   const { between, sometimes, pick } = drawing(random)
@@ -405,6 +440,9 @@ export const MANY_SNAPSHOTS: Partial<NodeSimParams> = {
 
 /** Selects the workload of USER tables, on zero to four shards. */
 export const OWNERS: Partial<NodeSimParams> = { owners: 4 }
+
+/** The same workload while nodes come and go, and replicas move (M24, M25). */
+export const MOVING_OWNERS: Partial<NodeSimParams> = { owners: 3, movesReplicas: true }
 
 /** Selects the transaction workload. */
 export const TRANSACTORS: Partial<NodeSimParams> = { transactors: 6 }

@@ -33,15 +33,20 @@ interface ReplicaView {
   isDeleted: boolean
 }
 
+/** Gets each change of a group's configuration, when the first replica applies it. */
+export type VotersListener = (before: ConfState['voters'], after: ConfState['voters']) => void
+
 export class QuorumChecker {
   /** By peer id. A wiped machine becomes a new peer, and its earlier acknowledgements still count. */
   readonly #copies = new Map<number, ReplicaView>()
   readonly #leaders = new Map<Term, ReplicaView>()
   readonly #network: SimNetwork
+  readonly #onVoters: VotersListener
   /** The highest index that any replica has applied, and the configuration there. */
   #newest: { readonly index: Index; readonly conf: ConfState } | null = null
 
-  constructor(network: SimNetwork) {
+  constructor(network: SimNetwork, onVoters: VotersListener = () => {}) {
+    this.#onVoters = onVoters
     this.#network = network
   }
 
@@ -51,6 +56,9 @@ export class QuorumChecker {
     if (copy?.core !== core) {
       const { commitIndex, confState } = core
       const { name } = process
+      // M25: a replica whose deletion was not yet durable returns with its log.
+      const isRevived = copy?.isDeleted === true && copy.stableIndex > 0 && core.lastIndex === 0
+      check(!isRevived, () => `${name} revived the deleted replica ${core.peerId} without its log`)
       copy = {
         name,
         process,
@@ -76,7 +84,10 @@ export class QuorumChecker {
     if (core.role === 'leader') this.#checkCommit(copy)
     copy.commitIndex = core.commitIndex
     copy.conf = core.confState
-    if (applier.index > (this.#newest?.index ?? -1)) this.#newest = { index: applier.index, conf: copy.conf }
+    if (applier.index <= (this.#newest?.index ?? -1)) return
+    if (this.#newest !== null && this.#newest.conf !== copy.conf)
+      this.#onVoters(this.#newest.conf.voters, copy.conf.voters)
+    this.#newest = { index: applier.index, conf: copy.conf }
   }
 
   /** M25: a node deletes a replica only after the shard has stopped counting its vote. */

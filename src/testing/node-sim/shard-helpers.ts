@@ -63,7 +63,8 @@ export function compact(machine: Machine, done: (isDone: true) => void, group = 
 }
 
 /** Describes work in or between the node's groups that has not ended; '' if there is none. */
-export function unsettledOn({ name, node }: Machine): string {
+export function unsettledOn(machine: Machine): string {
+  const { name, node } = machine
   if (node === null) return ''
   const meta = node.engine.sharding
   for (const { id, state, replica } of node.groups.all) {
@@ -82,11 +83,13 @@ export function unsettledOn({ name, node }: Machine): string {
     if (Math.min(version, sharding.version) < meta.version) return `${where} lacks a record`
     if (delivered !== sharding.outbox.last) return `${where} has undelivered items`
   }
-  return misplacedOn(name, node)
+  return misplacedOn(machine)
 }
 
-/** M24: no shard is moving, and the node's replicas and their members are exactly those of the placement. */
-function misplacedOn(name: string, { groups }: Node): string {
+/** M24: no shard has to move, and the node's replicas and their members are exactly those of the placement. */
+export function misplacedOn({ name, node, isUp }: Machine): string {
+  if (node === null || !isUp) return `${name} does not run`
+  const { groups } = node
   const { placement, self } = groups.meta
   for (const [at, { replicas, move }] of placement.shards.entries()) {
     const where = replicaName(name, at + 1)
@@ -99,7 +102,7 @@ function misplacedOn(name: string, { groups }: Node): string {
     if (!areSamePeers(voters, replicas.map(replicaId)) || votersOutgoing.length + learners.length > 0)
       return `${where} has other members than its placement`
   }
-  return ''
+  return groups.shardCount === 0 || groups.meta.isBalanced ? '' : `${name} has an unbalanced placement`
 }
 
 function areSamePeers(a: readonly PeerId[], b: readonly PeerId[]): boolean {

@@ -30,6 +30,7 @@ import { MembershipChanges } from './membership.ts'
 import { MigrationOracle, Migrator } from './migrator.ts'
 import { OwnerWorkload } from './owners/workload.ts'
 import { drawNodeParams, type NodeSimParams } from './params.ts'
+import { PlacementChecker } from './placement-checker.ts'
 import { MessageOrder, SimPublisher } from './publisher.ts'
 import { QueueOracle, QueueWorker } from './queue-worker.ts'
 import { QuorumChecker } from './quorum-checker.ts'
@@ -93,6 +94,7 @@ class NodeSimulation {
   /** That of the meta group. */
   readonly invariants: Invariants
   readonly shardInvariants: readonly Invariants[]
+  readonly placement = new PlacementChecker()
   readonly logBound = new LogBound()
   readonly membership: MembershipChanges
   readonly clients: KeyValueClient[] = []
@@ -137,6 +139,7 @@ class NodeSimulation {
   snapshots = 0
   ownEnds = 0
   deletedReplicas = 0
+  deletedUnderFaults = 0
 
   constructor(seed: number, options: NodeSimOptions) {
     this.world = new SimWorld(seed, { traceEvents: REPORT_LINES })
@@ -156,9 +159,9 @@ class NodeSimulation {
       isStopped: false,
     }
     this.invariants = new Invariants(this.machines, copies)
-    this.shardInvariants = shardInvariants(this.machines, this.network, shards)
+    this.shardInvariants = shardInvariants(this.machines, this.network, shards, this.placement)
     this.membership = new MembershipChanges(
-      { world, machines: this.machines, addMachine: () => this.#addMachine() },
+      { world, params: this.params, machines: this.machines, addMachine: () => this.#addMachine() },
       world.random.fork('membership'),
     )
     this.#topology = new Topology(this.network, this.params, new SeededRandom(seed).fork('distances'))
@@ -215,6 +218,7 @@ class NodeSimulation {
       () => 'the end of the faults',
       Infinity,
     )
+    this.deletedUnderFaults = this.deletedReplicas
     new Convergence(this).run()
   }
 
@@ -271,8 +275,8 @@ class NodeSimulation {
     } catch (error) {
       if (!(error instanceof ProcessEnded)) throw error
     }
-    this.invariants.afterEvent()
-    for (const shard of this.shardInvariants) shard.afterEvent()
+    this.invariants.afterEvent(this.world.lastProcess)
+    for (const shard of this.shardInvariants) shard.afterEvent(this.world.lastProcess)
     this.backups?.afterEvent()
   }
 
@@ -297,6 +301,7 @@ class NodeSimulation {
           this.faults.disturbRelay(machine, group)
         })
         if (this.params.shards > 0) this.logBound.follow(machine, node, this.params.segmentBytes)
+        if (this.params.shards > 0) this.placement.follow(machine, node)
         if (this.params.messengers > 0) this.messageOrder.follow(node, name)
         if (this.params.mirrors > 0) this.liveTruth.follow(node)
         if (this.params.leaseHolders > 0) this.leases.follow(node)
@@ -373,7 +378,12 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...simulation.owners?.counts,
       ...(simulation.params.shards === 0
         ? {}
-        : { ...simulation.logBound.counts, deletedReplicas: simulation.deletedReplicas }),
+        : {
+            ...simulation.logBound.counts,
+            ...simulation.placement.counts,
+            deletedReplicas: simulation.deletedReplicas,
+            deletedUnderFaults: simulation.deletedUnderFaults,
+          }),
       ...simulation.triggers?.oracle.attempts.counts,
       ...simulation.transactions?.oracle.counts,
     },

@@ -29,6 +29,8 @@ export class SimWorld {
   readonly seed: number
   /** For the test's own choices. Components fork their own. */
   readonly random: Random
+  /** The process of the last event; null if it had none. */
+  lastProcess: SimProcess | null = null
   readonly #ties: Random
   readonly #heap = new SimHeap()
   readonly #trace: SimTrace
@@ -187,6 +189,7 @@ export class SimWorld {
     event.run = null
     this.#nowMs = event.time
     this.#eventCount++
+    this.lastProcess = event.process
     this.#trace.record(event.time, event.process?.id ?? 0, event.process?.name ?? '', event.label)
     this.#isRunning = true
     run()

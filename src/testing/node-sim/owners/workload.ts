@@ -2,6 +2,7 @@
  * Owner workload (M2 to M21): accounts that use a USER table while administrators change it and them, and the checks
  * after the faults have ended. It is the same with and without shards.
  */
+
 import type { Row } from '../../../engine/state/store.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Random } from '../../../lib/random.ts'
@@ -12,6 +13,7 @@ import { checkTable } from '../../engine/table-invariants.ts'
 import { recordedExportFiles } from '../export-files.ts'
 import { replicaName } from '../invariants.ts'
 import type { Machine } from '../machine.ts'
+import { holdersOf } from '../placement-checker.ts'
 import { unsettledOn } from '../shard-helpers.ts'
 import type { NodeSimulation } from '../simulation.ts'
 import { TransactionClient } from '../transactions/client.ts'
@@ -100,9 +102,10 @@ export class OwnerWorkload {
     this.#catalog.verify()
   }
 
-  /** A group stores only its own owners, their indexes match their rows, and every member has their Parquet files. */
+  /** A group stores only its own owners, their indexes match their rows, and only its nodes have their files. */
   checkRecords(members: readonly Machine[], group: number, records: readonly Row[]): void {
-    const engine = must(members[0]?.node?.engines[group], 'engine')
+    const holders = holdersOf(members, group)
+    const engine = must(holders[0]?.node?.engines[group], 'engine')
     const table = notesIn(engine)
     if (table === null) return
     const own = records.filter(({ key }) => tableAt(key) === table.id)
@@ -124,7 +127,10 @@ export class OwnerWorkload {
     for (const path of recordedExportFiles(engine, table.id, range)) {
       this.#attempts.count('parquetFiles')
       this.#await(`every member has ${path}`, () =>
-        members.map(({ name, sim }) => (sim.disk.peek(path) === null ? name : '')),
+        holders.map(({ name, sim }) => (sim.disk.peek(path) === null ? name : '')),
+      )
+      this.#await(`other nodes remove ${path}`, () =>
+        members.map((one) => (holders.includes(one) || one.sim.disk.peek(path) === null ? '' : one.name)),
       )
     }
   }
