@@ -12,6 +12,8 @@ import type { OwnBackup } from './own-backups.ts'
 import { RetryState } from './retry-state.ts'
 
 const INTERVAL_MS = 60_000
+/** How often the other nodes of a cluster with shards are asked about their logs. */
+const POLL_MS = 1_000
 const BACKLOG_BYTES = 16 * 1024 * 1024
 
 export interface LogArchiveJobOptions {
@@ -19,8 +21,6 @@ export interface LogArchiveJobOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly leads: () => boolean
-  /** Fails unless this node serves every shard. */
-  readonly checkShards: () => Error | null
   readonly archiver: NodeArchiver
   readonly backups: BackupJob
   readonly destination: (done: Callback<LeaderDestination>) => void
@@ -33,6 +33,7 @@ export class LogArchiveJob {
   /** Called when the run in progress ends. */
   #whenIdle: (() => void) | null = null
   #nextMs = 0
+  #pollMs = 0
   /** The newest backup (complete or in progress) at the last run. Each new backup triggers a run. */
   #newest: OwnBackup | null = null
   /** The log after this backup and all earlier ones is gone. Only a newer backup helps. */
@@ -62,13 +63,19 @@ export class LogArchiveJob {
   tick(): void {
     const { clock, plan, archiver, backups } = this.#options
     const nowMs = clock.monotonicMs()
+    const polls = nowMs >= this.#pollMs
+    if (polls) {
+      this.#pollMs = nowMs + POLL_MS
+      archiver.poll(() => {})
+    }
     const baseBackups = backups.baseBackups
     const newest = baseBackups.at(-1)
     // The archive needs a base backup to follow.
     if (this.#isBusy || newest === undefined || newest === this.#gapAfter) return
     if (!this.attempts.mayTry) return
     const isNew = newest !== this.#newest
-    if (nowMs < this.#nextMs && !isNew && archiver.waitingBytes < BACKLOG_BYTES) return
+    const isUrgent = archiver.waitingBytes >= BACKLOG_BYTES || (polls && archiver.isExposed)
+    if (nowMs < this.#nextMs && !isNew && !isUrgent) return
     this.#isBusy = true
     this.#newest = newest
     this.#nextMs = nowMs + Math.min(INTERVAL_MS, plan.everyMs)
@@ -95,11 +102,10 @@ export class LogArchiveJob {
   }
 
   #archive(baseBackups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
-    const { destination: open, archiver, checkShards } = this.#options
+    const { destination: open, archiver } = this.#options
     open((error, destination) => {
-      const refusal = error ?? checkShards()
-      if (refusal === null) archiver.archive(destination, baseBackups, done)
-      else done(refusal, 'unknown')
+      if (error === null) archiver.archive(destination, baseBackups, done)
+      else done(error, 'unknown')
     })
   }
 }

@@ -20,7 +20,7 @@ import {
 import { writeArchiveSegment } from '../storage/backup/archive-writer.ts'
 import { type BackupTarget, pathIn } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import type { Log } from '../storage/wal/types.ts'
+import type { Log, LogGroup } from '../storage/wal/types.ts'
 import type { OwnBackup } from './own-backups.ts'
 
 /** A segment ends with the entry that brings it to this size. */
@@ -28,13 +28,17 @@ const SEGMENT_BYTES = 64 * 1024 * 1024
 /** A smaller segment is rewritten with the entries after it, to avoid one object per minute. */
 const SMALL_BYTES = 1024 * 1024
 
+export interface ArchivableLog extends Pick<Log, 'bytesSince' | 'engineLevel'> {
+  group(id: number): Pick<LogGroup, 'firstIndex' | 'lastIndex' | 'read'>
+}
+
 export interface LogArchiverOptions {
   readonly clusterId: string
   readonly group: number
   /** The cluster's number of shards. */
   readonly shards?: number
-  readonly log: Pick<Log, 'group' | 'bytesSince' | 'engineLevel'>
-  /** The last applied entry: it and all before it are committed. It is 0 while this node has no replica. */
+  readonly log: ArchivableLog
+  /** The last applied entry: it and all before it are committed. It is 0 while no replica is reachable. */
   readonly appliedIndex: () => number
   /** Converts a log time to the wall-clock time of that moment. */
   readonly toWall: (logMs: number) => number
@@ -42,8 +46,8 @@ export interface LogArchiverOptions {
 }
 
 /**
- * gap: unarchived entries are gone, and only a new backup helps. unknown: the next call checks again. behind: this
- * node's replica of a shard has not applied what another node has archived.
+ * gap: unarchived entries are gone, and only a new backup helps. unknown: the next call checks again. behind: no
+ * reachable replica of a shard has applied what is already archived.
  */
 export type ArchiveOutcome = 'archived' | 'gap' | 'unknown' | 'behind'
 
@@ -65,6 +69,11 @@ export class LogArchiver {
   /** Call when the destination has changed or other nodes may have written to it. */
   forget(): void {
     this.#index = null
+  }
+
+  /** The last archived entry; 0 if unknown. */
+  get index(): number {
+    return this.#index ?? 0
   }
 
   /** The size of the log that is not archived yet. */
@@ -103,7 +112,7 @@ export class LogArchiver {
     if (newest === undefined) return done(null, 'unknown')
     this.#ownSegments(target, (error, segments) => {
       if (error !== null) return done(error, 'unknown')
-      if (segments === null) return done(null, 'behind')
+      if (segments === null || this.#lacks(1)) return done(null, 'behind')
       const ends = this.#endsAfter(segments, backups)
       if (ends.length === 0) return this.#gap(done)
       this.#follow(target, [...ends, { backup: newest, segment: null }], (failure) => {
@@ -136,12 +145,12 @@ export class LogArchiver {
     return { clusterId, group: this.#shards > 0 ? group : undefined }
   }
 
-  /** This node need not lead a shard, so only the entries that it has applied can be compared with the archive. */
+  /** A shard's leader may be unreachable, so only applied entries can be compared with the archive. */
   #isBehind(segments: readonly ArchiveSegment[]): boolean {
     return segments.some(({ last }) => this.#lacks(last))
   }
 
-  /** This can become true during any call to the destination, because a replica is deleted with its log (M25). */
+  /** This can become true during any call to the destination, because replicas fail or are deleted (M25). */
   #lacks(index: number): boolean {
     return this.#isShard && index > this.#options.appliedIndex()
   }
@@ -212,7 +221,7 @@ export class LogArchiver {
     this.#needsRecheck = false
     // forget() was called meanwhile.
     if (index === null) return done(null, 'unknown')
-    if (this.#lacks(until.index)) return done(null, 'behind')
+    if (this.#lacks(Math.max(1, until.index))) return done(null, 'behind')
     if (index + 1 < groupLog.firstIndex()) return this.#gap(done)
     if (index >= until.index) {
       if (!this.#isShard) this.untilMs = until.wallMs
@@ -223,12 +232,13 @@ export class LogArchiver {
     const small = this.#small !== null && this.#small.first >= groupLog.firstIndex() ? this.#small : null
     // A segment starts with its predecessor's last entry, so that a reader can verify that they connect.
     const first = small?.first ?? Math.max(index, groupLog.firstIndex())
-    const bytes = log.bytesSince(group, first) - log.bytesSince(group, last + 1)
+    let bytes = 0
     const range = { first, last, sinceMs: small?.fromMs ?? this.untilMs }
-    const read: typeof groupLog.read = (low, high, maxBytes, then) => {
-      if (!this.#lacks(last)) log.group(group).read(low, high, maxBytes, then)
-      else then(codedError('COMPACTED', 'the replica was deleted'), [])
-    }
+    const read: typeof groupLog.read = (low, high, maxBytes, then) =>
+      groupLog.read(low, high, maxBytes, (error, entries) => {
+        if (error === null) for (const { frame } of entries) bytes += frame.length
+        then(error, entries)
+      })
     const source = { ...this.#identity, engineLevel: log.engineLevel, read }
     const timeOf = this.#isShard ? restorePointMs : undefined
     writeArchiveSegment({ target, toWall, timeOf, ...source, ...range }, (error, summary) => {

@@ -1,10 +1,10 @@
 /**
- * Node archiver: archives the logs of all groups from this node's replicas (M21). A restore needs every group, so the
- * archive is as recent as its oldest log, a gap in one log is a gap in all, and they share the limit of R9.
+ * Node archiver: archives the logs of all groups, wherever their replicas are (M21). A restore needs every group, so
+ * the archive is as recent as its oldest log, and a gap in one log is a gap in all.
  */
 import { must } from '../lib/assert.ts'
-import { errorCode } from '../lib/coded-error.ts'
-import { limits } from '../protocol/limits.ts'
+import { codedError, errorCode } from '../lib/coded-error.ts'
+import type { PeerId } from '../protocol/members.ts'
 import { backupName } from '../storage/backup/names.ts'
 import { readBackupFile } from '../storage/backup/read-backup.ts'
 import { lastEntries } from '../storage/backup/sharded-manifest.ts'
@@ -13,6 +13,7 @@ import type { Callback } from '../storage/disk.ts'
 import { eachInSeries } from '../storage/steps.ts'
 import { type ArchiveOutcome, LogArchiver, type LogArchiverOptions } from './log-archiver.ts'
 import type { OwnBackup } from './own-backups.ts'
+import type { ShardLogs } from './shard-logs.ts'
 
 /** Such a backup cannot be restored, so no log needs to follow it. */
 const UNUSABLE = new Set(['ENOENT', 'CORRUPT'])
@@ -22,8 +23,11 @@ export class NodeArchiver {
   readonly #archivers: readonly LogArchiver[]
   /** Each group's last entry, from the descriptors that were read. */
   readonly #lastEntries = new WeakMap<OwnBackup, readonly number[]>()
+  /** Null without shards. */
+  readonly #shardLogs: ShardLogs | null
 
-  constructor(logs: readonly LogArchiverOptions[]) {
+  constructor(logs: readonly LogArchiverOptions[], shardLogs: ShardLogs | null) {
+    this.#shardLogs = shardLogs
     this.#archivers = logs.map((options) => new LogArchiver(options))
   }
 
@@ -35,8 +39,27 @@ export class NodeArchiver {
     return this.#archivers.reduce((sum, { waitingBytes }) => sum + waitingBytes, 0)
   }
 
+  /** A new replica lacks unarchived entries, so the archive depends on the older ones until it has caught up. */
+  get isExposed(): boolean {
+    return this.#archivers.some(
+      ({ index }, group) => index > 0 && this.#shardLogs?.isMissedBySome(group, index),
+    )
+  }
+
+  dependsOn(node: PeerId, shard: number): boolean {
+    return !this.#shardLogs?.isHeldWithout(node, shard, must(this.#archivers[shard], 'archiver').index)
+  }
+
+  poll(done: () => void): void {
+    if (this.#shardLogs === null) done()
+    else
+      this.#shardLogs.poll(
+        this.#archivers.map(({ index }) => index),
+        done,
+      )
+  }
+
   freeIndex(group: number): number {
-    if (this.waitingBytes > limits.backupLogBytes) return Number.POSITIVE_INFINITY
     return must(this.#archivers[group], 'archiver').freeIndex
   }
 
@@ -48,11 +71,23 @@ export class NodeArchiver {
     for (const archiver of this.#archivers) archiver.requestRecheck()
   }
 
+  archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
+    this.poll(() =>
+      this.#archiveAll(target, backups, (error, outcome) => {
+        const lost = this.#archivers.findIndex((archiver) => archiver.goal().index === 0)
+        done(
+          error ?? (lost > 0 ? codedError('GONE', `no replica of shard ${lost} is reachable`) : null),
+          outcome,
+        )
+      }),
+    )
+  }
+
   /**
    * All goals are fixed at once, and the meta group goes first. No shard is ahead of it (M10), so the archive has the
    * origin of every record in a shard's log, and nothing is written next to another history.
    */
-  archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
+  #archiveAll(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
     const goals = this.#archivers.map((archiver) => archiver.goal())
     const from = (group: number, soFar: ArchiveOutcome): void => {
       const archiver = this.#archivers[group]

@@ -11,6 +11,7 @@ import { LogArchiveJob } from './log-archive-job.ts'
 import type { LogArchiverOptions } from './log-archiver.ts'
 import { NodeArchiver } from './node-archiver.ts'
 import { BackupScrubber } from './scrub.ts'
+import type { ShardLogs } from './shard-logs.ts'
 
 /** A slower call to the destination is reported as a failure. No other call starts until it ends. */
 const RESPONSE_TIMEOUT_MS = 60_000
@@ -21,15 +22,15 @@ const FLUSH_PROBLEMS = {
   archived: null,
   gap: 'the archive has a gap',
   unknown: 'the archive has a gap',
-  behind: "this node's replica of a shard is behind",
+  behind: 'the reachable replicas of a shard are behind',
 } as const
 
 export interface BackupPlanRunnerOptions extends Omit<BackupJobOptions, 'destination' | 'scrubber'> {
   /** Indexed by group. */
   readonly logs: readonly LogArchiverOptions[]
   readonly clock: Clock
-  /** Fails unless this node serves every shard. */
-  readonly checkShards: () => Error | null
+  /** Null without shards. */
+  readonly shardLogs: ShardLogs | null
   /** Fails if the destinations of earlier plans hang: each blocks one of this process's four I/O threads. */
   readonly mayOpen: () => Error | null
   /** Fails if this node needs the space on the destination's disk itself. */
@@ -40,7 +41,7 @@ export class BackupPlanRunner {
   readonly #options: BackupPlanRunnerOptions
   readonly #backups: BackupJob
   readonly #log: LogArchiveJob
-  readonly #archiver: NodeArchiver
+  readonly archiver: NodeArchiver
   readonly #scrubber: BackupScrubber
   #destination: LeaderDestination | null = null
   /** This node's key can decrypt what is at the destination. */
@@ -58,13 +59,13 @@ export class BackupPlanRunner {
     const { logMs } = options
     const destination = (done: Callback<LeaderDestination>): void => this.#open(done)
     this.#options = options
-    this.#archiver = new NodeArchiver(options.logs)
+    this.archiver = new NodeArchiver(options.logs, options.shardLogs)
     const leads = (): boolean => logMs() !== null
     this.#scrubber = new BackupScrubber({ ...options, destination, leads })
     this.#backups = new BackupJob({ ...options, destination, scrubber: this.#scrubber })
     this.#log = new LogArchiveJob({
       ...options,
-      archiver: this.#archiver,
+      archiver: this.archiver,
       backups: this.#backups,
       leads,
       destination,
@@ -130,7 +131,7 @@ export class BackupPlanRunner {
   /** The group's log may be compacted up to here. */
   freeIndex(group: number): number {
     return this.#options.plan.log && this.#isLeading
-      ? this.#archiver.freeIndex(group)
+      ? this.archiver.freeIndex(group)
       : Number.POSITIVE_INFINITY
   }
 
@@ -145,7 +146,7 @@ export class BackupPlanRunner {
       durationMs,
       failures: failures + this.#log.attempts.failures,
       damaged: this.#isLeading ? this.#scrubber.damaged.size : 0,
-      logMs: plan.log ? this.#archiver.untilMs : null,
+      logMs: plan.log ? this.archiver.untilMs : null,
     }
   }
 

@@ -34,14 +34,18 @@ export class RestorePointMarker {
    * Makes the writes before a shutdown restorable. Followers do this too: when all nodes stop together, the quorums
    * would otherwise be gone before the leader's record has reached the shards.
    */
-  markLast(done: () => void): void {
-    const { meta, all, shards } = this.#groups
-    if (shards.length === 0 || meta.cluster.leader === 0) return done()
-    const { version } = meta.state.sharding
+  markLast(done: (isMissed: boolean) => void): void {
+    const { meta, shardCount } = this.#groups
+    if (shardCount === 0 || meta.cluster.leader === 0) return done(shardCount > 0)
+    const { sharding } = meta.state
+    const { version } = sharding
     const untilMs = this.#clock.monotonicMs() + LAST_POINT_MS
     const wait = (): void => {
-      const isMarked = all.every(({ state }) => state.sharding.version > version)
-      if (isMarked || this.#clock.monotonicMs() >= untilMs) done()
+      const isMarked = sharding.reports.every(
+        (report, at) =>
+          Math.max(report.version, this.#groups.get(at + 1)?.state.sharding.version ?? 0) > version,
+      )
+      if (isMarked || this.#clock.monotonicMs() >= untilMs) done(!isMarked)
       else this.#clock.setTimer(POLL_MS, wait)
     }
     meta.submit(emptyRecordCommand(), () => {})

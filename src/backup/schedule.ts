@@ -8,31 +8,37 @@ import type { BackupPlan } from '../api/backup-plan.ts'
 import type { BackupApi } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { Groups } from '../api/groups.ts'
-import type { ShardMap } from '../api/shard-map.ts'
+import type { ShardTunnels } from '../api/shard-tunnels.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
+import type { PeerId } from '../protocol/members.ts'
+import { META_GROUP } from '../protocol/shards.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { Log } from '../storage/wal/types.ts'
-import { checkShards } from './captured-state.ts'
 import { checkRoom, type DataDisk } from './free-space.ts'
-import { BackupPlanRunner } from './plan-runner.ts'
+import { LogServer } from './log-server.ts'
+import { BackupPlanRunner, FLUSH_MS } from './plan-runner.ts'
 import { RestorePointMarker } from './restore-point-marker.ts'
+import { ShardLogs } from './shard-logs.ts'
 
 const POLL_MS = 250
 /** The polling interval while there is no plan. */
 const IDLE_MS = 2_000
 /** No new destination is opened while this many destinations of earlier plans hang. */
 const HANGING_MAX = 2
+/** The end of a move waits at most this long for the archive, whose destination may be down. */
+const MOVE_WAIT_MS = 60_000
 
 export interface BackupScheduleOptions extends DataDisk {
   readonly plan: () => BackupPlan | null
   readonly clusterId: string
   readonly group: Group
   readonly groups: Groups
-  readonly shardMap: ShardMap
+  readonly self: PeerId
+  readonly tunnels: ShardTunnels
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -43,6 +49,10 @@ export interface BackupScheduleOptions extends DataDisk {
 export class BackupSchedule {
   readonly #options: BackupScheduleOptions
   readonly #marker: RestorePointMarker
+  /** Null without shards. */
+  readonly #shards: { readonly server: LogServer; readonly logs: ShardLogs } | null = null
+  /** By shard: the last move that has asked whether it may end, and when it first did. */
+  readonly #moves: { readonly generation: number; readonly sinceMs: number }[] = []
   #plan: BackupPlan | null = null
   #runner: BackupPlanRunner | null = null
   /** The runners of earlier plans whose destinations have not responded yet. */
@@ -58,6 +68,9 @@ export class BackupSchedule {
   constructor(options: BackupScheduleOptions) {
     this.#options = options
     this.#marker = new RestorePointMarker(options.groups, options.clock)
+    if (options.groups.shardCount === 0) return
+    const server = new LogServer(options)
+    this.#shards = { server, logs: new ShardLogs({ ...options, meta: options.group, server }) }
   }
 
   start(): void {
@@ -74,6 +87,7 @@ export class BackupSchedule {
         ({ holdsThread }) => holdsThread,
       )
       this.#plan = present
+      if (present?.log === true) this.#shards?.server.renewLease()
       this.#runner = present === null ? null : this.#makeRunner(present)
     }
     this.#noteLeader()
@@ -92,8 +106,37 @@ export class BackupSchedule {
   leave(done: () => void): void {
     this.#noteLeader()
     this.#isLeaving = true
-    if (this.#plan?.log === true) this.#marker.markLast(done)
-    else done()
+    if (this.#plan?.log !== true) return done()
+    if (this.#ledLast) this.#announceStop(true, () => {})
+    this.#marker.markLast((isMissed) => {
+      if (isMissed)
+        this.#options.logger.warn(
+          'No restore point was marked at shutdown, so the archive may lack the latest writes',
+          { event: 'restore_point_missed' },
+        )
+      done()
+    })
+  }
+
+  #announceStop(isStopping: boolean, done: () => void): void {
+    if (this.#shards === null || this.#runner === null || this.#shards.logs.isStopping === isStopping)
+      return done()
+    this.#shards.logs.isStopping = isStopping
+    this.#runner.archiver.poll(done)
+  }
+
+  /** M21: whether the shard's move must wait, because only its old replica may have some unarchived entries. */
+  needsReplica(shard: number): boolean {
+    const { group, clock } = this.#options
+    const { move, generation = 0 } = group.state.sharding.placement.shards[shard - 1] ?? {}
+    if (this.#plan?.log !== true || move?.from == null) return false
+    const known = this.#moves[shard]
+    const sinceMs = known?.generation === generation ? known.sinceMs : clock.monotonicMs()
+    this.#moves[shard] = { generation, sinceMs }
+    return (
+      clock.monotonicMs() - sinceMs < MOVE_WAIT_MS &&
+      this.#runner?.archiver.dependsOn(move.from.node, shard) === true
+    )
   }
 
   stop(done: () => void): void {
@@ -101,13 +144,17 @@ export class BackupSchedule {
     this.#isStopped = true
     this.#runner?.releaseSource()
     this.#timer?.cancel()
-    if (this.#ledLast && this.#runner !== null) this.#runner.flush(done)
-    else done()
+    // A successor that is stopping too may flush while its predecessor still does.
+    const untilMs = this.#options.clock.monotonicMs() + FLUSH_MS
+    const end = (): void =>
+      this.#shards === null ? done() : this.#shards.server.awaitArchiver(untilMs, done)
+    if (this.#ledLast && this.#runner !== null) this.#runner.flush(() => this.#announceStop(false, end))
+    else end()
   }
 
   /** R9: the archive allows the group's log to be compacted up to here. */
   freeIndex(group: number): number {
-    return this.#runner?.freeIndex(group) ?? Number.POSITIVE_INFINITY
+    return (this.#shards?.server ?? this.#runner)?.freeIndex(group) ?? Number.POSITIVE_INFINITY
   }
 
   /** A normal exit of the process would wait for a destination, possibly forever. */
@@ -121,17 +168,18 @@ export class BackupSchedule {
   }
 
   #makeRunner(plan: BackupPlan): BackupPlanRunner {
-    const { group, groups, clusterId, clock, random, logger, log, sources } = this.#options
+    const { group, clusterId, clock, random, logger, log, sources } = this.#options
     const { wallTime, sharding } = group.state
+    const shardLogs = this.#shards?.logs ?? null
     const logs = Array.from({ length: sharding.count + 1 }, (_, id) => ({
       clusterId,
-      log,
+      log: id === META_GROUP ? log : (shardLogs ?? log),
       group: id,
       shards: sharding.count,
       wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),
       // Backups are dated in the meta group's log time, and a shard's segments by their catalog records.
       toWall: (logMs: number) => wallTime.pastToWall(logMs),
-      appliedIndex: () => groups.get(id)?.cluster.appliedIndex ?? 0,
+      appliedIndex: () => (id === META_GROUP ? group.cluster.appliedIndex : (shardLogs?.lastIndex(id) ?? 0)),
     }))
     return new BackupPlanRunner({
       clusterId,
@@ -145,7 +193,7 @@ export class BackupSchedule {
       appliedIndex: () => group.cluster.appliedIndex,
       openSource: (done) => sources.open(group.ownReadOptions('linearizable'), done),
       confirm: (done) => this.#confirm(done),
-      checkShards: () => checkShards(this.#options),
+      shardLogs,
       mayOpen: () => this.#refusal(),
       hasRoom: (done) => (plan.folder === null ? done(null) : checkRoom(this.#options, plan.folder, done)),
     })

@@ -107,6 +107,20 @@ class ArchivedCluster extends BackupScheduleFixture {
     })
   }
 
+  /** Appends more log than a replica would keep, without changing any row. */
+  flood(gateway: Machine, group: number): void {
+    for (let id = 1; id <= 150; id++)
+      runSql(this.cluster, gateway, inGroup(group, `DELETE FROM $table WHERE id IN (${Array(50).fill(-id)})`))
+  }
+
+  /** Leaves each shard with one replica. */
+  thinOut(): void {
+    const { leader, machines, world } = this.cluster
+    leader.ask({ kind: 'setPlacement', settings: { replicas: 1 } }, () => {})
+    const isThin = () => machines.flatMap(({ node }) => node?.groups.shards).length === SHARDS
+    world.runUntil(world.polled(isThin), 'the moves', { timeoutMs: 120_000 })
+  }
+
   /** The leader archives the rest of the log. */
   stop(): void {
     const { cluster } = this
@@ -223,6 +237,7 @@ test('M21: the archive has every write when all nodes shut down together', (t) =
   const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
   const { cluster } = it
   it.burst()
+  it.thinOut()
   let running = cluster.machines.length
   for (const { node, sim } of cluster.machines)
     sim.process.schedule(0, 'shut down', () => node?.leave(0, () => node.close(() => running--)))
@@ -327,28 +342,49 @@ test('M21: the groups share the size up to which a segment is rewritten', () => 
   assert.deepEqual(it.pieces().slice(0, large.length), large)
 })
 
-test('M21: a lagging replica holds the archive back, and a Raft snapshot leads to a new backup', (t) => {
+test("M21: the archive continues from other nodes while the leader's own replica lags", (t) => {
   const it = new ArchivedCluster({ params: LITTLE_LOG })
   const { cluster } = it
   const { leader } = cluster
-  const deafMs = it.wallMs
   leader.deafGroups.add(2)
   it.pass(3_000)
-  for (let id = 1; id <= 150; id++)
-    runSql(cluster, cluster.follower, inGroup(2, `DELETE FROM $table WHERE id IN (${Array(50).fill(-id)})`))
+  it.flood(cluster.follower, 2)
   it.pass(58_000)
-  const archivedMs = (): number => must(leader.node?.measurements().backups.logMs, 'archive time')
-  assert.ok(archivedMs() <= deafMs)
+  assert.ok(it.wallMs - must(leader.node?.measurements().backups.logMs, 'archive time') < 20_000)
   leader.deafGroups.clear()
-  it.pass(62_000)
-  assert.equal(it.ids().length, 2)
-  assert.ok(it.wallMs - archivedMs() < 15_000)
+  it.pass(2_000)
   it.burst()
   it.stop()
-  assert.equal(it.check(t, it.wallMs, it.ids()[1]).count, it.writes.length)
+  assert.equal(it.ids().length, 1)
+  assert.equal(it.check(t, it.wallMs).count, it.writes.length)
 })
 
-test('M21: a new leader whose shard lacks archived entries waits for them', (t) => {
+test('M21: the archive has no gap when a new leader takes over, and the only replica of a shard moves', (t) => {
+  const it = new ArchivedCluster({ params: LITTLE_LOG })
+  const { cluster } = it
+  it.burst()
+  it.thinOut()
+  it.flood(cluster.leaderOf(1), 1)
+  it.flood(cluster.leader, 0)
+  cluster.leader.crash()
+  it.pass(1_000)
+  cluster.startAll()
+  it.pass(8_000)
+  const source = cluster.leaderOf(2)
+  it.flood(source, 2)
+  // The destination is slower than the move.
+  Object.assign(it.shared.faults.rates, { slowSync: 1, slowSyncMs: 4_000 })
+  source.removing = true
+  cluster.leader.ask({ kind: 'removeNode', name: source.name }, () => {})
+  cluster.world.runUntil(() => source.node?.groups.get(2) === undefined, 'the move', { timeoutMs: 90_000 })
+  it.shared.faults.rates.slowSync = 0
+  it.pass(10_000)
+  it.stop()
+  assert.equal(it.ids().length, 1)
+  assert.ok(it.wallMs - it.check(t, it.wallMs).timeMs < 5_000)
+})
+
+test('M21: a new leader whose shard lacks archived entries continues the archive', (t) => {
   const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
   const { cluster } = it
   const next = must(
@@ -392,12 +428,15 @@ test('M21: a leader that has joined later archives every shard', (t) => {
   cluster.machines.push(late)
   late.start()
   cluster.leader.ask({ kind: 'addNode', name: 'late', peerAddress: addressOf('late') }, () => {})
-  cluster.until('its replicas', () => GROUPS.every((id) => late.node?.groups.get(id)?.isVoter))
-  it.pass(2_000)
+  cluster.until('its vote', () => late.node?.group.isVoter === true)
+  it.pass(8_000)
   cluster.leader.ask({ kind: 'transferLeader', to: 'late' }, () => {})
   it.pass(4_000)
   assert.equal(cluster.leader, late)
   it.burst()
   it.stop()
-  assert.equal(it.check(t, it.wallMs, it.ids().at(-1)).count, it.writes.length)
+  assert.equal(
+    it.check(t, it.wallMs).count,
+    it.writes.filter(({ version }) => Number.isFinite(version)).length,
+  )
 })

@@ -2,8 +2,10 @@
  * Output of `kvorum inspect` for one data directory: the findings, what they mean and which command helps. Text read
  * from files is escaped before it is printed.
  */
+
 import type { DataDirectoryPart, InspectionFinding } from '../node/inspect/findings.ts'
 import type { InspectedShard, NodeReport } from '../node/inspect/node-inspection.ts'
+import { ALL_GROUPS } from '../node/missing-files.ts'
 import type { Member } from '../protocol/members.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import { inShard, isCrashLoop, positionText } from '../replica/apply-trace.ts'
@@ -77,6 +79,15 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
   if (install !== null)
     rows.push(['', 'a snapshot is partly installed; the next start completes the installation'])
   for (const shard of facts.shards) rows.push([`shard ${shard.group}`, shardText(shard)])
+  const absent = ALL_GROUPS.slice(1, 1 + (formation?.shards ?? 0)).filter((id) =>
+    facts.shards.every(({ group }) => group !== id),
+  )
+  const deleted = absent.filter((id) => log.found(id).replica?.isDeleted)
+  const others = absent.filter((id) => !deleted.includes(id))
+  if (deleted.length > 0)
+    rows.push(['moved', `shard ${deleted.join(', ')}: this node has deleted its replica`])
+  if (others.length > 0 && isWhole)
+    rows.push(['elsewhere', `shard ${others.join(', ')}: this node has never had a replica`])
   return rows
 }
 

@@ -153,6 +153,7 @@ export class Node implements Executor {
       clock,
       groups: this.groups,
       shardMap: this.shardMap,
+      tunnels: this.tunnels,
       identity: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
     })
     const { discovery = null } = settings
@@ -496,6 +497,7 @@ export class Node implements Executor {
             ? `If its address has changed, ${discovery.name} must resolve to the new address`
             : `DNS discovery reports: ${discovery.problem}`,
       archivedIndex: (group) => this.#schedule?.freeIndex(group) ?? Number.POSITIVE_INFINITY,
+      archiveNeeds: (shard) => this.#schedule?.needsReplica(shard) === true,
       onLowSpace: () => this.backups.releaseAll(),
       onPeers: (peers, present) => {
         this.#transport.setPeers(peers)
@@ -543,7 +545,8 @@ export class Node implements Executor {
     this.#schedule = new BackupSchedule({
       ...backups,
       groups: this.groups,
-      shardMap: this.shardMap,
+      self: this.#resources.self.peerId,
+      tunnels: this.tunnels,
       plan: settings.backups,
       random: seams.random.fork('backups'),
       log: this.storage.log,

@@ -76,6 +76,8 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
   readonly random: Random
   /** R9: the log archive has all entries up to here; Infinity if there is no archive. */
   readonly archivedIndex: () => number
+  /** M21: the log archive still needs the replica from which the shard is moving. */
+  readonly archiveNeeds?: (shard: number) => boolean
   /** R6: disk space is short, so checkpoints must be released. */
   readonly onLowSpace: () => void
   /** The peers to connect to have changed: the members, and a node that is joining. */

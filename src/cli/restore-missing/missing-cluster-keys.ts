@@ -61,7 +61,7 @@ async function copyToShard(
     await copyMissingLibraries({ ...task, node: node.shard(first), where: ` in shard ${shard}` })
 }
 
-/** For each shard, its port on every node that serves it. The list is empty if no node does. */
+/** For each shard, its port on every node. The list is empty if no node has such ports. */
 function shardPortsOf(target: TargetOptions): Promise<ServerCandidate[][]> {
   return withConnection(target, async (connection) => {
     const status = await fetchStatus(connection)

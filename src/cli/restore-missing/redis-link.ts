@@ -15,7 +15,7 @@ export class RedisLink {
   #connection: Promise<Connection> | null = null
   #database = 0
 
-  /** `servers` replace those that `target` names. */
+  /** `servers` replace those that `target` names. They are one shard's ports, and only some of them serve it. */
   constructor(target: TargetOptions, servers?: readonly ServerCandidate[]) {
     this.#servers = servers
     this.#target = target
@@ -30,7 +30,9 @@ export class RedisLink {
   ask(...words: readonly Argument[]): Promise<Answered<Reply>> {
     return this.#retryPolicy.retry(async () => {
       const connection = await this.#open()
-      return checked(await connection.send(words).catch(rethrowRetryable))
+      const reply = await connection.send(words).catch(rethrowRetryable)
+      requireShard(connection, [reply])
+      return checked(reply)
     })
   }
 
@@ -40,6 +42,7 @@ export class RedisLink {
       const connection = await this.#open()
       const all = [['MULTI'], ...commands, ['EXEC']].map((words) => connection.send(words))
       const replies = await Promise.all(all).catch(rethrowRetryable)
+      requireShard(connection, replies)
       return checked(replies.at(-1) as Reply)
     })
   }
@@ -58,19 +61,38 @@ export class RedisLink {
       // Of all the commands that were pending on a lost connection, only the first reconnects.
       if (this.#connection !== current) return this.#open()
     }
-    this.#connection = this.#connect()
+    this.#connection = this.#servers === undefined ? this.#connect() : this.#findShard(this.#servers)
     return this.#connection.catch(rethrowRetryable)
   }
 
-  async #connect(): Promise<Connection> {
-    const connection = await connectTarget(
-      this.#target,
-      { commandTimeoutMs: COMMAND_TIMEOUT_MS },
-      this.#servers,
-    )
+  async #findShard(servers: readonly ServerCandidate[]): Promise<Connection> {
+    let failure: unknown
+    for (const server of servers) {
+      try {
+        const connection = await this.#connect([server])
+        requireShard(connection, [await connection.send(['DBSIZE'])])
+        return connection
+      } catch (error) {
+        failure = error
+      }
+    }
+    throw failure
+  }
+
+  async #connect(servers?: readonly ServerCandidate[]): Promise<Connection> {
+    const connection = await connectTarget(this.#target, { commandTimeoutMs: COMMAND_TIMEOUT_MS }, servers)
     // Select database 0 too, because the URL may name another one.
     await connection.command('SELECT', this.#database)
     return connection
+  }
+}
+
+/** Closes a connection whose node does not serve the shard, so that the retry looks for another. */
+function requireShard(connection: Connection, replies: readonly Reply[]): void {
+  for (const reply of replies) {
+    if (reply.kind !== 'error' || !/^MOVED |^CLUSTERDOWN .*not serve/.test(reply.text)) continue
+    connection.close()
+    throw new RetryableError(reply.text, false)
   }
 }
 

@@ -15,12 +15,13 @@ import { WORLD_EPOCH_MS } from '../../testing/sim/clock.ts'
 import { type RestoreOptions, type RestoreResult, restoreInto } from './restore.ts'
 
 const KEYS = [...'abcdefgh']
-const cluster = new PlacedCluster(2)
+const cluster = new PlacedCluster(2, { names: ['a1', 'b1', 'c1', 'd1'] })
 const { world, network } = cluster.nodes
 const destination = new SimBackupDestination(network)
 for (const key of KEYS) cluster.runOnKey('set', key, '1')
 const { seams, target } = destination.enter()
-const source = world.wait<BackupSource>((done) => openRemotely(cluster.named('a1'), seams.process, done))
+// This node lacks shard 1, and reads it through a tunnel.
+const source = world.wait<BackupSource>((done) => openRemotely(cluster.named('d1'), seams.process, done))
 const { id } = world.wait<TakenBackup>((done) => takeBackup({ source, target, clock: seams.clock }, done))
 
 function replaceMachines(number: number): { name: string; peerAddress: string }[] {

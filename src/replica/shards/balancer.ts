@@ -31,6 +31,7 @@ export interface BalancerInputs {
   /** The nodes that respond, and those of them that can take another replica. */
   readonly reachable: ReadonlySet<PeerId>
   readonly eligible: ReadonlySet<PeerId>
+  readonly archiveNeeds?: ((shard: number) => boolean) | undefined
 }
 
 interface CandidateMove {
@@ -93,7 +94,9 @@ class Balancer {
     const members = [...configuration.voters, ...configuration.learners]
     const isOut = (end: PlacedReplica | null): boolean => end === null || !members.includes(replicaId(end))
     if (isSwapped(move, configuration.voters))
-      return isOut(move.from) ? { ...shard, replicas: movedReplicas(shard), move: null } : shard
+      return isOut(move.from) && !this.#awaitsArchive(move, at)
+        ? { ...shard, replicas: movedReplicas(shard), move: null }
+        : shard
     // Until the shard has applied the cancellation, it may still add and promote the replica.
     if (move.kind === 'cancelled')
       return version >= this.#placement.version && isOut(move.to) ? { ...shard, move: null } : shard
@@ -103,6 +106,12 @@ class Balancer {
       ({ node }) => !this.#domains.has(node) && !this.#inputs.reachable.has(node),
     )
     return move.from === null && dead !== undefined ? { ...shard, move: { ...move, from: dead } } : shard
+  }
+
+  /** M21: a replica is deleted with its log. */
+  #awaitsArchive({ from }: ShardMove, at: number): boolean {
+    const { reachable, archiveNeeds } = this.#inputs
+    return from !== null && reachable.has(from.node) && archiveNeeds?.(at + 1) === true
   }
 
   /** A repair does not wait for a silent node if another can take the replica. */

@@ -32,7 +32,7 @@ const PAUSE_MS_PER_SHARD = 10
 
 export interface PlacerOptions
   extends PlacementSource,
-    Pick<ReplicaOptions, 'self' | 'nodeReports' | 'replicas'> {
+    Pick<ReplicaOptions, 'self' | 'nodeReports' | 'replicas' | 'archiveNeeds'> {
   readonly configuration: Configuration
   readonly submit: (command: OwnCommand, done: () => void) => void
 }
@@ -232,6 +232,7 @@ export class Placer {
     ].filter((node) => nodeReports.isReachable(node))
     const shards = planShards(next, {
       reports: engine.sharding.reports,
+      archiveNeeds: this.#options.archiveNeeds,
       stalled: placement.shards.map((shard, at) => this.#watchdog.isStalled(at + 1, shard, nowMs)),
       reachable: new Set(reachable),
       eligible: new Set(reachable.filter((node) => nodeReports.of(node)?.isEligible)),
