@@ -3,6 +3,8 @@
  * and the memory budgets (R20), and ends the session. The replies to everything that arrived together share one write.
  */
 
+import { TunnelSocket } from './tunnel-socket.ts'
+import { groupOfAccount } from './tunneled-login.ts'
 import type { Socket } from 'node:net'
 import { hasUserRole, type PoolClaim } from '../../api/account-pool.ts'
 import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../api/backends.ts'
@@ -16,7 +18,6 @@ import type { Priority, Task } from '../../lib/scheduler.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
 import { hostOf } from '../../transport/address.ts'
-import { localOf, peerOf } from '../connection/addresses.ts'
 import { Backpressure } from '../connection/backpressure.ts'
 import type { ConnectedClient } from '../connection/client.ts'
 import { LingeringClose } from '../connection/lingering-close.ts'
@@ -29,7 +30,7 @@ import { DisconnectProbe } from './disconnect-probe.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import { ConnectionOutput } from './output.ts'
-import { type ProtocolHost, QueryProtocol } from './query-protocol.ts'
+import { CANNOT_RUN_NOW, type ProtocolHost, QueryProtocol } from './query-protocol.ts'
 import { fatalReport, type LoggedIn } from './startup.ts'
 
 /** Less input than this is not counted: the number of connections bounds it. */
@@ -37,6 +38,7 @@ const FREE_BYTES = 32 * 1024
 /** How long a pipeline of messages may run before other work does. */
 const SLICE_MS = 10
 const SYNC_BYTES = 5
+const SHARD_ELSEWHERE = "because another node now serves the account's shard; connect again"
 const MESSAGE_TYPES: ReadonlySet<number> = new Set(
   Object.values(ClientMessage).filter((type) => type !== ClientMessage.password),
 )
@@ -53,9 +55,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   /** The bytes of input and portals that are charged to the budget. */
   held = 0
   readonly out: MessageWriter
+/** The group of the account's own rows. */
+readonly shard: number
 
   readonly #frontend: FrontendContext
   readonly #socket: Socket
+readonly #tunneled: TunnelSocket | null
   readonly #session: Session
   readonly #key: BackendKey
   readonly #activity: ActivityTracker
@@ -91,12 +96,14 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     const { socket, identity } = login
     this.#frontend = frontend
     this.#socket = socket
+this.#tunneled = socket instanceof TunnelSocket ? socket : null
+this.shard = groupOfAccount(frontend.executor, identity.principal)
     this.#input = login.input
     this.#onClosed = onClosed
     this.id = frontend.clients.nextId()
     this.principal = identity.principal
-    this.peer = peerOf(socket)
-    this.local = localOf(socket)
+    this.peer = login.origin.peer
+    this.local = login.origin.local
     this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
     this.#activity = new ActivityTracker(frontend.clock, login.database, this.peer)
@@ -148,8 +155,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   /** Opens the SQL session, and then serves the client. */
-  open({ database, settings }: LoggedIn): void {
-    const { executor, hasPassword } = this.#frontend
+  open({ database, settings, origin }: LoggedIn, isOverLimit: boolean): void {
+    const { executor } = this.#frontend
     const options = {
       session: this.#session,
       principal: this.principal,
@@ -158,11 +165,11 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       address: hostOf(this.peer),
       socket: {
         client: this.peer,
-        server: localOf(this.#socket),
+        server: this.local,
         maxConnections: () => this.#frontend.tuning.maxClients,
       },
-      isRootOpen: !hasPassword,
-      isSecure: 'encrypted' in this.#socket,
+      isRootOpen: origin.isRootOpen,
+      isSecure: origin.isSecure,
       processId: this.#key.processId,
       terminate: (reason: string) => this.#terminate(reason),
       onLockWait: () => this.#onLockWait(),
@@ -170,7 +177,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     }
     this.#backpressure.stop()
     this.#socket.resume()
-    if (!this.#frontend.clients.admit(this, this.principal))
+    if (isOverLimit || !this.#frontend.clients.admit(this, this.principal))
       return this.report({ ...reportOfFailure(new SqlFailure('TOO_MANY_CONNECTIONS')), severity: 'FATAL' })
     executor.sql.connect(options, (sql, error) => {
       if (this.#stage !== 'open') return sql?.close()
@@ -297,6 +304,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   report(error: ErrorReport): void {
     if (this.#stage !== 'open') return
+if (error.code === CANNOT_RUN_NOW && this.#mustReconnect) return this.#endForShard()
     this.#frontend.stats.postgres.errors.add(error.code)
     this.out.report(error)
     if (error.severity === 'FATAL') this.#closeAfterOutput()
@@ -385,7 +393,10 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     }
     this.#isPumping = false
     if (this.#stage !== 'open') return
-    if (protocol.isFlushDue) this.#output.send()
+    if (protocol.isFlushDue) {
+if (protocol.isReady && this.#input.pendingBytes === 0) this.#tunneled?.markAnswered()
+this.#output.send()
+}
     protocol.isFlushDue = false
     this.#backpressure.regulate(
       !protocol.wantsInput || this.#isYielding || this.#output.isFull,
@@ -405,6 +416,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       !this.#isYielding &&
       this.#mayHandle(input.nextType)
     ) {
+if (protocol.isReady && this.#mustReconnect && this.#sql?.status === 'idle') return this.#endForShard()
       const type = input.nextType
       if (type >= 0 && !MESSAGE_TYPES.has(type))
         throw protocolViolation(`invalid frontend message type ${type}`)
@@ -425,6 +437,19 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       throw new SqlFailure('NO_INPUT_MEMORY')
     this.#charge()
   }
+
+/** M26: the session uses a shard that this node does not keep, and which a new connection would reach. */
+get #mustReconnect(): boolean {
+if (this.#sql?.usesOwnShard !== true) return false
+const { shardMap } = this.#frontend.executor
+const state = shardMap.localState(this.shard)
+return state === 'departing' || (state === 'absent' && shardMap.gateways(this.shard).length > 0)
+}
+
+/** No write may be in progress. The client still gets all earlier results. */
+#endForShard(): void {
+this.report(fatalReport(this.#frontend, new SqlFailure('CONNECTION_TERMINATED', [SHARD_ELSEWHERE])))
+}
 
   #yieldIfDue(): void {
     if (this.#frontend.clock.monotonicMs() - this.lastActiveMs < SLICE_MS) return
@@ -465,7 +490,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   #inputEnded(): void {
-    if (!this.#frontend.isClosing) return this.#closeAfterOutput()
+    if (!this.#frontend.isClosing && !this.#tunneled?.isProxyClosing) return this.#closeAfterOutput()
     this.report(
       fatalReport(
         this.#frontend,

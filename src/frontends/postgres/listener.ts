@@ -1,4 +1,8 @@
 /** The listener of the PostgreSQL port (P24). It owns every socket of its port until the socket closes. */
+import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
+import type { Tunnel } from '../../transport/tunnel.ts'
+import { PostgresProxy } from './proxy.ts'
+import { loginOfTunnel, openLoginTunnel, POSTGRES_SERVICE } from './tunneled-login.ts'
 import type { Server, Socket } from 'node:net'
 import { createTcpServer, listenOn } from '../connection/tcp-server.ts'
 import type { FrontendContext } from '../context.ts'
@@ -18,6 +22,7 @@ export class PostgresListener {
   /** Oldest first. They are not in `#sockets`. */
   readonly #overLimit = new Set<Socket>()
   readonly #connections = new Set<PostgresConnection>()
+readonly #proxies = new Set<PostgresProxy>()
 
   /** `sockets` holds the connections of all ports. `tls` is null for a plaintext port. */
   constructor(frontend: FrontendContext, sockets: Set<Socket>, tls: TlsPort | null) {
@@ -25,6 +30,12 @@ export class PostgresListener {
     this.#sockets = sockets
     this.#tls = tls
     this.#server = createTcpServer((socket) => this.#accept(socket))
+const { tunnels, shardMap } = frontend.executor
+tunnels.serve(POSTGRES_SERVICE, (accepted) => this.#acceptTunnel(accepted))
+// M26: an idle connection ends as soon as its replica departs, before a pool hands it out again.
+frontend.stopHooks.push(shardMap.onChange((shard) => {
+for (const connection of this.#connections) if (connection.shard === shard) connection.scheduleFlush()
+}))
   }
 
   /** Resolves to the bound port. */
@@ -39,19 +50,23 @@ export class PostgresListener {
   /** R17: sessions answer what they have read and end with 57P01. Clients that have not logged in are closed. */
   finish(): void {
     for (const socket of this.#starting) socket.destroy()
-    for (const connection of this.#connections) connection.finish()
+    for (const connection of [...this.#connections, ...this.#proxies]) connection.finish()
   }
 
   /** Tells the clients whose statements have outlasted the shutdown why their sessions end. */
   terminate(): void {
     for (const connection of this.#connections) connection.signal('terminate')
+for (const proxy of this.#proxies) proxy.terminate('because the node is shutting down')
   }
 
-  #accept(socket: Socket): void {
-    const { stats, clientLimit } = this.#frontend
-    stats.connectionsReceived++
-    // A connection outlasts its socket while it finishes its writes.
-    const isOverLimit = Math.max(this.#sockets.size, this.#connections.size) >= clientLimit.clients
+/** A connection outlasts its socket while it finishes its writes. */
+get #isFull(): boolean {
+return Math.max(this.#sockets.size, this.#connections.size) >= this.#frontend.clientLimit.clients
+}
+
+#accept(socket: Socket): void {
+this.#frontend.stats.connectionsReceived++
+const isOverLimit = this.#isFull
     const counted = isOverLimit ? this.#overLimit : this.#sockets
     counted.add(socket)
     this.#starting.add(socket)
@@ -64,18 +79,38 @@ export class PostgresListener {
       this.#overLimit.delete(oldest)
       oldest.destroy()
     }
-    void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) => {
-      this.#starting.delete(socket)
-      this.#serve(login)
-    })
-  }
+    void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) => openLoginTunnel(this.#frontend, login, (tunnel) => {
+this.#starting.delete(socket)
+if (socket.destroyed || login.socket.destroyed) tunnel?.destroy()
+else if (tunnel === null) this.#serve(login, false)
+else this.#proxy(login, tunnel)
+}))
+}
 
-  #serve(login: LoggedIn): void {
+#proxy(login: LoggedIn, tunnel: Tunnel): void {
+const proxy = new PostgresProxy(this.#frontend, login, tunnel)
+this.#proxies.add(proxy)
+login.socket.once('close', () => this.#proxies.delete(proxy))
+proxy.open(login)
+}
+
+/** A proxied client counts against the limits of both nodes. */
+#acceptTunnel(accepted: AcceptedTunnel): void {
+if (this.#frontend.isClosing) return accepted.tunnel.destroy()
+const login = loginOfTunnel(accepted)
+const { socket } = login
+const isOverLimit = this.#isFull
+this.#sockets.add(socket)
+socket.once('close', () => this.#sockets.delete(socket))
+this.#serve(login, isOverLimit)
+}
+
+#serve(login: LoggedIn, isOverLimit: boolean): void {
     const connection: PostgresConnection = new PostgresConnection(this.#frontend, login, () =>
       this.#connections.delete(connection),
     )
     this.#connections.add(connection)
-    connection.open(login)
+    connection.open(login, isOverLimit)
     if (login.socket.readableEnded) connection.finish()
   }
 }

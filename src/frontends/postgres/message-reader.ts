@@ -57,6 +57,11 @@ export class MessageReader {
     return this.#end - this.#stop
   }
 
+  /** A view of those bytes. */
+  get pending(): Buffer {
+    return this.#bytes.subarray(this.#stop, this.#end)
+  }
+
   /** The type of the next message, or -1 if none of it has arrived. */
   get nextType(): number {
     return this.#stop < this.#end ? (this.#bytes[this.#stop] as number) : -1

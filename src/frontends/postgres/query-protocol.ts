@@ -28,7 +28,7 @@ import { ALL_TEXT, type RowEncoder, RowFormat } from './row-format.ts'
 const STATEMENT = 0x53
 const PORTAL = 0x50
 const STATUS_BYTES = { idle: 0x49, open: 0x54, failed: 0x45 } as const
-const CANNOT_RUN_NOW = '57P03'
+export const CANNOT_RUN_NOW = '57P03'
 /** Estimates of memory: a portal, and each character of a statement that only it may keep alive. */
 const PORTAL_BYTES = 256
 const SYNTAX_BYTES = 16
@@ -93,6 +93,10 @@ export class QueryProtocol implements ResultHost {
   get wantsInput(): boolean {
     return !this.isBusy || this.copy.wantsInput
   }
+
+  get isReady(): boolean {
+return this.#isReady
+}
 
   get isFull(): boolean {
     return this.#host.isFull

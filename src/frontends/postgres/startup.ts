@@ -9,7 +9,7 @@ import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
-import { peerOf } from '../connection/addresses.ts'
+import { localOf, peerOf } from '../connection/addresses.ts'
 import { refuseConnection } from '../connection/lingering-close.ts'
 import { isTrusted, REMOTE_DENIED } from '../connection/tcp-server.ts'
 import type { FrontendContext } from '../context.ts'
@@ -28,7 +28,9 @@ const GSSENC_REQUEST = 80_877_104
 const MAJOR_VERSION = 3
 const Authentication = { ok: 0, sasl: 10, saslContinue: 11, saslFinal: 12 } as const
 
-export interface LoggedIn extends StartupParameters {
+export interface LoggedIn extends Pick<StartupParameters, 'database' | 'settings'> {
+/** What the node that has authenticated the client knows about its connection. */
+readonly origin: { readonly peer: string; readonly local: string; readonly isSecure: boolean; readonly isRootOpen: boolean }
   /** It is paused, and is the TLS socket if there is one. */
   readonly socket: Socket
   /** It holds whatever the client has sent ahead. */
@@ -84,7 +86,8 @@ export class Startup {
       deadline.cancel()
       plain.off('close', deadline.cancel)
       this.#detach()
-      serve({ ...parameters, socket: this.#socket, input: this.#input, identity })
+      const origin = { peer: this.#peer, local: localOf(this.#socket), isSecure: this.#isSecure, isRootOpen: !this.#frontend.hasPassword }
+serve({ ...parameters, origin, socket: this.#socket, input: this.#input, identity })
     } catch (error) {
       const report = fatalReport(this.#frontend, error)
       this.#frontend.stats.postgres.errors.add(report.code)
