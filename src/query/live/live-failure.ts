@@ -34,3 +34,7 @@ export function isTooLarge(error: StatementError): boolean {
 export function tooMany(): LiveFailure {
   return new LiveFailure('SUBSCRIPTION_LIMIT_EXCEEDED', 'Maximum subscriptions reached')
 }
+
+export function userGone(): LiveFailure {
+return new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
+}

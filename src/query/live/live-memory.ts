@@ -17,6 +17,8 @@ interface LiveClaims {
 }
 
 export class LiveMemory {
+/** M26: the messages that wait in tunnels for slow clients. */
+readonly tunnels: AccountPool
   readonly #count = new AccountPool({ node: limits.liveQueries })
   readonly #texts = new AccountPool({ node: limits.liveTextsBytes })
   readonly #plans: AccountPool
@@ -25,12 +27,13 @@ export class LiveMemory {
   readonly #templates = new Map<LiveTemplate, { readonly claim: PoolClaim; uses: number }>()
 
   constructor(clientBytes: number) {
+this.tunnels = new AccountPool({ node: clientBytes / 4 })
     const node = limits.livePlansBytes
     this.#plans = new AccountPool({ node, users: scaledLimit(node, clientBytes) })
   }
 
   get bytes(): number {
-    return this.#texts.used + this.#plans.used
+    return this.#texts.used + this.#plans.used + this.tunnels.used
   }
 
   /** Returns false if there is no room. The subscription must be released in either case. */
