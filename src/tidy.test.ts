@@ -94,7 +94,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['locks', 'statistics'],
   ['host.ts'],
   ['scans'],
-  ['transactions'],
+  ['transactions', 'shards'],
   ['session'],
   ['call.ts'],
   ['authorization.ts', 'execute-as.ts', 'file-placeholders.ts'],

@@ -150,8 +150,8 @@ export interface SqlConnection {
   /** For reading and printing values. Any statement may change them. */
   readonly textSettings: TextSettings
   readonly applicationName: string
-/** M26: a statement has needed the shard of the account. */
-readonly usesOwnShard: boolean
+  /** M26: a statement has needed the shard of the account. */
+  readonly usesOwnShard: boolean
   /** The settings to send as ParameterStatus: all of them at first, then those that have changed. */
   takeChangedSettings(): readonly (readonly [name: string, value: string])[]
   /** The next notification to send. Call it only between transactions: before ReadyForQuery, or while idle after it. */

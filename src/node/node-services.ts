@@ -21,6 +21,7 @@ import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import { QueryService } from '../query/query-service.ts'
 import { NodeCrypto } from '../query/runtime/node-crypto.ts'
 import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
+import { serveShardCalls } from '../query/statements/shard-calls.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
 import type { PasswordRules } from '../services/accounts/password-rules.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
@@ -118,6 +119,7 @@ export class NodeServices {
       groupOf: (shard) => this.hosts.require(shard).group,
     })
     this.live = new LiveService(host, this.sql.reads)
+    serveShardCalls(host, this.sql.reads)
     this.topics = new TopicService(host)
     this.waiting = new BlockedByGroup(blockingClock)
     for (const listener of [this.watches, this.accounts, this.live]) meta.listen(listener)

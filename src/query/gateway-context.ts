@@ -12,7 +12,7 @@ import { STEP_COST } from '../sql/functions/costs.ts'
 import type { StoredExpression } from '../sql/schema/definition-parts.ts'
 import { ROOT_AUTHOR } from '../sql/schema/objects.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
-import type { Integer } from '../sql/types/value.ts'
+import type { Integer, Value } from '../sql/types/value.ts'
 import type { StatementCall } from './call.ts'
 import type { AccountDirectory } from './catalogs/account-directory.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
@@ -21,6 +21,7 @@ import { actorOfCode } from './code-actor.ts'
 import type { QueryHost } from './host.ts'
 import type { NodeIds } from './runtime/node-ids.ts'
 import type { ReadDeps } from './scans/reads.ts'
+import { ShardFacts } from './shards/shard-facts.ts'
 
 export class GatewayContext implements StatementContext {
   nowMs: number
@@ -28,6 +29,10 @@ export class GatewayContext implements StatementContext {
   readonly gateway: StatementCall | undefined
   readonly meter: QueryMeter
   accounts: AccountDirectory | undefined
+  /** Set once the shards of other nodes have been asked. */
+  shards: ShardFacts | undefined
+  /** What the query's constants were computed from, if they may depend on those shards. */
+  inputs: readonly Value[] | undefined
 
   #host: QueryHost
   #ids: NodeIds | null
@@ -108,7 +113,9 @@ export class GatewayContext implements StatementContext {
       this.gateway &&
       new SchemaLookup(
         new CatalogObjects(
-          this.#host.hosts.missingShard() ? { ...this.gateway, lacksShard: true } : this.gateway,
+          this.#host.hosts.lacksShard
+            ? { ...this.gateway, shardedRows: (id) => (this.shards ?? new ShardFacts(this.#host)).rowsOf(id) }
+            : this.gateway,
           this.meter,
         ),
         () => this.accounts,

@@ -22,7 +22,7 @@ import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { NodeCrypto } from './runtime/node-crypto.ts'
-import { absentShard, type FailedOutcome, refusedWith } from './runtime/outcome.ts'
+import { absentShard } from './runtime/outcome.ts'
 import type { SqlMemoryPool } from './runtime/query-memory.ts'
 import { StatisticsCache } from './statistics/statistics-cache.ts'
 
@@ -140,18 +140,12 @@ export class GroupHosts {
     return host
   }
 
-  /** Those of all groups of the cluster, indexed by id. Throws like require(). */
-  requireAll(): readonly QueryHost[] {
-    const refusal = this.missingShard()
-    if (refusal !== null) throw new NestedError(refusal.error)
-    return [...this.#all]
-  }
-
-  /** The refusal of whatever needs every shard; null if this node serves them all. */
-  missingShard(): FailedOutcome | null {
-    const { count } = this.meta.group.state.sharding
-    for (let id = 1; id <= count; id++) if (this.serving(id) === undefined) return absentShard(id)
-    return null
+  /** Whether some shard is served only by other nodes, or soon will be. */
+  get lacksShard(): boolean {
+    const { group, shardMap } = this.meta
+    for (let id = 1; id <= group.state.sharding.count; id++)
+      if (shardMap.localState(id) !== 'serving') return true
+    return false
   }
 
   /** The group of the owner's rows in USER and STREAM tables. */
@@ -198,24 +192,6 @@ export class GroupHosts {
     if (shard === undefined) return nowMs
     const aheadMs = shard.state.wallTime.toWall(shard.logTimeMs()) - group.state.wallTime.toWall(nowMs)
     return nowMs + Math.max(0, aheadMs)
-  }
-
-  /** The groups that may have rows of the table. Throws like require(). */
-  withRowsOf(table: TableDefinition): readonly QueryHost[] {
-    return this.hasShards && isOwned(table) ? this.requireAll().slice(1) : [this.meta]
-  }
-
-  /** A read barrier in every group of the cluster. `done` gets the first failure. Throws like require(). */
-  readBarrier(options: ExecuteOptions, done: (failure: FailedOutcome | null) => void): void {
-    const all = this.requireAll()
-    let left = all.length
-    let failure: FailedOutcome | null = null
-    for (const { group } of all) {
-      group.readBarrier(options, (code) => {
-        failure ??= code && refusedWith(code)
-        if (--left === 0) done(failure ?? this.missingShard())
-      })
-    }
   }
 
   addShard(own: Pick<QueryHost, 'group' | 'holders' | 'files'>): QueryHost {

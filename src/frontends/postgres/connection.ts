@@ -3,8 +3,6 @@
  * and the memory budgets (R20), and ends the session. The replies to everything that arrived together share one write.
  */
 
-import { TunnelSocket } from './tunnel-socket.ts'
-import { groupOfAccount } from './tunneled-login.ts'
 import type { Socket } from 'node:net'
 import { hasUserRole, type PoolClaim } from '../../api/account-pool.ts'
 import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../api/backends.ts'
@@ -32,6 +30,8 @@ import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import { ConnectionOutput } from './output.ts'
 import { CANNOT_RUN_NOW, type ProtocolHost, QueryProtocol } from './query-protocol.ts'
 import { fatalReport, type LoggedIn } from './startup.ts'
+import type { TunnelSocket } from './tunnel-socket.ts'
+import { groupOfAccount } from './tunneled-login.ts'
 
 /** Less input than this is not counted: the number of connections bounds it. */
 const FREE_BYTES = 32 * 1024
@@ -55,12 +55,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   /** The bytes of input and portals that are charged to the budget. */
   held = 0
   readonly out: MessageWriter
-/** The group of the account's own rows. */
-readonly shard: number
+  /** The group of the account's own rows. */
+  readonly shard: number
 
   readonly #frontend: FrontendContext
   readonly #socket: Socket
-readonly #tunneled: TunnelSocket | null
+  readonly #tunneled: TunnelSocket | null
   readonly #session: Session
   readonly #key: BackendKey
   readonly #activity: ActivityTracker
@@ -96,8 +96,8 @@ readonly #tunneled: TunnelSocket | null
     const { socket, identity } = login
     this.#frontend = frontend
     this.#socket = socket
-this.#tunneled = socket instanceof TunnelSocket ? socket : null
-this.shard = groupOfAccount(frontend.executor, identity.principal)
+    this.#tunneled = login.tunneled ?? null
+    this.shard = groupOfAccount(frontend.executor, identity.principal)
     this.#input = login.input
     this.#onClosed = onClosed
     this.id = frontend.clients.nextId()
@@ -304,7 +304,7 @@ this.shard = groupOfAccount(frontend.executor, identity.principal)
 
   report(error: ErrorReport): void {
     if (this.#stage !== 'open') return
-if (error.code === CANNOT_RUN_NOW && this.#mustReconnect) return this.#endForShard()
+    if (error.code === CANNOT_RUN_NOW && this.#mustReconnect) return this.#endForShard()
     this.#frontend.stats.postgres.errors.add(error.code)
     this.out.report(error)
     if (error.severity === 'FATAL') this.#closeAfterOutput()
@@ -394,9 +394,9 @@ if (error.code === CANNOT_RUN_NOW && this.#mustReconnect) return this.#endForSha
     this.#isPumping = false
     if (this.#stage !== 'open') return
     if (protocol.isFlushDue) {
-if (protocol.isReady && this.#input.pendingBytes === 0) this.#tunneled?.markAnswered()
-this.#output.send()
-}
+      if (protocol.isReady && this.#input.pendingBytes === 0) this.#tunneled?.markAnswered()
+      this.#output.send()
+    }
     protocol.isFlushDue = false
     this.#backpressure.regulate(
       !protocol.wantsInput || this.#isYielding || this.#output.isFull,
@@ -416,7 +416,7 @@ this.#output.send()
       !this.#isYielding &&
       this.#mayHandle(input.nextType)
     ) {
-if (protocol.isReady && this.#mustReconnect && this.#sql?.status === 'idle') return this.#endForShard()
+      if (protocol.isReady && this.#mustReconnect && this.#sql?.status === 'idle') return this.#endForShard()
       const type = input.nextType
       if (type >= 0 && !MESSAGE_TYPES.has(type))
         throw protocolViolation(`invalid frontend message type ${type}`)
@@ -438,18 +438,18 @@ if (protocol.isReady && this.#mustReconnect && this.#sql?.status === 'idle') ret
     this.#charge()
   }
 
-/** M26: the session uses a shard that this node does not keep, and which a new connection would reach. */
-get #mustReconnect(): boolean {
-if (this.#sql?.usesOwnShard !== true) return false
-const { shardMap } = this.#frontend.executor
-const state = shardMap.localState(this.shard)
-return state === 'departing' || (state === 'absent' && shardMap.gateways(this.shard).length > 0)
-}
+  /** M26: the session uses a shard that this node does not keep, and which a new connection would reach. */
+  get #mustReconnect(): boolean {
+    if (this.#sql?.usesOwnShard !== true) return false
+    const { shardMap } = this.#frontend.executor
+    const state = shardMap.localState(this.shard)
+    return state === 'departing' || (state === 'absent' && shardMap.gateways(this.shard).length > 0)
+  }
 
-/** No write may be in progress. The client still gets all earlier results. */
-#endForShard(): void {
-this.report(fatalReport(this.#frontend, new SqlFailure('CONNECTION_TERMINATED', [SHARD_ELSEWHERE])))
-}
+  /** No write may be in progress. The client still gets all earlier results. */
+  #endForShard(): void {
+    this.report(fatalReport(this.#frontend, new SqlFailure('CONNECTION_TERMINATED', [SHARD_ELSEWHERE])))
+  }
 
   #yieldIfDue(): void {
     if (this.#frontend.clock.monotonicMs() - this.lastActiveMs < SLICE_MS) return

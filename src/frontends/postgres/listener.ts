@@ -1,14 +1,15 @@
 /** The listener of the PostgreSQL port (P24). It owns every socket of its port until the socket closes. */
+
+import type { Server, Socket } from 'node:net'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
-import { PostgresProxy } from './proxy.ts'
-import { loginOfTunnel, openLoginTunnel, POSTGRES_SERVICE } from './tunneled-login.ts'
-import type { Server, Socket } from 'node:net'
 import { createTcpServer, listenOn } from '../connection/tcp-server.ts'
 import type { FrontendContext } from '../context.ts'
 import type { TlsPort } from '../security/tls-port.ts'
 import { PostgresConnection } from './connection.ts'
+import { PostgresProxy } from './proxy.ts'
 import { type LoggedIn, Startup } from './startup.ts'
+import { loginOfTunnel, openLoginTunnel, POSTGRES_SERVICE } from './tunneled-login.ts'
 
 /** How many connections beyond the client limit may be in their startup phase, to be refused or to cancel. */
 const OVER_LIMIT_MAX = 16
@@ -22,7 +23,7 @@ export class PostgresListener {
   /** Oldest first. They are not in `#sockets`. */
   readonly #overLimit = new Set<Socket>()
   readonly #connections = new Set<PostgresConnection>()
-readonly #proxies = new Set<PostgresProxy>()
+  readonly #proxies = new Set<PostgresProxy>()
 
   /** `sockets` holds the connections of all ports. `tls` is null for a plaintext port. */
   constructor(frontend: FrontendContext, sockets: Set<Socket>, tls: TlsPort | null) {
@@ -30,12 +31,14 @@ readonly #proxies = new Set<PostgresProxy>()
     this.#sockets = sockets
     this.#tls = tls
     this.#server = createTcpServer((socket) => this.#accept(socket))
-const { tunnels, shardMap } = frontend.executor
-tunnels.serve(POSTGRES_SERVICE, (accepted) => this.#acceptTunnel(accepted))
-// M26: an idle connection ends as soon as its replica departs, before a pool hands it out again.
-frontend.stopHooks.push(shardMap.onChange((shard) => {
-for (const connection of this.#connections) if (connection.shard === shard) connection.scheduleFlush()
-}))
+    const { tunnels, shardMap } = frontend.executor
+    tunnels.serve(POSTGRES_SERVICE, (accepted) => this.#acceptTunnel(accepted))
+    // M26: an idle connection ends as soon as its replica departs, before a pool hands it out again.
+    frontend.stopHooks.push(
+      shardMap.onChange((shard) => {
+        for (const connection of this.#connections) if (connection.shard === shard) connection.scheduleFlush()
+      }),
+    )
   }
 
   /** Resolves to the bound port. */
@@ -56,17 +59,17 @@ for (const connection of this.#connections) if (connection.shard === shard) conn
   /** Tells the clients whose statements have outlasted the shutdown why their sessions end. */
   terminate(): void {
     for (const connection of this.#connections) connection.signal('terminate')
-for (const proxy of this.#proxies) proxy.terminate('because the node is shutting down')
+    for (const proxy of this.#proxies) proxy.terminate('because the node is shutting down')
   }
 
-/** A connection outlasts its socket while it finishes its writes. */
-get #isFull(): boolean {
-return Math.max(this.#sockets.size, this.#connections.size) >= this.#frontend.clientLimit.clients
-}
+  /** A connection outlasts its socket while it finishes its writes. */
+  get #isFull(): boolean {
+    return Math.max(this.#sockets.size, this.#connections.size) >= this.#frontend.clientLimit.clients
+  }
 
-#accept(socket: Socket): void {
-this.#frontend.stats.connectionsReceived++
-const isOverLimit = this.#isFull
+  #accept(socket: Socket): void {
+    this.#frontend.stats.connectionsReceived++
+    const isOverLimit = this.#isFull
     const counted = isOverLimit ? this.#overLimit : this.#sockets
     counted.add(socket)
     this.#starting.add(socket)
@@ -79,33 +82,35 @@ const isOverLimit = this.#isFull
       this.#overLimit.delete(oldest)
       oldest.destroy()
     }
-    void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) => openLoginTunnel(this.#frontend, login, (tunnel) => {
-this.#starting.delete(socket)
-if (socket.destroyed || login.socket.destroyed) tunnel?.destroy()
-else if (tunnel === null) this.#serve(login, false)
-else this.#proxy(login, tunnel)
-}))
-}
+    void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) =>
+      openLoginTunnel(this.#frontend, login, (tunnel) => {
+        this.#starting.delete(socket)
+        if (socket.destroyed || login.socket.destroyed) tunnel?.destroy()
+        else if (tunnel === null) this.#serve(login, false)
+        else this.#proxy(login, tunnel)
+      }),
+    )
+  }
 
-#proxy(login: LoggedIn, tunnel: Tunnel): void {
-const proxy = new PostgresProxy(this.#frontend, login, tunnel)
-this.#proxies.add(proxy)
-login.socket.once('close', () => this.#proxies.delete(proxy))
-proxy.open(login)
-}
+  #proxy(login: LoggedIn, tunnel: Tunnel): void {
+    const proxy = new PostgresProxy(this.#frontend, login, tunnel)
+    this.#proxies.add(proxy)
+    login.socket.once('close', () => this.#proxies.delete(proxy))
+    proxy.open(login)
+  }
 
-/** A proxied client counts against the limits of both nodes. */
-#acceptTunnel(accepted: AcceptedTunnel): void {
-if (this.#frontend.isClosing) return accepted.tunnel.destroy()
-const login = loginOfTunnel(accepted)
-const { socket } = login
-const isOverLimit = this.#isFull
-this.#sockets.add(socket)
-socket.once('close', () => this.#sockets.delete(socket))
-this.#serve(login, isOverLimit)
-}
+  /** A proxied client counts against the limits of both nodes. */
+  #acceptTunnel(accepted: AcceptedTunnel): void {
+    if (this.#frontend.isClosing) return accepted.tunnel.destroy()
+    const login = loginOfTunnel(accepted)
+    const { socket } = login
+    const isOverLimit = this.#isFull
+    this.#sockets.add(socket)
+    socket.once('close', () => this.#sockets.delete(socket))
+    this.#serve(login, isOverLimit)
+  }
 
-#serve(login: LoggedIn, isOverLimit: boolean): void {
+  #serve(login: LoggedIn, isOverLimit: boolean): void {
     const connection: PostgresConnection = new PostgresConnection(this.#frontend, login, () =>
       this.#connections.delete(connection),
     )

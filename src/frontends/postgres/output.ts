@@ -1,8 +1,8 @@
 /** The unsent output of a PostgreSQL connection, charged to the node's reply budget (R20). */
 
-import type { Tunnel } from '../../transport/tunnel.ts'
 import type { Socket } from 'node:net'
 import type { Principal } from '../../api/execute.ts'
+import type { Tunnel } from '../../transport/tunnel.ts'
 import { peerOf } from '../connection/addresses.ts'
 import type { ReplyBacklog } from '../connection/backpressure.ts'
 import { runAsMicrotask } from '../connection/microtask.ts'
@@ -31,8 +31,14 @@ export class ConnectionOutput implements ReplyBacklog, UnsentOutput {
   readonly #source: Tunnel | undefined
 
   /** `destroy` destroys the connection. A proxy's output also waits in its `source`. */
-  constructor(frontend: FrontendContext, socket: Socket, principal: Principal, destroy: () => void, source?: Tunnel) {
-this.#source = source
+  constructor(
+    frontend: FrontendContext,
+    socket: Socket,
+    principal: Principal,
+    destroy: () => void,
+    source?: Tunnel,
+  ) {
+    this.#source = source
     this.principal = principal
     this.#frontend = frontend
     this.#socket = socket
@@ -64,7 +70,7 @@ this.#source = source
     // A failed write destroys the socket, and its 'close' comes only after the current query has paused.
     this.isFull = socket.writableLength >= socket.writableHighWaterMark || !socket.writable
     const waiting = this.isFull ? (this.#source?.bufferedBytes ?? 0) : 0
-gate.replies.update(this, socket.writableLength + waiting, socket)
+    gate.replies.update(this, socket.writableLength + waiting, socket)
     if (socket.destroyed || this.#watch.allows(socket.writableLength, tuning.output.normal)) return
     log('warn', 'Client disconnected: output buffer limit exceeded', {
       event: 'output_limit_exceeded',

@@ -95,8 +95,8 @@ export class QueryProtocol implements ResultHost {
   }
 
   get isReady(): boolean {
-return this.#isReady
-}
+    return this.#isReady
+  }
 
   get isFull(): boolean {
     return this.#host.isFull

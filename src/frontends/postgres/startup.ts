@@ -2,6 +2,7 @@
  * The startup phase of a PostgreSQL connection: encryption, then a CancelRequest, or the startup message and the login
  * (R19). Until it is over, a client has a deadline and can send only small messages.
  */
+
 import type { Socket } from 'node:net'
 import type { PasswordProof, ScramChallenge } from '../../api/scram.ts'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
@@ -20,6 +21,7 @@ import { ClientMessage, MessageReader, protocolViolation } from './message-reade
 import { MessageWriter, ServerMessage } from './message-writer.ts'
 import { ScramExchange } from './scram-exchange.ts'
 import { readStartupParameters, type StartupParameters } from './startup-parameters.ts'
+import type { TunnelSocket } from './tunnel-socket.ts'
 
 /** What a first packet can have in place of a protocol version. */
 const CANCEL_REQUEST = 80_877_102
@@ -29,10 +31,17 @@ const MAJOR_VERSION = 3
 const Authentication = { ok: 0, sasl: 10, saslContinue: 11, saslFinal: 12 } as const
 
 export interface LoggedIn extends Pick<StartupParameters, 'database' | 'settings'> {
-/** What the node that has authenticated the client knows about its connection. */
-readonly origin: { readonly peer: string; readonly local: string; readonly isSecure: boolean; readonly isRootOpen: boolean }
+  /** What the node that has authenticated the client knows about its connection. */
+  readonly origin: {
+    readonly peer: string
+    readonly local: string
+    readonly isSecure: boolean
+    readonly isRootOpen: boolean
+  }
   /** It is paused, and is the TLS socket if there is one. */
   readonly socket: Socket
+  /** M26: the owner of `socket`, if the client is connected to another node. */
+  readonly tunneled?: TunnelSocket
   /** It holds whatever the client has sent ahead. */
   readonly input: MessageReader
   readonly identity: Identity
@@ -86,8 +95,13 @@ export class Startup {
       deadline.cancel()
       plain.off('close', deadline.cancel)
       this.#detach()
-      const origin = { peer: this.#peer, local: localOf(this.#socket), isSecure: this.#isSecure, isRootOpen: !this.#frontend.hasPassword }
-serve({ ...parameters, origin, socket: this.#socket, input: this.#input, identity })
+      const origin = {
+        peer: this.#peer,
+        local: localOf(this.#socket),
+        isSecure: this.#isSecure,
+        isRootOpen: !this.#frontend.hasPassword,
+      }
+      serve({ ...parameters, origin, socket: this.#socket, input: this.#input, identity })
     } catch (error) {
       const report = fatalReport(this.#frontend, error)
       this.#frontend.stats.postgres.errors.add(report.code)

@@ -12,7 +12,8 @@ import type { Tunnel } from '../../transport/tunnel.ts'
 export const ProxyMessage = { data: 0, end: 1, shutdown: 2 } as const
 export const ANSWERED_BYTES = 4
 
-export class TunnelSocket extends Duplex {
+export class TunnelSocket {
+  readonly stream: Duplex
   isProxyClosing = false
   readonly #tunnel: Tunnel
   #received = 0
@@ -22,30 +23,39 @@ export class TunnelSocket extends Duplex {
   #onRoom: (() => void) | null = null
 
   constructor(tunnel: Tunnel) {
-    // Destroying it after its last write would discard what the tunnel has yet to send.
-    super({ autoDestroy: false })
+    const stream = new Duplex({
+      // Destroying it after its last write would discard what the tunnel has yet to send.
+      autoDestroy: false,
+      read: () => tunnel.resume(),
+      write: (chunk: Buffer, _encoding, done) => this.#write(chunk, done),
+      final(done) {
+        tunnel.end()
+        done()
+      },
+      destroy(error, done) {
+        tunnel.destroy()
+        done(error)
+      },
+    })
+    this.stream = stream
     this.#tunnel = tunnel
     tunnel.onMessage((message) => this.#receive(message))
     tunnel.onDrain(() => this.#continueWriting())
     tunnel.onClose((end) => {
       this.#isTunnelClosed = true
-      if (end !== 'ended' || !this.#hasInputEnded || this.readableEnded) return void this.destroy()
+      if (end !== 'ended' || !this.#hasInputEnded || stream.readableEnded) return void stream.destroy()
       // R15: what the client has sent before it closed in order still runs.
-      this.once('end', () => this.destroy())
+      stream.once('end', () => stream.destroy())
       this.#continueWriting()
     })
   }
 
   /** The write that follows at once completes the answers to everything that was read. */
   markAnswered(): void {
-    if (this.readableLength === 0 && this.writableLength === 0) this.#answered = this.#received
+    if (this.stream.readableLength === 0 && this.stream.writableLength === 0) this.#answered = this.#received
   }
 
-  override _read(): void {
-    this.#tunnel.resume()
-  }
-
-  override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+  #write(chunk: Buffer, done: () => void): void {
     const message = Buffer.allocUnsafe(ANSWERED_BYTES + chunk.length)
     writeU32(message, 0, this.#answered)
     message.set(chunk, ANSWERED_BYTES)
@@ -54,26 +64,16 @@ export class TunnelSocket extends Duplex {
     else this.#onRoom = done
   }
 
-  override _final(done: () => void): void {
-    this.#tunnel.end()
-    done()
-  }
-
-  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.#tunnel.destroy()
-    done(error)
-  }
-
   #receive(message: Buffer): void {
     if (message[0] !== ProxyMessage.data) {
       this.isProxyClosing = message[0] === ProxyMessage.shutdown
       this.#hasInputEnded = true
-      return void this.push(null)
+      return void this.stream.push(null)
     }
     this.#received = (this.#received + 1) >>> 0
     const bytes = message.subarray(1)
     // Input that waits must not retain the buffer that it shares with other tunnels.
-    if (!this.push(this.isPaused() ? Buffer.from(bytes) : bytes)) this.#tunnel.pause()
+    if (!this.stream.push(this.stream.isPaused() ? Buffer.from(bytes) : bytes)) this.#tunnel.pause()
   }
 
   #continueWriting(): void {

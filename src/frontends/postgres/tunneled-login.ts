@@ -47,10 +47,12 @@ export function openLoginTunnel(
 export function loginOfTunnel({ tunnel, payload, options: { principal } }: AcceptedTunnel): LoggedIn {
   const login = JSON.parse(payload.toString()) as LoginPayload
   const [, remoteAddress, port] = /^\[?(.*?)\]?:(\d+)$/.exec(login.origin.peer) ?? []
+  const tunneled = new TunnelSocket(tunnel)
   // A connection uses only the stream of its socket, and its address for the log.
-  const socket = Object.assign(new TunnelSocket(tunnel), { remoteAddress, remotePort: Number(port) })
+  const socket = Object.assign(tunneled.stream, { remoteAddress, remotePort: Number(port) })
   return {
     ...login,
+    tunneled,
     settings: new Map(login.settings),
     socket: socket as unknown as Socket,
     input: new MessageReader(),

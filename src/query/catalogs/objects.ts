@@ -64,7 +64,11 @@ import { isUnderPolicies } from '../privileges/row-security.ts'
 export type CatalogReader = Pick<
   StatementCall,
   'definitions' | 'environment' | 'actor' | 'session' | 'tables'
-> & { readonly estimates?: EstimateSource; readonly lacksShard?: boolean }
+> & {
+  readonly estimates?: EstimateSource
+  /** Set on a node that lacks a shard. It returns null if it does not know that shard's rows. */
+  readonly shardedRows?: ((table: number) => number | null) | undefined
+}
 
 /** Root owns the built-in objects. */
 export const ROOT_OID = ROOT_AUTHOR
@@ -226,11 +230,12 @@ export class CatalogObjects {
 
   /** Null if the count would tell the user about the rows of others, or would leave out a shard. */
   rowCount(table: TableDefinition): number | null {
-    const { actor, tables } = this.reader
+    const { actor, tables, shardedRows } = this.reader
     if (table.kind === 'system') return 0
     if (isUnderPolicies(actor, this.reader.definitions, table)) return null
-    if (table.kind !== 'shared' && this.reader.lacksShard) return null
-    return table.kind === 'shared' || isAtLeast(actor.role, 'dba') ? tables.rowsOf(table.id) : null
+    if (table.kind === 'shared') return tables.rowsOf(table.id)
+    if (!isAtLeast(actor.role, 'dba')) return null
+    return shardedRows ? shardedRows(table.id) : tables.rowsOf(table.id)
   }
 
   /** It is unique in pg_attrdef, but another schema may number the same default differently. */

@@ -1,8 +1,9 @@
 /** Size estimates for pg_table_size() and its kin. All tables share the store's files, so only rows are counted. */
 
+import { isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SizePart } from '../../sql/expression/catalog-lookup.ts'
-import { isTable } from '../../sql/schema/definition.ts'
+import { isOwned, isTable } from '../../sql/schema/definition.ts'
 import { hasDatabase } from '../../sql/schema/namespace-names.ts'
 import { CatalogObjects, type CatalogRelation, columnsOf, databasesOf, relationsOf } from './objects.ts'
 import { storageOf } from './type-rows.ts'
@@ -37,7 +38,13 @@ export function databaseSize({ reader, meter }: CatalogObjects, given: string | 
   const objects = new CatalogObjects({ ...reader, environment: { ...environment, database } })
   meter?.charge(MEMBER_COST * (definitions.tableCount + definitions.objects.length))
   let bytes = 0
-  for (const { oid = 0 } of objects.members()) bytes += estimatedSize(objects, oid, 'total') ?? 0
+  for (const member of objects.members()) {
+    const size = estimatedSize(objects, member.oid ?? 0, 'total')
+    const isSharded = isTable(member) && isOwned(member) && reader.shardedRows !== undefined
+    // An administrator's total must not leave out a shard.
+    if (size === null && isSharded && isAtLeast(reader.actor.role, 'dba')) return null
+    bytes += size ?? 0
+  }
   return bytes
 }
 

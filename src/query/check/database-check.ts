@@ -1,21 +1,25 @@
 /**
  * CHECK DATABASE and CHECK TABLE: verify this node's copy of the committed data, and return a row for each problem.
  * They take no locks and write nothing. Each table is read from a snapshot of its own, as it is defined at that time.
- * With shards, it is read in every group, including those that should have none of its rows.
+ * With shards, it is read in every group, including those that should have none of its rows. A shard that this
+ * node lacks is checked on one that has it.
  */
 
 import { errorOf } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
-import { absentShard, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
+import { refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
+import { callShard, type ShardCall } from '../shards/shard-call.ts'
+import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import { type DatabaseProblem, objectName } from './problems.ts'
 import { TableCheck } from './table-check.ts'
@@ -24,9 +28,64 @@ import { checkView } from './view-check.ts'
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
 export const check: RunnerOf<'check', ReadDeps> = (host, call, { table }, done, { reads }) => {
-  host.hosts.readBarrier(call.options, (failure) =>
-    failure === null ? new DatabaseCheck(host, reads, call, done).start(table) : done(failure),
+  const shards = new ShardFacts(host)
+  shards.gather([ROW_COUNTS], call, () =>
+    host.group.readBarrier(call.options, (code) =>
+      code === null
+        ? new DatabaseCheck(host, reads, call, done).start(table, shards)
+        : done(refusedWith(code)),
+    ),
   )
+}
+
+interface TableCheckRequest {
+  readonly id: number
+  readonly oid: number | undefined
+  readonly actor: { readonly user: string; readonly owner: string }
+  /** The name of the node that has received the statement. */
+  readonly node: string
+}
+
+/** Checks one table in one group. The answer is null if the statement has to start again. */
+export function tableCheckCall(
+  reads: SqlReads,
+): ShardCall<TableCheckRequest, { readonly rows: number; readonly problems: DatabaseProblem[] } | null> {
+  return {
+    name: 'check table',
+    run(host, { id, oid, actor, node }, caller, done) {
+      const { sharding } = host.group.state
+      let checked: TableCheck | null = null
+      const rows = (): number => checked?.rows ?? 0
+      caller.trackProgress?.(rows)
+      reads.of(host).pinned(
+        { ...caller, actor },
+        null,
+        (state, ready) => {
+          const { tables, stampMs } = host.group.state
+          // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
+          const table =
+            oid === undefined ? tables.definitions.tableById(id) : tables.definitions.tableByOid(oid)
+          const context = new GatewayContext(host, actor.user)
+          checked = table && new TableCheck(table, { state, ready, tables, stampMs, sharding }, context)
+          return checked ?? FINISHED
+        },
+        (outcome) => {
+          if (outcome.kind === 'error') return done(outcome)
+          const problems = (checked?.problems ?? []).map((each) => ({
+            ...each,
+            problem: each.problem + locationOf(host, node),
+          }))
+          done({ kind: 'answer', answer: outcome.kind === 'done' ? { rows: rows(), problems } : null })
+        },
+      )
+    },
+  }
+}
+
+function locationOf({ group, status }: QueryHost, gateway: string): string {
+  if (group.id === META_GROUP) return ''
+  const { name } = status()
+  return ` (in shard ${group.id}${name === gateway ? '' : ` on ${name}`})`
 }
 
 class DatabaseCheck implements CheckProgress {
@@ -41,12 +100,15 @@ class DatabaseCheck implements CheckProgress {
   readonly #memory: QueryMemory
   /** The next one is last. */
   #left: (TableDefinition | ViewDefinition)[] = []
-  #table: TableCheck | null = null
+  readonly #node: string
+  /** The rows checked so far in the current table and group. */
+  #progress: (() => number) | null = null
   #earlierRows = 0
 
   constructor(host: QueryHost, reads: SqlReads, call: StatementCall, done: StatementCallback) {
     this.#host = host
     this.#reads = reads
+    this.#node = host.status().name
     // The time limit of a request would make a large table impossible to check.
     const options = { ...call.options, deadlineMs: Number.POSITIVE_INFINITY }
     this.#call = { ...call, options, transaction: null, definitions: host.group.state.tables.definitions }
@@ -56,18 +118,17 @@ class DatabaseCheck implements CheckProgress {
   }
 
   get checkedRows(): number {
-    return this.#earlierRows + (this.#table?.rows ?? 0)
+    return this.#earlierRows + (this.#progress?.() ?? 0)
   }
 
   /** A null `name` stands for all tables and views. */
-  start(name: QualifiedName | null): void {
+  start(name: QualifiedName | null, shards: ShardFacts): void {
     this.#continueAfter(() => {
       const { definitions } = this.#call
       const tables = name === null ? definitions.tables : [tableOf(this.#call, name)]
       const views = name === null ? definitions.objects.filter((object) => object.kind === 'view') : []
       this.#left = [...tables, ...views].reverse()
-      for (const { group } of this.#host.hosts.all)
-        for (const { id } of tables) this.totalRows += group.state.tables.rowsOf(id)
+      for (const { id } of tables) this.totalRows += shards.rowsOf(id) ?? 0
       this.#host.checks.add(this)
     })
   }
@@ -84,35 +145,31 @@ class DatabaseCheck implements CheckProgress {
       return this.#end({ kind: 'result', result })
     }
     this.object = objectName(next)
-    if (isTable(next)) this.#checkTable(next, this.#host, [])
+    if (isTable(next)) this.#checkTable(next, META_GROUP, [])
     else this.#checkView(next)
   }
 
-  /** Checks the table in the group of `host`, and then in the following ones. `found` collects the problems. */
-  #checkTable(definition: TableDefinition, host: QueryHost, found: DatabaseProblem[]): void {
-    const { id, oid } = definition
-    const { sharding } = host.group.state
-    this.#reads.of(host).pinned(
-      this.#call,
-      null,
-      (state, ready) => {
-        const { tables, stampMs } = host.group.state
-        // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
-        const table =
-          oid === undefined ? tables.definitions.tableById(id) : tables.definitions.tableByOid(oid)
-        const context = new GatewayContext(host, this.#call)
-        this.#table = table && new TableCheck(table, { state, ready, tables, stampMs, sharding }, context)
-        return this.#table ?? FINISHED
-      },
+  /** Checks the table in `group`, and then in the following ones. `found` collects the problems. */
+  #checkTable(table: TableDefinition, group: number, found: DatabaseProblem[]): void {
+    const { user, owner } = this.#call.actor
+    const request = { id: table.id, oid: table.oid, actor: { user, owner }, node: this.#node }
+    const trackProgress = (progress: () => number): void => {
+      this.#progress = progress
+    }
+    callShard(
+      this.#host,
+      group,
+      tableCheckCall(this.#reads),
+      request,
+      { ...this.#call, trackProgress },
       (outcome) => {
-        const where = sharding.isShard ? ` (in shard ${sharding.group})` : ''
-        for (const each of this.#table?.problems ?? []) found.push({ ...each, problem: each.problem + where })
-        this.#earlierRows = this.checkedRows
-        this.#table = null
-        if (outcome.kind !== 'done' || sharding.group === sharding.count) return this.#report(outcome, found)
-        const next = host.hosts.serving(sharding.group + 1)
-        if (next === undefined) this.#end(absentShard(sharding.group + 1))
-        else this.#checkTable(definition, next, found)
+        if (outcome.kind === 'error') return this.#end(outcome)
+        if (outcome.answer === null) return this.#end({ kind: 'again' })
+        found.push(...outcome.answer.problems)
+        this.#earlierRows += outcome.answer.rows
+        this.#progress = null
+        if (group === this.#host.group.state.sharding.count) this.#report({ kind: 'done' }, found)
+        else this.#checkTable(table, group + 1, found)
       },
     )
   }

@@ -51,9 +51,9 @@ export class ConnectionSession implements SqlConnection {
     return this.#state.session.setting('application_name') ?? ''
   }
 
-get usesOwnShard(): boolean {
-return this.#state.session.usesOwnShard
-}
+  get usesOwnShard(): boolean {
+    return this.#state.session.usesOwnShard
+  }
 
   get idleTimeoutMs(): number {
     return this.#state.session.idleTimeoutMs(this.status !== 'idle')

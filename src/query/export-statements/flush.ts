@@ -1,6 +1,6 @@
 /** FLUSH, STORAGE FLUSH and STORAGE COMPACT, which start export jobs, and KILL JOB. */
 
-import { errorOf, errorOfResult } from '../../api/command-error.ts'
+import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteDone } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
@@ -9,6 +9,7 @@ import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { readU64 } from '../../lib/bytes.ts'
 import { flushCommand } from '../../parquet/export-job.ts'
 import type { Command } from '../../protocol/commands.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
@@ -25,6 +26,7 @@ import {
   startedResult,
 } from '../runtime/outcome.ts'
 import { submit } from '../schema/change-schema.ts'
+import { callEveryShard, callShard, type ShardCall } from '../shards/shard-call.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
 
@@ -86,20 +88,29 @@ function beginJobs(
     group.execute({ spec, database: 0, args: flushCommand(ids).args }, call.options, onResult)
   if (kind === 'compact' || !tables.some((each) => isInShards(group.state.sharding, each)))
     return send(tables.map(({ id }) => id))
-  host.hosts.readBarrier({ ...call.options, consistency: 'linearizable' }, (failure) => {
-    if (failure !== null) return done(failure)
-    // The meta group cannot tell at apply that the shards have nothing to write. No table has the id 0.
-    send(tables.map((each) => (isExported(host, each) ? 0 : each.id)))
+  const options = { ...call.options, consistency: 'linearizable' } as const
+  const ids = tables.map(({ id }) => id)
+  callEveryShard(host, UNEXPORTED_TABLES, ids, { ...call, options }, (outcome) => {
+    if (outcome.kind === 'error') return done(outcome)
+    group.readBarrier(options, (code) => {
+      if (code !== null) return done(refusedWith(code))
+      const due = new Set([...unexported(host, ids), ...outcome.answer.flat()])
+      // The meta group cannot tell at apply that the shards have nothing to write. No table has the id 0.
+      send(ids.map((id) => (due.has(id) ? id : 0)))
+    })
   })
 }
 
-function isExported({ hosts }: QueryHost, { id }: TableDefinition): boolean {
-  return hosts.all.every(
-    ({
-      group: {
-        state: { tables },
-      },
-    }) => tables.parquet.flushOf(id) === null && tables.parquet.unwritten(id, tables.changesOf(id)) === 0,
+export const UNEXPORTED_TABLES: ShardCall<number[], number[]> = {
+  name: 'unexported tables',
+  needsBarrier: true,
+  run: (host, ids, _caller, done) => done({ kind: 'answer', answer: unexported(host, ids) }),
+}
+
+function unexported({ group }: QueryHost, ids: readonly number[]): number[] {
+  const { tables } = group.state
+  return ids.filter(
+    (id) => tables.parquet.flushOf(id) !== null || tables.parquet.unwritten(id, tables.changesOf(id)) !== 0,
   )
 }
 
@@ -138,17 +149,37 @@ function tablesOf(
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
 export const killJob: RunnerOf<'kill job'> = (meta, call, statement, done) => {
   const number = jobNumber(statement.job)
-  const host = number < 0 ? meta : meta.hosts.require(groupOfJob(number, meta.group.state.sharding.count))
-  if (host === meta) return submit(host, call, killCommand(host, call, statement), killed(statement), done)
-  // The executor confirms a failure with the barrier of the meta group only.
-  host.group.readBarrier(call.options, (code) => {
-    if (code !== null) return done(refusedWith(code))
-    try {
-      submit(host, call, killCommand(host, call, statement), killed(statement), done)
-    } catch (error) {
-      done({ kind: 'error', error: errorOf(host, error) })
-    }
-  })
+  const group = number < 0 ? META_GROUP : groupOfJob(number, meta.group.state.sharding.count)
+  const request = { ...statement, user: call.actor.user, note: call.options.note?.toString('base64') }
+  if (group === META_GROUP) return submit(meta, call, killCommand(meta, request), killed(statement), done)
+  callShard(meta, group, KILL_SHARD_JOB, request, call, (outcome) =>
+    done(outcome.kind === 'error' ? outcome : outcome.answer ? killed(statement) : { kind: 'again' }),
+  )
+}
+
+interface KillRequest extends Pick<SyntaxOf<'kill job'>, 'job' | 'at'> {
+  readonly user: string
+  /** The audit record, in base64. */
+  readonly note: string | undefined
+}
+
+/** The answer is false if the job has ended meanwhile. */
+export const KILL_SHARD_JOB: ShardCall<KillRequest, boolean> = {
+  name: 'kill job',
+  isChange: true,
+  needsBarrier: true,
+  run(host, request, { options }, done) {
+    const noted =
+      request.note === undefined ? options : { ...options, note: Buffer.from(request.note, 'base64') }
+    host.group.execute(killCommand(host, request), noted, (result) => {
+      const error = errorOfResult(result)
+      done(
+        error === null
+          ? { kind: 'answer', answer: result.reply.toString() === ':1\r\n' }
+          : { kind: 'error', error },
+      )
+    })
+  },
 }
 
 function killed({ job }: SyntaxOf<'kill job'>): StatementOutcome {
@@ -156,7 +187,7 @@ function killed({ job }: SyntaxOf<'kill job'>): StatementOutcome {
 }
 
 /** Throws SqlFailure. */
-function killCommand(host: QueryHost, call: StatementCall, { job: id, at }: SyntaxOf<'kill job'>): Command {
+function killCommand(host: QueryHost, { job: id, at, user }: KillRequest): Command {
   const job = host.group.state.tables.parquet.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
   if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
@@ -166,7 +197,7 @@ function killCommand(host: QueryHost, call: StatementCall, { job: id, at }: Synt
     job: job.number,
     file: -1,
     state: 'cancelled',
-    message: `Killed by ${call.actor.user}`,
+    message: `Killed by ${user}`,
   } as const
   return { spec: internalCommands.stepJob, database: 0, args: [encodeStep(step)] }
 }

@@ -18,7 +18,7 @@ export interface LiveHandover {
   readonly isOpened: boolean
 }
 
-export type LiveMessage =
+export type FeedMessage =
   /** It applies to the following messages. */
   | { readonly kind: 'shape'; readonly shape: LiveShape }
   | { readonly kind: 'opened'; readonly total: number; readonly checkpoint: number | null }
@@ -44,11 +44,14 @@ export function decodeHandover(payload: Buffer): LiveHandover {
   // The parameters outlive the tunnel's buffer.
   const reader = new ByteReader(Buffer.from(payload))
   const { request, ...rest } = JSON.parse(reader.text()) as LiveHandover
-  const [parameters] = reader.list(() => ({ values: reader.list(() => readParameter(reader)), bytes: reader.u32() }))
+  const [parameters] = reader.list(() => ({
+    values: reader.list(() => readParameter(reader)),
+    bytes: reader.u32(),
+  }))
   return { ...rest, request: { ...request, parameters } }
 }
 
-export function encodeLiveMessage(message: LiveMessage): Buffer {
+export function encodeFeedMessage(message: FeedMessage): Buffer {
   const writer = new ByteWriter()
   const shape = message.kind === 'shape' ? message.shape : undefined
   writer.text(JSON.stringify({ ...message, rows: undefined, shape: shape && { ...shape, columns: [] } }))
@@ -62,9 +65,9 @@ export function encodeLiveMessage(message: LiveMessage): Buffer {
   return writer.finish()
 }
 
-export function decodeLiveMessage(bytes: Buffer): LiveMessage {
+export function decodeFeedMessage(bytes: Buffer): FeedMessage {
   const reader = new ByteReader(bytes)
-  const message = JSON.parse(reader.text()) as LiveMessage
+  const message = JSON.parse(reader.text()) as FeedMessage
   const columns = reader.list(() => readColumn(reader))
   if (message.kind === 'shape') return { kind: 'shape', shape: { ...message.shape, columns } }
   const rows = Array.from({ length: reader.u32() }, () => (reader.u8() === 1 ? readValues(reader) : null))

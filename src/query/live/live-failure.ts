@@ -36,5 +36,5 @@ export function tooMany(): LiveFailure {
 }
 
 export function userGone(): LiveFailure {
-return new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
+  return new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
 }

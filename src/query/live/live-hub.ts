@@ -44,8 +44,8 @@ export class LiveHub implements EffectsListener, SubscriptionHost {
   #doneSeq = 0
   /** The delivery of the next event, while it is in progress. */
   #delivering: Iterator<void> | null = null
-/** The number of tasks that are detaching members. */
-#detaching = 0
+  /** The number of tasks that are detaching members. */
+  #detaching = 0
 
   /** `onQueued` is told how much the queue has grown or shrunk, and may reset the hub. */
   constructor(host: QueryHost, reads: SqlReads, onQueued: (bytes: number) => void) {
@@ -113,10 +113,10 @@ export class LiveHub implements EffectsListener, SubscriptionHost {
     return this.#doneSeq
   }
 
-/** Some members may not know yet that they were detached, so `doneSeq` does not hold for them. */
-get isDetaching(): boolean {
-return this.#detaching > 0
-}
+  /** Some members may not know yet that they were detached, so `doneSeq` does not hold for them. */
+  get isDetaching(): boolean {
+    return this.#detaching > 0
+  }
 
   /** Adjusts the number of owners whose rows in the table are subscribed to. */
   #watch(table: number, delta: 1 | -1): void {
@@ -200,11 +200,11 @@ return this.#detaching > 0
       this.#watch(definition.id, -1)
     }
     const leaving = leave(tables, seq)
-this.#detaching++
+    this.#detaching++
     this.host.scheduler.wake({
       step: (slice) => {
         while (leaving.next().done !== true) if (!slice.shouldContinue()) return 'again'
-this.#detaching--
+        this.#detaching--
         return 'done'
       },
     })

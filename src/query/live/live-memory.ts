@@ -17,8 +17,8 @@ interface LiveClaims {
 }
 
 export class LiveMemory {
-/** M26: the messages that wait in tunnels for slow clients. */
-readonly tunnels: AccountPool
+  /** M26: the messages that wait in tunnels for slow clients. */
+  readonly tunnels: AccountPool
   readonly #count = new AccountPool({ node: limits.liveQueries })
   readonly #texts = new AccountPool({ node: limits.liveTextsBytes })
   readonly #plans: AccountPool
@@ -27,7 +27,7 @@ readonly tunnels: AccountPool
   readonly #templates = new Map<LiveTemplate, { readonly claim: PoolClaim; uses: number }>()
 
   constructor(clientBytes: number) {
-this.tunnels = new AccountPool({ node: clientBytes / 4 })
+    this.tunnels = new AccountPool({ node: clientBytes / 4 })
     const node = limits.livePlansBytes
     this.#plans = new AccountPool({ node, users: scaledLimit(node, clientBytes) })
   }

@@ -8,7 +8,13 @@ import { clusterError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
-import { decodeLiveMessage, encodeHandover, LIVE_SERVICE, type LiveHandover, type LiveMessage } from './live-codec.ts'
+import {
+  decodeFeedMessage,
+  encodeHandover,
+  type FeedMessage,
+  LIVE_SERVICE,
+  type LiveHandover,
+} from './live-codec.ts'
 import { failureOf, LiveFailure, userGone } from './live-failure.ts'
 
 /** The subscription, as its feed sees it. */
@@ -53,7 +59,7 @@ export class RemoteFeed {
       if (this.#isClosed) return opened.destroy()
       this.#tunnel = opened
       opened.onMessage((bytes) => {
-        this.#deliver(decodeLiveMessage(bytes))
+        this.#deliver(decodeFeedMessage(bytes))
         if (!this.#isClosed && !this.#receiver.sink.hasRoom) this.#pause()
       })
       opened.onClose(() => {
@@ -75,7 +81,7 @@ export class RemoteFeed {
     this.#tunnel?.destroy()
   }
 
-  #deliver(message: LiveMessage): void {
+  #deliver(message: FeedMessage): void {
     const receiver = this.#receiver
     switch (message.kind) {
       case 'shape':
@@ -96,7 +102,10 @@ export class RemoteFeed {
         return receiver.sink.settled(message.seq)
       case 'ended':
         // Only this code depends on the node, which may be stopping or cut off.
-        return this.#end(new LiveFailure(message.code, message.text), message.code === 'SUBSCRIPTION_FAILED' && this.#hasSettled)
+        return this.#end(
+          new LiveFailure(message.code, message.text),
+          message.code === 'SUBSCRIPTION_FAILED' && this.#hasSettled,
+        )
       default: {
         const { kind, seq } = message
         const [key, before = null, after = null] = message.rows

@@ -5,10 +5,6 @@
  * position (Q14). While this node does not serve its shard, another node does all that and feeds it (M26).
  */
 
-import { limits } from '../../protocol/limits.ts'
-import { absentShard } from '../runtime/outcome.ts'
-import type { LiveHandover } from './live-codec.ts'
-import { type FeedReceiver, RemoteFeed } from './remote-feed.ts'
 import { type Actor, actorOf } from '../../api/actor.ts'
 import { errorOfResult, NestedError } from '../../api/command-error.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
@@ -31,6 +27,7 @@ import {
 import type { Timer } from '../../lib/clock.ts'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import type { Task } from '../../lib/scheduler.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { readTombstone } from '../../sql/rows/changes.ts'
@@ -39,14 +36,17 @@ import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants, withGrants } from '../privileges/holders.ts'
+import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { InitialRows } from './initial-rows.ts'
 import { type InitialScan, initialScanOf } from './initial-scan.ts'
+import type { LiveHandover } from './live-codec.ts'
 import { failureOf, isTooLarge, LiveFailure, tooMany, tooOld, userGone } from './live-failure.ts'
 import type { LiveMemory } from './live-memory.ts'
 import { type LivePlan, type LivePlans, textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
+import { type FeedReceiver, RemoteFeed } from './remote-feed.ts'
 import { canResume, isStale } from './stale-copies.ts'
 
 /** R15's timeout: a client that reads nothing for this long is dropped and must resume. */
@@ -63,7 +63,7 @@ export interface SubscriptionHost {
   readonly reads: SqlReads
   readonly plans: LivePlans
   readonly doneSeq: number
-readonly isDetaching: boolean
+  readonly isDetaching: boolean
   join(plan: LivePlan, member: LiveMember): LiveQuery
   leave(query: LiveQuery, member: LiveMember): void
 }
@@ -72,27 +72,31 @@ readonly isDetaching: boolean
 export interface SubscriptionOwner {
   readonly meta: SubscriptionHost
   readonly memory: LiveMemory
-locate(request: LiveRequest, context: GatewayContext, principal: Principal): { readonly table: TableDefinition; readonly group: number } | null
-/** Undefined unless this node serves the group. */
-hubOf(group: number): SubscriptionHost | undefined
+  locate(
+    request: LiveRequest,
+    context: GatewayContext,
+    principal: Principal,
+  ): { readonly table: TableDefinition; readonly group: number } | null
+  /** Undefined unless this node serves the group. */
+  hubOf(group: number): SubscriptionHost | undefined
   forget(subscription: LiveSubscription): void
 }
 
 export class Subscription implements Task, LiveMember, LiveSubscription {
   readonly #owner: SubscriptionOwner
-#hub: SubscriptionHost
-/** It is fixed once the client has a position, because each group has its own `_seq`. */
-#group: number | null = null
-/** Where the next hub or feed resumes. */
-#from: number | null
-/** An earlier hub or feed has opened the sink. */
-#isOpened = false
-#feed: RemoteFeed | null = null
-/** The feeds that were lost since the last progress. */
-#lostFeeds = 0
-#table: TableDefinition | undefined
-/** Set if the client is on another node, which then chooses where the subscription continues. */
-#handBack: ((position: number | null) => void) | null = null
+  #hub: SubscriptionHost
+  /** It is fixed once the client has a position, because each group has its own `_seq`. */
+  #group: number | null = null
+  /** Where the next hub or feed resumes. */
+  #from: number | null
+  /** An earlier hub or feed has opened the sink. */
+  #isOpened = false
+  #feed: RemoteFeed | null = null
+  /** The feeds that were lost since the last progress. */
+  #lostFeeds = 0
+  #table: TableDefinition | undefined
+  /** Set if the client is on another node, which then chooses where the subscription continues. */
+  #handBack: ((position: number | null) => void) | null = null
   readonly #request: LiveRequest
   #options: ExecuteOptions
   readonly #sink: LiveSink
@@ -133,7 +137,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#options = options
     this.#sink = sink
     this.#sentSeq = request.from ?? 0
-this.#from = request.from
+    this.#from = request.from
     this.#mayLag = options.consistency !== 'linearizable'
     const { principal } = options
     this.#user = actorOf(principal)?.user ?? principal.name
@@ -161,18 +165,22 @@ this.#from = request.from
     return { request, user: this.#user, namespace, table, isCurrent, changes: this.#changes, ...times }
   }
 
-/** The point to resume from; null unless it is a member. */
-get position(): number | null {
-return this.#query === null || this.#hub.isDetaching ? null : Math.max(this.#sentSeq, this.#hub.doneSeq)
-}
+  /** The point to resume from; null unless it is a member. */
+  get position(): number | null {
+    return this.#query === null || this.#hub.isDetaching ? null : Math.max(this.#sentSeq, this.#hub.doneSeq)
+  }
 
-/** For a client of another node, before the first step. */
-takeOver({ nowMs, isOpened }: LiveHandover, group: number, handBack: (position: number | null) => void): void {
-this.#context.nowMs = nowMs
-this.#isOpened = isOpened
-this.#group = group
-this.#handBack = handBack
-}
+  /** For a client of another node, before the first step. */
+  takeOver(
+    { nowMs, isOpened }: LiveHandover,
+    group: number,
+    handBack: (position: number | null) => void,
+  ): void {
+    this.#context.nowMs = nowMs
+    this.#isOpened = isOpened
+    this.#group = group
+    this.#handBack = handBack
+  }
 
   // --- For the frontend ---
 
@@ -184,9 +192,9 @@ this.#handBack = handBack
   }
 
   close(): void {
-if (this.#isClosed) return
+    if (this.#isClosed) return
     this.#isClosed = true
-this.#feed?.close()
+    this.#feed?.close()
     this.#leave()
     this.#slowTimer?.cancel()
     this.#releaseAccount?.()
@@ -244,9 +252,9 @@ this.#feed?.close()
 
   /** Does one read, or prepares for one. Calls `done`, possibly synchronously, when another step may follow. */
   #advance(done: (next: Step) => void): void {
-if (this.#feed !== null) return this.#sink.hasRoom ? this.#feed.resume() : this.#awaitRoom()
-if (this.#beginSeq !== null && this.#isDeparting) this.#leaveHub()
-if (this.#beginSeq === null && !this.#chooseHub()) return
+    if (this.#feed !== null) return this.#sink.hasRoom ? this.#feed.resume() : this.#awaitRoom()
+    if (this.#beginSeq !== null && this.#isDeparting) this.#leaveHub()
+    if (this.#beginSeq === null && !this.#chooseHub()) return
     if (!this.#isConfirmed) return this.#readBarrier(done)
     if (!this.#sink.hasRoom) return this.#awaitRoom()
     const reader = this.#currentQuery()
@@ -271,69 +279,75 @@ if (this.#beginSeq === null && !this.#chooseHub()) return
     )
   }
 
-get #isDeparting(): boolean {
-return this.#hub !== this.#owner.meta && this.#hub !== this.#owner.hubOf(this.host.group.id)
-}
+  get #isDeparting(): boolean {
+    return this.#hub !== this.#owner.meta && this.#hub !== this.#owner.hubOf(this.host.group.id)
+  }
 
-/** A departing replica completes the initial rows first, if it lasts that long. */
-#leaveHub(): void {
-const { group, hosts } = this.host
-if (this.#initial === null) this.#resumeAt(group.id, this.#sentSeq)
-else if (hosts.serving(group.id) !== this.host) throw failureOf(absentShard(group.id).error)
-}
+  /** A departing replica completes the initial rows first, if it lasts that long. */
+  #leaveHub(): void {
+    const { group, hosts } = this.host
+    if (this.#initial === null) this.#resumeAt(group.id, this.#sentSeq)
+    else if (hosts.serving(group.id) !== this.host) throw failureOf(absentShard(group.id).error)
+  }
 
-#resumeAt(group: number, seq: number): void {
-this.#group = group
-this.#from = seq
-this.#sentSeq = seq
-this.#beginSeq = null
-this.#isOpened = true
-this.#lostFeeds = 0
-}
+  #resumeAt(group: number, seq: number): void {
+    this.#group = group
+    this.#from = seq
+    this.#sentSeq = seq
+    this.#beginSeq = null
+    this.#isOpened = true
+    this.#lostFeeds = 0
+  }
 
-/** Returns false if the rows are on another node. */
-#chooseHub(): boolean {
-const owner = this.#owner
-const found = owner.locate(this.#request, this.#context, this.#options.principal)
-if (found !== null && found.group !== (this.#group ?? found.group)) throw tooOld()
-if (this.#isOpened) this.#options = { ...this.#options, deadlineMs: this.host.clock.monotonicMs() + limits.holdMs }
-this.#table = found?.table
-const hub = found === null ? owner.meta : owner.hubOf(found.group)
-if (hub === this.#hub) return true
-this.#hub = hub ?? owner.meta
-this.#reader = null
-this.#isConfirmed = false
-if (this.#options.minRevision) this.#options = linearizableInShard(this.#options)
-if (hub !== undefined || found === null) return true
-if (this.#handBack !== null) {
-this.close()
-this.#handBack(this.#isOpened ? this.#from : null)
-} else if (this.#sink.hasRoom) this.#openFeed(found.group)
-else this.#awaitRoom()
-return false
-}
+  /** Returns false if the rows are on another node. */
+  #chooseHub(): boolean {
+    const owner = this.#owner
+    const found = owner.locate(this.#request, this.#context, this.#options.principal)
+    if (found !== null && found.group !== (this.#group ?? found.group)) throw tooOld()
+    if (this.#isOpened)
+      this.#options = { ...this.#options, deadlineMs: this.host.clock.monotonicMs() + limits.holdMs }
+    this.#table = found?.table
+    const hub = found === null ? owner.meta : owner.hubOf(found.group)
+    if (hub === this.#hub) return true
+    this.#hub = hub ?? owner.meta
+    this.#reader = null
+    this.#isConfirmed = false
+    if (this.#options.minRevision) this.#options = linearizableInShard(this.#options)
+    if (hub !== undefined || found === null) return true
+    if (this.#handBack !== null) {
+      this.close()
+      this.#handBack(this.#isOpened ? this.#from : null)
+    } else if (this.#sink.hasRoom) this.#openFeed(found.group)
+    else this.#awaitRoom()
+    return false
+  }
 
-#openFeed(shard: number): void {
-const { clock, scheduler, tunnels } = this.host
-const receiver: FeedReceiver = {
-sink: this.#sink,
-change: (change) => this.#send(change),
-reached: (seq) => this.#resumeAt(shard, seq),
-paused: () => this.#awaitRoom(),
-fail: (error) => this.fail(error),
-lost: (reason) => {
-if (this.#lostFeeds === FEED_RETRIES) return this.fail(reason)
-// The ended feed stays until then, so that a step in between starts nothing.
-clock.setTimer(this.#lostFeeds++ === 0 ? 0 : FEED_RETRY_MS, () => {
-this.#feed = null
-if (this.#slowTimer === null) scheduler.wake(this)
-})
-},
-}
-const request = { ...this.#request, from: this.#from }
-this.#feed = new RemoteFeed(receiver, this.#owner.memory.tunnels.open(this.#options.principal))
-this.#feed.open(tunnels, shard, { request, nowMs: this.#context.nowMs, isOpened: this.#isOpened }, this.#options)
-}
+  #openFeed(shard: number): void {
+    const { clock, scheduler, tunnels } = this.host
+    const receiver: FeedReceiver = {
+      sink: this.#sink,
+      change: (change) => this.#send(change),
+      reached: (seq) => this.#resumeAt(shard, seq),
+      paused: () => this.#awaitRoom(),
+      fail: (error) => this.fail(error),
+      lost: (reason) => {
+        if (this.#lostFeeds === FEED_RETRIES) return this.fail(reason)
+        // The ended feed stays until then, so that a step in between starts nothing.
+        clock.setTimer(this.#lostFeeds++ === 0 ? 0 : FEED_RETRY_MS, () => {
+          this.#feed = null
+          if (this.#slowTimer === null) scheduler.wake(this)
+        })
+      },
+    }
+    const request = { ...this.#request, from: this.#from }
+    this.#feed = new RemoteFeed(receiver, this.#owner.memory.tunnels.open(this.#options.principal))
+    this.#feed.open(
+      tunnels,
+      shard,
+      { request, nowMs: this.#context.nowMs, isOpened: this.#isOpened },
+      this.#options,
+    )
+  }
 
   /** This node's applied state must be fresh enough, which takes a ReadIndex round as for any other query. */
   #readBarrier(done: (next: Step) => void): void {
@@ -426,14 +440,14 @@ this.#feed.open(tunnels, shard, { request, nowMs: this.#context.nowMs, isOpened:
   /** `lastSeq` is that of the first state read. `found` is the number of rows already found. */
   #begin(reader: LiveQuery, lastSeq: number, found: number): void {
     const from = this.#from
-const { lastRows, batchRows } = this.#request
+    const { lastRows, batchRows } = this.#request
     const { table, shape, matches } = reader.plan.form
     const { tables } = this.#hub.host.group.state
     if (from !== null) {
       if (from > lastSeq || !canResume(reader.plan.form, tables, from)) throw tooOld()
       this.#beginSeq = from
       if (!this.#isOpened) this.#sink.opened(shape, 0, from)
-return
+      return
     }
     this.#beginSeq = lastSeq
     const tableRows = isOwned(table) ? 0 : tables.rowsOf(table.id)

@@ -1,10 +1,18 @@
 /** TunnelSink (M26): the sink of a subscription whose client is on another node. remote-feed.ts is its other end. */
 
 import type { PoolClaim } from '../../api/account-pool.ts'
-import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink, LiveSubscription } from '../../api/live.ts'
+import type {
+  LiveBatch,
+  LiveChange,
+  LiveError,
+  LiveRow,
+  LiveShape,
+  LiveSink,
+  LiveSubscription,
+} from '../../api/live.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
-import { encodeLiveMessage, type LiveMessage } from './live-codec.ts'
+import { encodeFeedMessage, type FeedMessage } from './live-codec.ts'
 
 /** A quiet subscription reports its position this often, or that would become too old to resume from. */
 const POSITION_MS = 30_000
@@ -53,7 +61,7 @@ export class TunnelSink implements LiveSink {
 
   change({ kind, shape, seq, key, before, after, bodies }: LiveChange): void {
     this.#announce(shape)
-    const body = bodies.get(BODY_KEY) ?? encodeLiveMessage({ kind, seq, rows: [key, before, after] })
+    const body = bodies.get(BODY_KEY) ?? encodeFeedMessage({ kind, seq, rows: [key, before, after] })
     bodies.set(BODY_KEY, body)
     this.#sendBytes(body)
   }
@@ -82,8 +90,8 @@ export class TunnelSink implements LiveSink {
     this.#shape = shape
   }
 
-  #send(message: LiveMessage): void {
-    this.#sendBytes(encodeLiveMessage(message))
+  #send(message: FeedMessage): void {
+    this.#sendBytes(encodeFeedMessage(message))
   }
 
   #sendBytes(bytes: Buffer): void {

@@ -1,12 +1,12 @@
 /**
  * KalamDB's CLUSTER statements. Each returns one row per Raft group, whose `success` tells whether the action took
- * effect. Snapshots and the log belong to the node that receives the statement.
+ * effect. Snapshots and the log belong to the node that receives the statement, or for a shard that it lacks, to one
+ * that has it.
  */
 
 import type { ExecuteOptions, GroupStatus } from '../../api/execute.ts'
 import { groupName } from '../../api/group-summary.ts'
 import type { ResultColumn } from '../../api/sql.ts'
-import { must } from '../../lib/assert.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
@@ -14,6 +14,8 @@ import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith } from '../runtime/outcome.ts'
+import { reportOf } from '../runtime/reports.ts'
+import { callShard, type ShardCall } from '../shards/shard-call.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
@@ -50,17 +52,16 @@ export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[]
 export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
   const { name: self, groups, reasons } = host.status()
   if (groups.length === 0) return done(refusedWith('NOT_READY', reasons[0]))
-  const hosts = host.hosts.requireAll()
+  const count = 1 + host.group.state.sharding.count
   const target = 'node' in action && typeof action.node === 'number' ? action.node : null
   const upto = 'upto' in action ? action.upto : null
   const rows: Value[][] = []
-  let left = groups.length
-  for (const { id, leader } of groups) {
-    const request = { action, self, leader, options: call.options }
-    runInGroup(must(hosts[id], 'host'), request, (error, snapshotIndex) => {
+  let left = count
+  for (let id = 0; id < count; id++) {
+    const answer: ActionDone = (error, snapshotIndex) => {
       const row = [
         action.name,
-        groupName(id, groups.length),
+        groupName(id, count),
         error === null,
         error,
         snapshotIndex ?? null,
@@ -70,20 +71,35 @@ export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
       ]
       rows[id] = action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
       if (--left === 0) done(answerRows(call, clusterColumns(action), rows))
-    })
+    }
+    const leader = groups.find((group) => group.id === id)?.leader ?? ''
+    const isAboutSelf = action.name === 'stepdown' || action.name === 'trigger-election'
+    if (isAboutSelf && host.shardMap.localState(id) !== 'serving')
+      answer(`${self} is not a voter of this shard`)
+    else
+      callShard(host, id, CLUSTER_ACTION, { action, self, leader }, call, (outcome) =>
+        outcome.kind === 'answer' ? answer(...outcome.answer) : answer(reportOf(outcome.error).message),
+      )
   }
 }
 
 interface GroupAction extends Pick<GroupStatus, 'leader'> {
   readonly action: ClusterAction
-  /** The name of this node. */
+  /** The name of the node that has received the statement. */
   readonly self: string
-  readonly options: ExecuteOptions
+}
+
+export const CLUSTER_ACTION: ShardCall<GroupAction, Parameters<ActionDone>> = {
+  name: 'cluster action',
+  isChange: true,
+  run: (host, request, { options }, done) =>
+    runInGroup(host, request, options, (...answer) => done({ kind: 'answer', answer })),
 }
 
 function runInGroup(
   host: QueryHost,
-  { action, self, leader, options }: GroupAction,
+  { action, self, leader }: GroupAction,
+  options: ExecuteOptions,
   answer: ActionDone,
 ): void {
   const { group } = host

@@ -1,11 +1,12 @@
 /**
  * The rows of pg_locks, pg_stat_activity and the other views of what is running, and the functions that go with them.
  * All cover the whole cluster. An account that is not an administrator sees only what is its own, and no row
- * shows a key (P13). The locks of shards are shown as this node has applied them, so that they need no quorum there.
+ * shows a key (P13). The locks of shards are shown as a replica has applied them, so that they need no quorum there.
  */
 
 import type { Actor } from '../../api/actor.ts'
 import type { BackendListing, ListedBackend } from '../../api/backends.ts'
+import { NestedError } from '../../api/command-error.ts'
 import type { Group } from '../../api/group.ts'
 import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
 import { accountOf, isAtLeast } from '../../engine/accounts/account.ts'
@@ -27,6 +28,8 @@ import type { QueryHost } from '../host.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
 import { lockedObject } from '../locks/lock-failures.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
+import type { ShardFacts } from '../shards/shard-facts.ts'
+import { EXPLAINED_WAITS, HELD_LOCKS, LOCK_WAITS } from '../system/lock-facts.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { SelectRun } from './select-run.ts'
 
@@ -69,7 +72,10 @@ function maySeeClient({ actor, session }: Reader, account: string, processId: nu
   return processId !== 0 && processId === session.processId && seesSession(actor)
 }
 
-function isVisible(reader: Reader, { client }: HolderRecord): boolean {
+function isVisible(
+  reader: Reader,
+  { client }: { readonly client: Pick<HolderRecord['client'], 'account' | 'processId'> },
+): boolean {
   return maySeeClient(reader, client.account, client.processId)
 }
 
@@ -93,10 +99,11 @@ export function activitySource(
   table: TableDefinition,
   host: QueryHost,
   { call, frame }: SelectRun,
+  shards: ShardFacts,
 ): RowSource | null {
   const activity = (): ClusterActivity => frame.context.backends as ClusterActivity
   const views: Readonly<Record<string, () => Iterable<SystemRow>>> = {
-    pg_locks: () => lockRows(host, call),
+    pg_locks: () => lockRows(shards, call),
     pg_stat_activity: () => activity().rows(),
     pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(host.hosts.startedMs) }],
     pg_stat_database: () => activity().databaseRows(databasesOf(call)),
@@ -111,18 +118,14 @@ export function activitySource(
   }
 }
 
-function* lockRows(host: QueryHost, reader: Reader): Generator<SystemRow> {
-  // Records change in place while the rows are read in time slices.
-  const holders = visibleHolders(host.hosts.requireAll(), reader).map(({ group, holder }) => ({
-    identity: {
-      virtualtransaction: `${group.state.sharding.isShard ? `${group.id}:` : ''}${holder.session}/${holder.number}`,
-      pid: holder.client.processId || null,
-    },
-    grants: [...holder.grants],
-    waiting: holder.waiting,
-    waitstart: micros(group.state.wallTime.toWall(holder.waitingSinceMs)),
-  }))
-  for (const { identity, grants, waiting, waitstart } of holders) {
+function* lockRows(shards: ShardFacts, reader: Reader): Generator<SystemRow> {
+  const holders = shards
+    .all(HELD_LOCKS)
+    .flat()
+    .filter((holder) => isVisible(reader, holder))
+  for (const { client, transaction, grants, waiting, waitingSinceMs } of holders) {
+    const identity = { virtualtransaction: transaction, pid: client.processId || null }
+    const waitstart = micros(waitingSinceMs)
     // A lock that is held in both scopes has one row.
     const seen = new Set<string>()
     for (const grant of grants) {
@@ -150,12 +153,17 @@ export class ClusterActivity implements BackendAccess {
   readonly #reader: Reader
   readonly #backends: ReadonlyMap<number, ListedBackend>
   readonly #holders: ReadonlyMap<number, GroupHolder>
+  /** Those in the shards of other nodes, by process id. */
+  readonly #remoteWaits = new Map<number, ReturnType<typeof LOCK_WAITS.of>[number]>()
+  /** Set if one of those shards has not answered. */
+  #unanswered: FailedOutcome | undefined
   readonly #statements: readonly StatementEntry[]
 
   /** Asks the other nodes for their connections, and then waits for the locks that those have taken. */
   static gather(
     host: QueryHost,
     reader: Reader,
+    shards: ShardFacts,
     withStatements: boolean,
     done: (activity: ClusterActivity | FailedOutcome) => void,
   ): void {
@@ -164,7 +172,7 @@ export class ClusterActivity implements BackendAccess {
       host.backends.list(options.principal, withStatements, (listing) =>
         host.group.readBarrier(options, (error) => {
           finished?.()
-          done(error === null ? new ClusterActivity(host, reader, listing) : refusedWith(error))
+          done(error === null ? new ClusterActivity(host, reader, listing, shards) : refusedWith(error))
         }),
       )
     if (!withStatements) return list()
@@ -176,7 +184,12 @@ export class ClusterActivity implements BackendAccess {
     })
   }
 
-  private constructor(host: QueryHost, reader: Reader, { backends, statements }: BackendListing) {
+  private constructor(
+    host: QueryHost,
+    reader: Reader,
+    { backends, statements }: BackendListing,
+    shards: ShardFacts,
+  ) {
     const { role, owner } = reader.actor
     this.#statements = statements.filter(
       ({ identity }) => isAtLeast(role, 'dba') || (identity.owner === owner && actsAsAccount(reader.actor)),
@@ -184,10 +197,17 @@ export class ClusterActivity implements BackendAccess {
     this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
-    const connected = visibleHolders(host.hosts.all, reader).filter(
-      ({ holder }) => holder.client.processId !== 0,
-    )
+    const connected = visibleHolders(
+      host.hosts.all.filter(({ group }) => host.hosts.serving(group.id)),
+      reader,
+    ).filter(({ holder }) => holder.client.processId !== 0)
     this.#holders = new Map(connected.map((each) => [each.holder.client.processId, each]))
+    for (const outcome of shards.remote(LOCK_WAITS)) {
+      if (outcome.kind === 'error') this.#unanswered = outcome
+      else
+        for (const wait of outcome.answer)
+          if (isVisible(reader, wait)) this.#remoteWaits.set(wait.client.processId, wait)
+    }
   }
 
   signal(processId: number, action: 'cancel' | 'terminate'): boolean {
@@ -203,9 +223,14 @@ export class ClusterActivity implements BackendAccess {
   /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */
   blockers(processId: number): number[] {
     const found = this.#holders.get(processId)
-    // Its locks may be in a shard that this node lacks.
-    if (found === undefined) this.#host.hosts.requireAll()
-    const blockers = found?.group.state.locks.blockers(found.holder) ?? []
+    const remote = this.#remoteWaits.get(processId)
+    if (!found && !remote && this.#unanswered) throw new NestedError(this.#unanswered.error)
+    if (remote?.blockers === null)
+      throw new SqlFailure('NOT_SUPPORTED', [
+        `pg_blocking_pids() for more than ${EXPLAINED_WAITS} waiters in a shard of another node`,
+        'read pg_locks',
+      ])
+    const blockers = remote?.blockers ?? found?.group.state.locks.blockers(found.holder) ?? []
     return blockers
       .filter((blocker) => isVisible(this.#reader, blocker))
       .map(({ client }) => client.processId)
@@ -297,13 +322,15 @@ export class ClusterActivity implements BackendAccess {
   *rows(): Generator<SystemRow> {
     const { definitions } = this.#reader
     for (const backend of this.#visible()) {
-      const waiting = this.#holders.get(backend.processId)?.holder.waiting ?? null
+      const lockKind =
+        this.#holders.get(backend.processId)?.holder.waiting?.name[0] ??
+        this.#remoteWaits.get(backend.processId)?.lockKind
       const [wait_event_type, wait_event] =
         backend.state !== 'active'
           ? ['Client', 'ClientRead']
-          : waiting === null
+          : lockKind === undefined
             ? [null, null]
-            : ['Lock', LOCK_TYPES[waiting.name[0] ?? ''] ?? null]
+            : ['Lock', LOCK_TYPES[lockKind] ?? null]
       yield {
         datid: databaseOid(definitions, backend.database),
         datname: backend.database,

@@ -1,5 +1,8 @@
 /** Planning and execution of SELECT and VALUES. */
 
+import { hasUserRole } from '../../api/account-pool.ts'
+import { actorOf } from '../../api/actor.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { PointReadTarget } from '../../engine/tables/read-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -24,11 +27,19 @@ import { refusedWith } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
+import { ShardFacts } from '../shards/shard-facts.ts'
+import { factsOfQuery } from '../system/needed-facts.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
 import { pointRead, pointReadTarget } from './point-read.ts'
 import { EffectfulQuery } from './query-effects.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
-import { fetchedSource, isStoredSystemTable, storedSource, systemSource } from './table-sources.ts'
+import {
+  fetchedSource,
+  isStoredSystemTable,
+  type PinnedRows,
+  storedSource,
+  systemSource,
+} from './table-sources.ts'
 
 const FETCHED_ROW_BYTES = 192
 /** A query on rows that were fetched for it has no call that waits. */
@@ -88,6 +99,7 @@ export function withValues(
   { plan: prepared, inputs }: BoundPlan<CompiledPlan>,
   context: GatewayContext,
 ): PreparedQuery {
+  if (prepared.plan.uses.rowCounts) context.inputs = inputs.values
   const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
   return { prepared, frame: { values, context } }
 }
@@ -143,15 +155,22 @@ function readSource(
   const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
   const { tableQuery, views, uses } = run.plan
   const { context } = run.frame
+  if (host.hosts.hasShards && gathersShards(host, reads, run, done)) return
   if (uses.backends && context.backends === undefined) {
-    ClusterActivity.gather(host.hosts.meta, run.call, uses.statementStatistics === true, (activity) => {
-      if (!(activity instanceof ClusterActivity)) return end(activity)
-      context.backends = activity
-      run.storedBytes += activity.statementBytes
-      const failure = run.holdPlan(uses.statementStatistics)
-      if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
-      readSource(host, reads, run, done)
-    })
+    ClusterActivity.gather(
+      host.hosts.meta,
+      run.call,
+      shardsOf(host, run),
+      uses.statementStatistics === true,
+      (activity) => {
+        if (!(activity instanceof ClusterActivity)) return end(activity)
+        context.backends = activity
+        run.storedBytes += activity.statementBytes
+        const failure = run.holdPlan(uses.statementStatistics)
+        if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
+        readSource(host, reads, run, done)
+      },
+    )
   } else if (uses.otherAccounts && context.accounts === undefined && isAdministrator(run.call.actor.role)) {
     AccountDirectory.read(host.hosts.meta, run.call, (accounts) => {
       if (typeof accounts === 'string') return end(refusedWith(accounts))
@@ -165,6 +184,46 @@ function readSource(
   else if (tableQuery === null || uses.routines || run.onAttempt || run.call.executor.routine?.snapshot)
     readTables(host, reads, run, end)
   else readOneTable(host, reads, run, tableQuery, end)
+}
+
+/** Returns true if the query first has to ask the shards of other nodes. It then continues by itself. */
+function gathersShards(
+  host: QueryHost,
+  reads: SqlReads,
+  run: SelectRun,
+  done: (outcome: StatementOutcome) => void,
+): boolean {
+  const { call, plan, frame } = run
+  const { context } = frame
+  if (!(context instanceof GatewayContext) || context.shards !== undefined) return false
+  const facts = factsOfQuery(plan.uses, call.actor)
+  if (facts.length === 0 || !host.hosts.lacksShard) return false
+  // M16: an ordinary user must not make every node work.
+  const shards = new ShardFacts(
+    host,
+    hasUserRole(call.options.principal) && !isAdministrator(call.actor.role)
+      ? actorOf(call.options.principal)
+      : null,
+  )
+  context.shards = shards
+  shards.gather(facts, call, () => {
+    try {
+      // The constants have been computed without the shards' row counts.
+      if (context.inputs)
+        Object.assign(frame.values, evaluateHoisted(plan.taken, { values: context.inputs, context }))
+    } catch (error) {
+      return done(run.end({ kind: 'error', error: errorOf(host, error) }))
+    }
+    run.storedBytes += shards.bytes
+    const failure = run.holdPlan(true)
+    if (failure === null) readSource(host, reads, run, done)
+    else done(run.end({ kind: 'error', error: { kind: 'sql', failure } }))
+  })
+  return true
+}
+
+function shardsOf(host: QueryHost, { frame: { context } }: SelectRun): ShardFacts {
+  return (context instanceof GatewayContext && context.shards) || new ShardFacts(host)
 }
 
 /** A view may have been replaced through another node, which the versions of its tables do not show. */
@@ -197,6 +256,10 @@ function readTables(
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || isStoredSystemTable(table))
   const { meta } = host.hosts
+  const systemSourceOf = (table: TableDefinition, pinned: PinnedRows | null): RowSource => {
+    const shards = shardsOf(meta, run)
+    return activitySource(table, meta, run, shards) ?? systemSource(table, meta, call, pinned, shards)
+  }
   const over = (
     sourceOf: (table: TableDefinition) => RowSource,
     ready: () => void,
@@ -214,8 +277,7 @@ function readTables(
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
       const sourceOf = (table: TableDefinition): RowSource => {
         const pinned = { state: stateOf(table), ready }
-        if (table.kind === 'system')
-          return activitySource(table, meta, run) ?? systemSource(table, meta, call, pinned)
+        if (table.kind === 'system') return systemSourceOf(table, pinned)
         const rows = call.tables.rowsOf(table.id)
         return storedSource(table, call.actor.owner, rows, pinned, transaction?.snapshot?.reads)
       }
@@ -232,12 +294,7 @@ function readTables(
   }
   if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
   const begin = (): void =>
-    reads.run(
-      call,
-      (ready) =>
-        over((table) => activitySource(table, meta, run) ?? systemSource(table, meta, call, null), ready),
-      end,
-    )
+    reads.run(call, (ready) => over((table) => systemSourceOf(table, null), ready), end)
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
   if (tables.length === 0 && !readsSchema && routines === undefined) return begin()

@@ -18,6 +18,7 @@ import type { QueryHost } from '../host.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { scanByAccess, scanDeleted } from '../scans/table-scan.ts'
+import type { ShardFacts } from '../shards/shard-facts.ts'
 import { systemTuples, tupleOf } from '../system/rows.ts'
 import { storedTables } from '../system/stored-tables.ts'
 import type { ReadLog } from '../transactions/read-log.ts'
@@ -103,24 +104,24 @@ export function systemSource(
   host: QueryHost,
   { actor, environment, session, tables }: StatementCall,
   pinned: PinnedRows | null,
+  shards: ShardFacts,
 ): RowSource {
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   const { definitions } = tables
-  const lacksShard = host.hosts.missingShard() !== null
   const reader = {
     definitions,
     environment,
     actor,
     session,
     tables,
-    lacksShard,
+    shardedRows: host.hosts.lacksShard ? (id: number) => shards.rowsOf(id) : undefined,
     estimates: host.hosts.estimates,
   }
   if (!isStoredSystemTable(table) || pinned === null) {
     const read: RowSource['read'] = (request, visit) =>
       isCatalog
         ? readCatalog(table, reader, request, visit)
-        : new InMemoryRows(systemTuples(table, host, actor, definitions), visit)
+        : new InMemoryRows(systemTuples(table, host, actor, shards, definitions), visit)
     return { rowCount: 0, read }
   }
   const stored = isCatalog

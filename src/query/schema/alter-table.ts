@@ -26,7 +26,12 @@ import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import {
+  messageResult,
+  refusedWith,
+  type StatementCallback,
+  type StatementOutcome,
+} from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
@@ -40,7 +45,7 @@ import {
 import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
-import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
+import { explainingAssumedRows, mayHaveShardedRows, whenUnlockedInShards } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
@@ -84,12 +89,8 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL)
     return done(refusedWith('UPGRADING'))
   checkStorage(host, after, at)
-  if (!isAtLeast(call.actor.role, 'service') && table.kind !== 'shared') {
-    if (addsDomainColumn(after))
-      authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
-    checkUserQuota(table, after, at)
-    if (mayHaveShardedRows(host, table)) checkUnlockedInShards(host, table)
-  }
+  const isByUser = !isAtLeast(call.actor.role, 'service') && table.kind !== 'shared'
+  if (isByUser) checkUserChange(call, statement, table, after)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   if (isCascade) checkRestrictedDrops(host, call, table, changes)
   const inTransaction = (): void =>
@@ -103,13 +104,31 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   // Row-level security and the modes of triggers do not depend on the table being empty.
   const hasRows =
     ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode' || kind === 'row security')
-  replaceTable(host, call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, done, (version) => {
-    const message =
-      vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
-    const loss = ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
-    if (loss === null) return done(messageResult(message))
-    done(messageResult(`${message}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss }))
-  })
+  const replace = (): void =>
+    replaceTable(host, call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, done, (version) => {
+      const message =
+        vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
+      const loss =
+        ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
+      done(resultWithWarning(message, loss))
+    })
+  if (isByUser && mayHaveShardedRows(host, table)) whenUnlockedInShards(host, call, table, done, replace)
+  else replace()
+}
+
+function checkUserChange(
+  call: StatementCall,
+  { table: name, at }: SyntaxOf<'alter table'>,
+  table: TableDefinition,
+  after: TableDefinition,
+): void {
+  if (addsDomainColumn(after)) authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
+  checkUserQuota(table, after, at)
+}
+
+function resultWithWarning(message: string, loss: string | null): StatementOutcome {
+  if (loss === null) return messageResult(message)
+  return messageResult(`${message}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss })
 }
 
 /** F10: that is no mere extension, because the constraints of a domain could block the writes of other users. */

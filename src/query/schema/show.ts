@@ -5,7 +5,7 @@ import { findRelation, findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
-import { type Definitions, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { aliasMode, DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
@@ -20,6 +20,9 @@ import {
   type StatementCallback,
   type StatementOutcome,
 } from '../runtime/outcome.ts'
+import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
+import { EXPORT_STATES } from '../system/export-tables.ts'
+import { FACT_OF_TABLE } from '../system/needed-facts.ts'
 import { systemRows } from '../system/rows.ts'
 import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
 import { settingValue } from './session-settings.ts'
@@ -78,10 +81,11 @@ export const describe: RunnerOf<'describe'> = (host, call, { table: name, isHist
     )
   })
 
-export const show: RunnerOf<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
-  answerAfterBarrier(host, call, done, () => {
-    if (name !== null) return showTable(host, call, what, currentTable(call, name))
-    const list = LISTS.get(what)
+export const show: RunnerOf<'show'> = (host, call, { what, table: name, namespace, at }, done) => {
+  const list = LISTS.get(what)
+  const shards = new ShardFacts(host)
+  const answer = (): StatementOutcome => {
+    if (name !== null) return showTable(host, call, what, currentTable(call, name), shards)
     if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
     const { definitions } = call.tables
     const table = must(definitions.table('system', list), 'system table')
@@ -91,7 +95,7 @@ export const show: RunnerOf<'show'> = (host, call, { what, table: name, namespac
     const columns = table.columns.map(({ name: title, type, isNullable }) =>
       resultColumn(title, type, !isNullable),
     )
-    const rows = [...systemRows(table, host, call.actor)]
+    const rows = [...systemRows(table, host, call.actor, shards)]
     if (list === 'namespaces' && aliasMode(definitions, PUBLIC_SCHEMA) !== undefined) {
       const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
       if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
@@ -101,19 +105,32 @@ export const show: RunnerOf<'show'> = (host, call, { what, table: name, namespac
       columns,
       wanted === null ? rows : rows.filter((row) => row[position] === wanted.name),
     )
-  })
+  }
+  const fact = FACT_OF_TABLE.get(list ?? '')
+  const facts = fact === undefined ? [] : name === null ? [fact] : [ROW_COUNTS, EXPORT_STATES]
+  shards.gather(facts, call, () => answerAfterBarrier(host, call, done, answer))
+}
 
 function showTable(
   host: QueryHost,
   call: StatementCall,
   what: string,
   table: TableDefinition,
+  shards: ShardFacts,
 ): StatementOutcome {
   if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.definitions))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
-  const parts = host.hosts.withRowsOf(table).map(({ group }) => group.state.tables)
-  const rows = parts.reduce((sum, tables) => sum + tables.rowsOf(table.id), 0)
-  const files = parts.reduce((sum, { parquet }) => sum + (parquet.directoryOf(table.id)?.files ?? 0), 0)
+  const { tables } = host.group.state
+  const isSharded = host.hosts.hasShards && isOwned(table)
+  const rows = isSharded
+    ? shards.all(ROW_COUNTS).reduce((sum, counts) => sum + (counts[table.id] ?? 0), 0)
+    : tables.rowsOf(table.id)
+  const files = isSharded
+    ? shards
+        .all(EXPORT_STATES)
+        .slice(1)
+        .reduce((sum, parts) => sum + (parts[table.id]?.files ?? 0), 0)
+    : (tables.parquet.directoryOf(table.id)?.files ?? 0)
   const { name, namespace, version } = table
   return answerOf(call, STATS, [[name, namespace, version, rows, files, 0, null]])
 }

@@ -1,14 +1,37 @@
 /** System tables of the Parquet export: system.storages, jobs, job_nodes and manifest. */
+
 import type { ExportDirectory, TableJob } from '../../engine/tables/parquet/definitions.ts'
-import { groupOfJob, isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
+import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
 import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
 import { MANIFEST } from '../../parquet/paths.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
+import { type ShardFacts, shardFact } from '../shards/shard-facts.ts'
 import { type SystemRow, type SystemRows, timestampOf } from './system-row.ts'
 
 /** The worst comes first. A sharded table has that of its worst shard. */
 const SYNC_STATES = ['error', 'syncing', 'stale', 'pending_write', 'in_sync'] as const
+
+export const GROUP_JOBS = shardFact('jobs', ({ group }) => {
+  const { leader, members } = group.cluster
+  const leaderName = members.find(({ peerId }) => peerId === leader)?.name ?? ''
+  return group.state.tables.parquet.jobs.map((job) => ({ ...job, archive: null, leaderName }))
+})
+
+/** By table id: the group's part of each export directory. */
+export const EXPORT_STATES = shardFact('export states', (host) =>
+  Object.fromEntries(
+    [...host.hosts.tables.parquet.directories].map((archive) => {
+      const own = host.group.state.tables.parquet.directoryOf(archive.tableId)
+      const { updatedMs, version } = own ?? archive
+      return [
+        archive.tableId,
+        { updatedMs, version, files: own?.files ?? 0, state: syncState(host, archive) },
+      ]
+    }),
+  ),
+)
 
 export const exportTables = {
   storages: (host) => {
@@ -26,13 +49,8 @@ export const exportTables = {
     }))
   },
 
-  jobs: (host) => {
-    const { leader, groups } = host.status()
-    const leaderOf = ({ number }: TableJob): Value =>
-      host.hosts.hasShards
-        ? (groups[groupOfJob(number, host.group.state.sharding.count)]?.leader ?? null)
-        : leader
-    return jobsOf(host).map((job) => ({
+  jobs: (host, _definitions, _actor, shards) =>
+    jobsOf(shards).map((job) => ({
       job_id: jobId(job),
       job_type: job.kind,
       status: job.state,
@@ -47,13 +65,12 @@ export const exportTables = {
       updated_at: timestampOrNull(host, job.updatedMs),
       completed_at: timestampOrNull(host, job.finishedMs),
       node_id: textOrNull(job.node),
-      leader_node_id: isUnfinished(job) ? leaderOf(job) : textOrNull(job.node),
-    }))
-  },
+      leader_node_id: isUnfinished(job) ? job.leaderName : textOrNull(job.node),
+    })),
 
   /** For each flush, the nodes that had all its files when the job ended. */
-  job_nodes: (host) =>
-    jobsOf(host).flatMap((job) =>
+  job_nodes: (host, _definitions, _actor, shards) =>
+    jobsOf(shards).flatMap((job) =>
       job.holders.map((node) => ({
         job_id: jobId(job),
         node_id: node,
@@ -64,7 +81,8 @@ export const exportTables = {
       })),
     ),
 
-  manifest: (host) => {
+  manifest: (host, _definitions, _actor, shards) => {
+    const groups = shards.all(EXPORT_STATES)
     const files = host.files()
     const { parquet, definitions } = host.group.state.tables
     const rows: SystemRow[] = []
@@ -72,10 +90,10 @@ export const exportTables = {
       const table = definitions.tableById(archive.tableId)
       if (table === null || files === null) continue
       const { namespace, name } = table
-      const homes = host.hosts.withRowsOf(table)
-      const parts = homes.map(({ group }) => group.state.tables.parquet.directoryOf(table.id) ?? archive)
-      const updatedMs = Math.max(...parts.map((part) => part.updatedMs))
-      const states = homes.map((home) => syncState(home, archive))
+      const homes = host.hosts.hasShards && isOwned(table) ? groups.slice(1) : groups.slice(0, 1)
+      const parts = homes.flatMap((home) => home[table.id] ?? [])
+      const updatedMs = Math.max(0, ...parts.map((part) => part.updatedMs))
+      const states = parts.map(({ state }) => state)
       rows.push({
         cache_key: `${namespace}:${name}`,
         namespace_id: namespace,
@@ -95,11 +113,11 @@ export const exportTables = {
   },
 } as const satisfies Readonly<Record<string, SystemRows>>
 
-/** Oldest first. The shards' jobs are as this node has applied them, so that a shard that is down hides nothing. */
-function jobsOf({ hosts }: QueryHost): readonly TableJob[] {
-  return hosts
-    .requireAll()
-    .flatMap(({ group }) => group.state.tables.parquet.jobs)
+/** Oldest first. */
+function jobsOf(shards: ShardFacts): ReturnType<typeof GROUP_JOBS.of> {
+  return shards
+    .all(GROUP_JOBS)
+    .flat()
     .sort((a, b) => a.number - b.number)
 }
 

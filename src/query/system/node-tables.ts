@@ -1,6 +1,7 @@
 /** System tables about the cluster, this node, its settings and the data types, as this node sees them. */
 
-import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
+import type { Actor } from '../../api/actor.ts'
+import type { GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { groupCountFields, groupName, isGroupAvailable } from '../../api/group-summary.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
 import { peerSummary } from '../../api/peer-status.ts'
@@ -14,6 +15,7 @@ import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
+import { type ShardFacts, shardFact } from '../shards/shard-facts.ts'
 import type { SystemRow } from './system-row.ts'
 
 export const nodeTables = {
@@ -27,7 +29,13 @@ export const nodeTables = {
 
 function cluster(host: QueryHost): readonly SystemRow[] {
   const status = host.status()
-  return status.peers.map((peer) => peerRow(status, peer))
+  // The status has only the groups of this node's replicas.
+  const others = host.shardMap.status()?.shards.filter(({ id }) => host.hosts.get(id) === undefined) ?? []
+  return status.peers.map((peer) => {
+    const counts = groupCountFields(status, peer.member.name)
+    counts.groups_leading += others.filter(({ leader }) => leader === peer.member.name).length
+    return { ...peerRow(status, peer), ...counts }
+  })
 }
 
 function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
@@ -42,7 +50,6 @@ function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
     api_addr: httpAddress === '' ? '' : `http://${httpAddress}`,
     is_self: isSelf,
     is_leader: isLeader,
-    ...groupCountFields(status, member.name),
     current_term: status.term,
     last_applied_log: isSelf ? status.appliedIndex : null,
     replication_lag: lag,
@@ -52,14 +59,42 @@ function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
   }
 }
 
-/** This node's replica of each Raft group. The meta group has the SHARED tables, hence its type. */
-function groups(host: QueryHost): readonly SystemRow[] {
-  const { clusterId, name, groups: all } = host.status()
-  return all.map((group) => ({
-    group_id: groupName(group.id, 1 + host.group.state.sharding.count),
-    cluster_id: clusterId,
-    node_id: name,
-    group_type: group.id === META_GROUP ? 'shared_data' : 'user_data',
+export const GROUP_ROW = shardFact('group row', ({ group, status }): SystemRow => {
+  const { name, groups: all } = status()
+  const own = all.find(({ id }) => id === group.id)
+  return own === undefined ? UNREACHABLE : replicaRow(name, own)
+})
+
+/** These columns cannot be NULL. */
+const UNREACHABLE = {
+  node_id: '',
+  state: 'unreachable',
+  has_quorum: false,
+  lag_entries: 0,
+  store_bytes: 0,
+  log_bytes: 0,
+  catalog_version: 0,
+}
+
+/** One replica of each Raft group: this node's, if it has one. The meta group has the SHARED tables, hence its type. */
+function groups(
+  host: QueryHost,
+  _definitions: Definitions,
+  _actor: Actor,
+  shards: ShardFacts,
+): readonly SystemRow[] {
+  const status = host.status()
+  return shards.outcomes(GROUP_ROW).map((outcome, id, all) => ({
+    group_id: groupName(id, all.length),
+    cluster_id: status.clusterId,
+    group_type: id === META_GROUP ? 'shared_data' : 'user_data',
+    ...(outcome.kind === 'answer' ? outcome.answer : UNREACHABLE),
+  }))
+}
+
+function replicaRow(node: string, group: GroupStatus): SystemRow {
+  return {
+    node_id: node,
     current_term: group.term,
     last_log_index: group.lastIndex,
     last_applied: group.appliedIndex,
@@ -72,7 +107,7 @@ function groups(host: QueryHost): readonly SystemRow[] {
     store_bytes: group.storeBytes,
     log_bytes: group.logBytes,
     catalog_version: group.catalogVersion,
-  }))
+  }
 }
 
 function checkProgress({ checks }: QueryHost): readonly SystemRow[] {
@@ -84,20 +119,25 @@ function checkProgress({ checks }: QueryHost): readonly SystemRow[] {
   }))
 }
 
-function* stats(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+function* stats(
+  host: QueryHost,
+  definitions: Definitions,
+  _actor: Actor,
+  shards: ShardFacts,
+): Generator<SystemRow> {
   const { tables, revision, engineLevel } = host.group.state
   let [count, rows] = [0, 0]
   for (const { name } of definitions.namespaces) {
     for (const { id } of definitions.tablesOf(name)) {
       count++
-      rows += host.hosts.tables.rowsOf(id)
+      rows += shards.rowsOf(id) ?? Number.NaN
     }
   }
   const status = host.status()
   const own = {
     total_namespaces: definitions.namespaces.length,
     total_tables: count,
-    ...(host.hosts.missingShard() === null && { total_rows: rows }),
+    ...(!Number.isNaN(rows) && { total_rows: rows }),
     schema_bytes: definitions.bytes,
     last_seq: tables.lastSeq,
     revision,

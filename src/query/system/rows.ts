@@ -6,6 +6,7 @@ import type { Definitions, TableDefinition } from '../../sql/schema/definition.t
 import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
+import type { ShardFacts } from '../shards/shard-facts.ts'
 import { exportTables } from './export-tables.ts'
 import { informationSchemaTables } from './information-schema.ts'
 import { liveTables } from './live-tables.ts'
@@ -29,11 +30,12 @@ export function* systemRows(
   { namespace, name, columns }: TableDefinition,
   host: QueryHost,
   actor: Actor,
+  shards: ShardFacts,
   definitions: Definitions = host.group.state.tables.definitions,
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, definitions, actor)) {
+  for (const row of rows(host, definitions, actor, shards)) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }
@@ -47,8 +49,9 @@ export function* systemTuples(
   table: TableDefinition,
   host: QueryHost,
   actor: Actor,
+  shards: ShardFacts,
   definitions: Definitions,
 ): Generator<Tuple> {
-  for (const row of systemRows(table, host, actor, definitions))
+  for (const row of systemRows(table, host, actor, shards, definitions))
     yield { at: (column) => row[column - 1] ?? null }
 }

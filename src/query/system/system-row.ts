@@ -6,12 +6,18 @@ import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
+import type { ShardFacts } from '../shards/shard-facts.ts'
 
 /** Keyed by column name. Omitted columns are NULL. */
 export type SystemRow = Readonly<Record<string, Value>>
 
 /** Rows are produced lazily, because there may be many. `role` is the caller's; most tables are admin-only. */
-export type SystemRows = (host: QueryHost, definitions: Definitions, actor: Actor) => Iterable<SystemRow>
+export type SystemRows = (
+  host: QueryHost,
+  definitions: Definitions,
+  actor: Actor,
+  shards: ShardFacts,
+) => Iterable<SystemRow>
 
 /** Converts a past log time to a TIMESTAMP, in microseconds. */
 export function timestampOf({ group }: QueryHost, logMs: number): number {

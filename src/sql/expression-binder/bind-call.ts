@@ -229,11 +229,14 @@ const WITH_SIDE_EFFECTS: ReadonlySet<string> = new Set([
   ...PRIVILEGED_EFFECTS,
 ])
 
+const SIZE_FUNCTION = /^pg_(?:table|indexes|relation|total_relation|database)_size$/
+
 function noteCall(name: string, uses: ExpressionUses): void {
   if (ADVISORY_FUNCTIONS.has(name)) {
     uses.advisoryLocks = true
     if (name.includes('_xact_')) uses.transactionLocks = true
   } else if (BACKEND_FUNCTIONS.has(name)) uses.backends = true
+  else if (SIZE_FUNCTION.test(name)) uses.rowCounts = true
   else if (name === 'pg_notify') uses.notifications = true
   else if (name === 'set_config' || name === 'set_limit') uses.changesSettings = true
   else if (name === 'crypt') uses.routines ??= new Set()

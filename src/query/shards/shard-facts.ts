@@ -1,0 +1,126 @@
+/**
+ * ShardFacts (M16): what one statement knows about every group, for system tables. Local replicas are read when the
+ * rows are, and the other shards are asked beforehand. Both answer with their applied state, which needs no quorum.
+ */
+
+import { NestedError } from '../../api/command-error.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QueryHost } from '../host.ts'
+import { absentShard, failed } from '../runtime/outcome.ts'
+import { callShard, type ShardCall, type ShardCaller, type ShardOutcome } from './shard-call.ts'
+
+/** The request names the only account whose data is wanted, or is null. */
+export interface ShardFact<Fact> extends ShardCall<string | null, Fact> {
+  of(host: QueryHost, account: string | null): Fact
+}
+
+/** A shard that is down must not hold up the views in which an operator looks for the reason. */
+const GATHER_MS = 2_000
+
+export function shardFact<Fact>(name: string, of: ShardFact<Fact>['of']): ShardFact<Fact> {
+  return {
+    name,
+    of,
+    run: (host, account, _caller, done) => done({ kind: 'answer', answer: of(host, account) }),
+  }
+}
+
+/** By table id, without the empty tables. */
+export const ROW_COUNTS = shardFact(
+  'row counts',
+  ({
+    group: {
+      state: { tables },
+    },
+  }): Record<number, number> =>
+    Object.fromEntries(
+      tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]).filter(([, rows]) => rows !== 0),
+    ),
+)
+
+export class ShardFacts {
+  /** The size of the answers. */
+  bytes = 0
+  readonly #host: QueryHost
+  readonly #only: { readonly user: string; readonly owner: string } | null
+  /** Indexed by shard. */
+  readonly #fetched = new Map<ShardFact<unknown>, ShardOutcome<unknown>[]>()
+
+  /** With `only`, it leaves out the shards of other nodes, except that account's own. */
+  constructor(host: QueryHost, only: { readonly user: string; readonly owner: string } | null = null) {
+    this.#host = host
+    this.#only = only
+  }
+
+  /** A failure is reported only when its fact is read. `done` may be called synchronously. */
+  gather(facts: readonly ShardFact<unknown>[], caller: ShardCaller, done: () => void): void {
+    const host = this.#host
+    const deadlineMs = Math.min(caller.options.deadlineMs, host.clock.monotonicMs() + GATHER_MS)
+    const limited = { ...caller, options: { ...caller.options, deadlineMs } }
+    const shards = this.#groups.filter((id) => host.shardMap.localState(id) !== 'serving')
+    let left = facts.length * shards.length
+    if (left === 0) return done()
+    for (const fact of facts) {
+      const outcomes: ShardOutcome<unknown>[] = []
+      this.#fetched.set(fact, outcomes)
+      for (const shard of shards)
+        callShard(host, shard, fact, this.#only?.user ?? null, limited, (outcome) => {
+          outcomes[shard] = this.#counted(outcome)
+          if (--left === 0) done()
+        })
+    }
+  }
+
+  /** In the order of the groups. Throws NestedError rather than leave one out. */
+  all<Fact>(fact: ShardFact<Fact>): Fact[] {
+    return this.outcomes(fact).map((outcome) => {
+      if (outcome.kind === 'error') throw new NestedError(outcome.error)
+      return outcome.answer
+    })
+  }
+
+  outcomes<Fact>(fact: ShardFact<Fact>): ShardOutcome<Fact>[] {
+    return this.#groups.map((id) => {
+      const host = this.#host.hosts.serving(id)
+      return host
+        ? { kind: 'answer', answer: fact.of(host, this.#only?.user ?? null) }
+        : this.#remote(fact, id)
+    })
+  }
+
+  /** Only those of the shards that this node lacks. */
+  remote<Fact>(fact: ShardFact<Fact>): ShardOutcome<Fact>[] {
+    return this.#groups.filter((id) => !this.#host.hosts.serving(id)).map((id) => this.#remote(fact, id))
+  }
+
+  /** The rows of a table in all groups; null if a shard's count is unknown. */
+  rowsOf(table: number): number | null {
+    let rows = 0
+    for (let id = 0; id <= this.#host.group.state.sharding.count; id++) {
+      const source = this.#host.hosts.serving(id) ?? this.#remote(ROW_COUNTS, id)
+      if ('error' in source) return null
+      rows += 'answer' in source ? (source.answer[table] ?? 0) : source.group.state.tables.rowsOf(table)
+    }
+    return rows
+  }
+
+  get #groups(): number[] {
+    const { hosts, group } = this.#host
+    const own = this.#only && hosts.idOfOwner(this.#only.owner)
+    const ids = Array.from({ length: 1 + group.state.sharding.count }, (_, id) => id)
+    return ids.filter((id) => own === null || id === own || hosts.serving(id))
+  }
+
+  #remote<Fact>(fact: ShardFact<Fact>, shard: number): ShardOutcome<Fact> {
+    return (this.#fetched.get(fact)?.[shard] as ShardOutcome<Fact> | undefined) ?? absentShard(shard)
+  }
+
+  #counted(outcome: ShardOutcome<unknown>): ShardOutcome<unknown> {
+    const bytes = this.bytes + (outcome.kind === 'answer' ? (outcome.bytes ?? 0) : 0)
+    if (bytes > limits.queryBytes)
+      return failed(new SqlFailure('QUERY_TOO_LARGE', ['The state of the shards', `${limits.queryBytes}`]))
+    this.bytes = bytes
+    return outcome
+  }
+}
