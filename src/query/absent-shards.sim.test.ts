@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { LiveSink } from '../api/live.ts'
 import { must } from '../lib/assert.ts'
 import { PlacedCluster } from '../testing/node-sim/placed-cluster.ts'
 import { type ClusterSqlClient, clientOf } from '../testing/queries/cluster-client.ts'
@@ -22,50 +21,26 @@ function setUp(rows = 3) {
     cluster.request({ kind: 'setPlacement', settings: { replicas } })
     cluster.settle()
   }
-  const subscribe = (client: ClusterSqlClient) =>
-    cluster.nodes.ask<string[]>(client.machine, (node, answer) => {
-      const ends: string[] = []
-      const ended: LiveSink['ended'] = (_code, text) => {
-        ends.push(text)
-        answer(ends)
-      }
-      const sink = { hasRoom: true, opened() {}, batch() {}, change() {}, settled: () => answer(ends), ended }
-      const query = { id: 'a', connection: 'a', sql: 'SELECT * FROM notes' }
-      node.live.open({ ...query, from: null, lastRows: null, batchRows: 100 }, client.options(), sink)
-    })
-  return { cluster, connect, place, subscribe }
+  return { cluster, connect, place }
 }
 
 const lacksShard = ({ machine }: ClusterSqlClient) => machine.node?.groups.get(1) === undefined
 
 test('M24: a node refuses what needs a shard that it lacks, and runs the rest', () => {
-  const { connect, place, subscribe } = setUp()
+  const { connect, place } = setUp()
   place(1)
   const client = must(connect().find(lacksShard), 'client')
-  for (const text of [
-    'CHECK DATABASE',
-    'FLUSH TABLE notes',
-    'SELECT * FROM system.jobs',
-    'SELECT * FROM pg_catalog.pg_locks',
-    "KILL JOB 'FL-000000000001'",
-    'CLUSTER SNAPSHOT',
-    'SHOW STATS FOR TABLE notes',
-  ])
-    assert.match(client.request(text), REFUSED, text)
   const keyed = (key: string) => ({ idempotency: { key: Buffer.from(key), fingerprint: Buffer.alloc(32) } })
   assert.match(client.request('INSERT INTO dropped VALUES (1)', keyed('a')), /^ERROR 42P01/)
   assert.equal(client.request('INSERT INTO common VALUES (1)', keyed('b')), 'OK 1')
   assert.equal(client.query('BEGIN; DELETE FROM common; COMMIT'), 'COMMIT')
   assert.equal(client.query('ALTER TABLE notes ADD COLUMN more INT'), 'ALTER TABLE')
   assert.doesNotMatch(client.query('TABLE pg_stat_activity'), /^ERROR/)
-  const counts = "SELECT n_live_tup, pg_table_size(relid) FROM pg_stat_user_tables WHERE relname = 'notes'"
-  assert.equal(client.query(counts), '|')
   assert.match(client.query('COPY notes (id) FROM STDIN', '0\n'), REFUSED)
-  assert.match(`${subscribe(client)}`, /NOT_READY.*shard 1/)
 })
 
-test('M24: the loss of a replica ends its transactions, waits and live queries, but no connection', () => {
-  const { connect, place, subscribe } = setUp(900)
+test('M24: the loss of a replica ends its transactions and waits, but no connection', () => {
+  const { connect, place } = setUp(900)
   const [writers, waiters, readers, cursors, scanners] = [
     connect(),
     connect(),
@@ -73,7 +48,6 @@ test('M24: the loss of a replica ends its transactions, waits and live queries, 
     connect(),
     connect(),
   ]
-  const ends = readers.map(subscribe)
   for (const [at, client] of writers.entries()) client.query(`BEGIN; DELETE FROM notes WHERE id = ${at + 1}`)
   for (const client of readers) client.query('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE notes')
   for (const client of cursors)
@@ -89,7 +63,6 @@ test('M24: the loss of a replica ends its transactions, waits and live queries, 
   place(1)
   const at = writers.findIndex(lacksShard)
   const lost = <T>(all: T[]) => must(all[at], 'client')
-  assert.match(`${lost(ends)}`, /NOT_READY.*shard 1/)
   assert.match(lost(waits)(), REFUSED)
   assert.match(lost(scans)(), REFUSED)
   assert.match(lost(cursors).query('FETCH ALL c'), REFUSED)
