@@ -128,6 +128,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
           this.#terminate('because its account or password is no longer valid'),
         ),
     )
+    if (this.#tunneled !== null) this.#tunneled.onHold = () => this.#holdTunneledInput()
     frontend.clients.add(this)
     frontend.stats.postgres.connections++
     readShared(socket, (length, buffer) => this.#data(buffer, length))
@@ -467,12 +468,19 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     return !this.#output.isFull && !this.#backpressure.isCongested
   }
 
+  #holdTunneledInput(): void {
+    if (this.#stage !== 'open') return
+    if (this.hasRoom(0)) this.#charge()
+    else this.#terminate('because the node has no memory for more of its input')
+  }
+
   #charge(): void {
     this.#frontend.gate.lines.hold(this, this.#chargeFor(0))
   }
 
   #chargeFor(added: number): number {
-    const bytes = this.#input.pendingBytes + (this.#protocol?.heldBytes ?? 0) + this.#waitingBytes + added
+    const input = this.#input.pendingBytes + (this.#tunneled?.heldBytes ?? 0)
+    const bytes = input + (this.#protocol?.heldBytes ?? 0) + this.#waitingBytes + added
     return bytes > FREE_BYTES ? bytes : 0
   }
 

@@ -1,6 +1,8 @@
 /** Tests of PostgreSQL connections to a node that loses or lacks the account's shard (M26), with real processes. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { replyText } from '../../client/reply.ts'
 import { must } from '../../lib/assert.ts'
 import { COPY_DONE, cancelRequest, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { logInAsRoot, rawClient } from '../../testing/postgres/port-fixture.ts'
@@ -70,7 +72,7 @@ test('M26: proxied connections', (t) =>
       assert.equal(await next(client), 'COPY 300')
       const reader = await running("SELECT repeat('x', 10000) FROM generate_series(1, 3000)")
       await until('the proxy is full', async () =>
-        /omem=[1-9].*cmd=proxy/.test(`${await proxy.command('CLIENT', 'LIST')}`),
+        /omem=[1-9].*cmd=proxy/.test(replyText(await proxy.command('CLIENT', 'LIST')) ?? ''),
       )
       assert.equal(
         await ask(admin, `SELECT state FROM pg_stat_activity WHERE pid = ${reader.key.readInt32BE()}`),

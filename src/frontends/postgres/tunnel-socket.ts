@@ -4,8 +4,10 @@
  *   from the proxy: u8 ProxyMessage, then the client's bytes
  *   to the proxy:   u32 number of `data` messages that are fully answered, then whole PostgreSQL messages
  */
+
 import { Duplex } from 'node:stream'
 import { writeU32 } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
 
 /** `end` is the client's FIN. `shutdown` ends the input too, because the proxy's node is stopping. */
@@ -15,6 +17,10 @@ export const ANSWERED_BYTES = 4
 export class TunnelSocket {
   readonly stream: Duplex
   isProxyClosing = false
+  /** R20: the input that may pile up in the tunnel. For a real socket, the kernel would hold it. */
+  heldBytes = 0
+  /** Called when `heldBytes` has grown. */
+  onHold: () => void = () => {}
   readonly #tunnel: Tunnel
   #received = 0
   #answered = 0
@@ -26,7 +32,10 @@ export class TunnelSocket {
     const stream = new Duplex({
       // Destroying it after its last write would discard what the tunnel has yet to send.
       autoDestroy: false,
-      read: () => tunnel.resume(),
+      read: () => {
+        this.heldBytes = 0
+        tunnel.resume()
+      },
       write: (chunk: Buffer, _encoding, done) => this.#write(chunk, done),
       final(done) {
         tunnel.end()
@@ -73,7 +82,10 @@ export class TunnelSocket {
     this.#received = (this.#received + 1) >>> 0
     const bytes = message.subarray(1)
     // Input that waits must not retain the buffer that it shares with other tunnels.
-    if (!this.stream.push(this.stream.isPaused() ? Buffer.from(bytes) : bytes)) this.#tunnel.pause()
+    if (this.stream.push(this.stream.isPaused() ? Buffer.from(bytes) : bytes)) return
+    this.#tunnel.pause()
+    this.heldBytes = limits.tunnelWindowBytes
+    this.onHold()
   }
 
   #continueWriting(): void {
