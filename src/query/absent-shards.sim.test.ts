@@ -77,7 +77,7 @@ test('M24: the loss of a replica ends its transactions and waits, but no connect
   }
 })
 
-test('M24: a request that is pending when its replica is deleted is not told that the node stops', () => {
+test('M24: a request that is pending when its replica is deleted is not refused', () => {
   const { connect, place } = setUp()
   const errors = new Set<string>()
   for (const client of connect()) {
@@ -105,5 +105,5 @@ test('M24: a request that is pending when its replica is deleted is not told tha
   }
   place(1)
   errors.delete('UNKNOWN_OUTCOME ')
-  assert.deepEqual([...errors], ['NOT_READY this node does not serve shard 1; try another node'])
+  assert.deepEqual([...errors], [])
 })
