@@ -24,13 +24,7 @@ import type { ExecutableStatement } from './call.ts'
 import { ConnectionSession } from './connection/connection.ts'
 import { type ConnectionDeps, executeOptionsOf } from './connection/connection-state.ts'
 import { PreparedPools } from './connection/prepared-statements.ts'
-import {
-  canUseShard,
-  destinationOf,
-  isUnavailable,
-  onlyReads,
-  remoteShardOf,
-} from './forwarding/destination.ts'
+import { destinationOf, fallbackOf, isUnavailable, onlyReads } from './forwarding/destination.ts'
 import { ForwardingServer, type SessionSource } from './forwarding/forwarding-server.ts'
 import { RemoteRun } from './forwarding/remote-run.ts'
 import { RemoteTransactions } from './forwarding/remote-transactions.ts'
@@ -225,10 +219,7 @@ export class QueryService implements SqlExecutor {
     runHere(beganMs, (answer) => {
       // The replica has left meanwhile, or the names did not show that it is needed.
       const isRefused = isUnavailable(answer.error) && answer.effect === 'none' && answer.results.length === 0
-      const moved =
-        isRefused && statements.some(canUseShard)
-          ? remoteShardOf(host, options.principal, statements[0])
-          : null
+      const moved = isRefused ? fallbackOf(host, options.principal, statements) : null
       if (moved === null) done(answer)
       else forward(moved, () => done(answer))
     })

@@ -71,7 +71,7 @@ function shardNamesOf(definitions: Definitions): ReadonlySet<string> {
   return names
 }
 
-export function canUseShard({ statement }: ParsedStatement): boolean {
+function canUseShard({ statement }: ParsedStatement): boolean {
   if (statement.kind !== 'select') return SHARD_USE[statement.kind] !== undefined
   const { relations, hasSystemTable } = namesIn(statement)
   return relations.size > 0 || !hasSystemTable
@@ -112,6 +112,17 @@ export function destinationOf(
     else if (concernsNode(parsed)) return null
   }
   return isNeeded ? shard : null
+}
+
+/** The shard to try after this node has found itself unable to run a request or step; null if none. */
+export function fallbackOf(
+  host: QueryHost,
+  principal: Principal,
+  statements: readonly ParsedStatement[],
+): number | null {
+  const isMovable =
+    statements.some(canUseShard) && statements.every((one) => canUseShard(one) || !concernsNode(one))
+  return isMovable ? remoteShardOf(host, principal, statements[0]) : null
 }
 
 function concernsNode({ statement }: ParsedStatement): boolean {

@@ -9,7 +9,7 @@ import type { ExecutableStatement, SessionExecutor } from '../call.ts'
 import { queryEffectsOf, writeOf } from '../effect.ts'
 import { ADVISORY_LOCK } from '../routing/home.ts'
 import { failed, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
-import { canUseShard, isUnavailable, onlyReads, remoteShardOf, seemsToUseShard } from './destination.ts'
+import { fallbackOf, isUnavailable, onlyReads, remoteShardOf, seemsToUseShard } from './destination.ts'
 import type { ForwardedRequest } from './messages.ts'
 import { type ForwardingDeps, RemoteRun } from './remote-run.ts'
 
@@ -41,7 +41,7 @@ export function routeStep(deps: ForwardingDeps, routed: RoutedStep, done: Routed
   routed.runHere((outcome) => {
     const isRefused =
       outcome.kind === 'error' && isUnavailable(outcome.error) && effectOfError(outcome.error) === 'none'
-    const moved = isRefused && step.some(canUseShard) ? remoteShardOf(host, options.principal, step[0]) : null
+    const moved = isRefused ? fallbackOf(host, options.principal, step) : null
     if (moved === null) done(outcome)
     else forward(deps, moved, routed, done)
   })

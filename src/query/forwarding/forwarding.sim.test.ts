@@ -8,8 +8,10 @@ import { must } from '../../lib/assert.ts'
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
+import { RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 import { RowList } from '../../testing/queries/sql-node.ts'
+import type { QueryService } from '../query-service.ts'
 
 /** One user of each shard. */
 const USERS = [1, 2, 3].map((shard) =>
@@ -158,6 +160,67 @@ test('M26: EXECUTE AS USER reaches several owners, with the key and the session 
   }
   assert.equal(far.query('SHOW app.tag'), 'x012')
   awaitIdle()
+})
+
+test('M26: a forwarded statement of a connection waits for its client, and returns notices and sequence values', () => {
+  const { cluster, clients, near, awaitIdle } = setUp()
+  const user = USERS.find((_name, at) => nodeOf(near).groups.get(at + 1) === undefined)
+  const as = (inner: string) => `EXECUTE AS USER '${user}' (${inner})`
+  const { connection, machine } = near
+  const begin = (text: string, limit: number) => {
+    const ends: unknown[] = []
+    const output = Object.assign(new RecordedOutput(connection), { limit })
+    output.end = (error) => ends.push(error?.code)
+    const run = cluster.nodes.ask<ReturnType<typeof connection.query>>(machine, (_node, done) =>
+      done(connection.query(text, output)),
+    )
+    const finish = (action: () => void) => {
+      machine.sim.process.schedule(0, 'client', action)
+      cluster.nodes.until(text, () => ends.length > 0)
+      return ends
+    }
+    return { output, run, finish }
+  }
+  assert.equal(
+    near.query(`CREATE FUNCTION loud() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE 'hi'; RETURN NEW; END $$;
+    CREATE SEQUENCE ids START 8; ALTER TABLE notes ALTER id SET DEFAULT nextval('ids');
+    CREATE TRIGGER loud BEFORE INSERT ON notes FOR EACH ROW EXECUTE FUNCTION loud()`),
+    'CREATE TRIGGER',
+  )
+  const insert = begin(as('INSERT INTO notes (n) VALUES (0)'), 1)
+  assert.deepEqual(
+    insert.finish(() => {}),
+    [undefined],
+  )
+  assert.deepEqual([insert.output.notices[0]?.message, near.query("SELECT currval('ids')")], ['hi', '8'])
+  for (const isCanceled of [false, true]) {
+    const { output, run, finish } = begin(
+      as("SELECT repeat('x', 1000) FROM notes, generate_series(1, 5000)"),
+      10,
+    )
+    cluster.nodes.pass(1_000)
+    assert.equal(output.rows.length, 10)
+    for (const client of clients) assert.ok((nodeOf(client).sql as QueryService).memoryBytes < 2 ** 20)
+    if (!isCanceled) output.limit = Infinity
+    assert.deepEqual(
+      finish(() => (isCanceled ? connection.cancel() : run.resume())),
+      [isCanceled ? '57014' : undefined],
+    )
+    assert.equal(output.rows.length, isCanceled ? 10 : 5000)
+    awaitIdle()
+  }
+  near.query(`PREPARE p AS INSERT INTO notes AS USER '${user}' (id) VALUES ($1) RETURNING *`)
+  assert.equal(near.query('EXECUTE p(1)'), '1||')
+  near.query('ALTER TABLE notes DROP COLUMN doc')
+  assert.match(near.query('EXECUTE p(2)'), /^ERROR 0A000.*result type/)
+})
+
+test('R17: a target answers forwarded requests before it stops', () => {
+  const { cluster, near, far, start } = setUp()
+  const wait = start(far, 'SELECT pg_sleep(3); DELETE FROM notes', { dialect: 'postgres' })
+  cluster.nodes.pass(100)
+  near.machine.shutDown(() => {})
+  assert.equal(wait().error, null)
 })
 
 test('M26: a transaction keeps its target, and a client that leaves ends its work there', () => {
