@@ -255,6 +255,8 @@ export class Node implements Executor {
   }
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    const { shardKeys } = this.#services
+    if (shardKeys.takes(options)) return shardKeys.execute(command, options, done)
     const group = this.#servingGroup(options.session)
     if (group !== undefined) return group.execute(command, options, done)
     const reply = errorCodeReply(
@@ -328,6 +330,8 @@ export class Node implements Executor {
   }
 
   openListing(options: ListingOptions, done: ListingDone): void {
+    const { shardKeys } = this.#services
+    if (shardKeys.takes(options)) return shardKeys.openListing(options, done)
     if (this.#servingGroup(options.session) === undefined) done(null, 'NOT_READY')
     else this.#services.listings.open(options, done)
   }
@@ -404,7 +408,9 @@ export class Node implements Executor {
       this.#requestedBackups?.stop()
       this.#replicas.stop(() => this.#transport.close(() => this.storage.close(done)))
     }
-    this.#settleClients(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
+    this.#services.drain(() =>
+      this.#settleClients(() => (this.#schedule === null ? close() : this.#schedule.stop(close))),
+    )
   }
 
   /** Waits briefly until the commands in flight for blocked clients are settled, and the SQL locks are released. */

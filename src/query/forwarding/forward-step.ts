@@ -77,7 +77,7 @@ function requestOf({
   usesKey = false,
   isFirst = true,
 }: RoutedStep): ForwardedRequest {
-  const { step, session, control, namespace } = executor
+  const { step, session, namespace } = executor
   const first = step[0] as ExecutableStatement
   return {
     ...client,
@@ -93,7 +93,6 @@ function requestOf({
       isFirst,
       usesKey,
       isRepeatable: session.isRepeatable,
-      isStreaming: !executor.isRequest && control.output !== null,
     },
   }
 }

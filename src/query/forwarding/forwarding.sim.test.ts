@@ -162,57 +162,49 @@ test('M26: EXECUTE AS USER reaches several owners, with the key and the session 
   awaitIdle()
 })
 
-test('M26: a forwarded statement of a connection waits for its client, and returns notices and sequence values', () => {
-  const { cluster, clients, near, awaitIdle } = setUp()
+test('M26: a forwarded statement of a connection keeps its notices, sequence values and result type', () => {
+  const { cluster, near } = setUp()
   const user = USERS.find((_name, at) => nodeOf(near).groups.get(at + 1) === undefined)
   const as = (inner: string) => `EXECUTE AS USER '${user}' (${inner})`
-  const { connection, machine } = near
-  const begin = (text: string, limit: number) => {
-    const ends: unknown[] = []
-    const output = Object.assign(new RecordedOutput(connection), { limit })
-    output.end = (error) => ends.push(error?.code)
-    const run = cluster.nodes.ask<ReturnType<typeof connection.query>>(machine, (_node, done) =>
-      done(connection.query(text, output)),
-    )
-    const finish = (action: () => void) => {
-      machine.sim.process.schedule(0, 'client', action)
-      cluster.nodes.until(text, () => ends.length > 0)
-      return ends
-    }
-    return { output, run, finish }
-  }
   assert.equal(
-    near.query(`CREATE FUNCTION loud() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE 'hi'; RETURN NEW; END $$;
+    near.query(`CREATE FUNCTION loud() RETURNS trigger LANGUAGE plpgsql
+    AS $$ BEGIN RAISE NOTICE 'hi'; RETURN NEW; END $$;
     CREATE SEQUENCE ids START 8; ALTER TABLE notes ALTER id SET DEFAULT nextval('ids');
     CREATE TRIGGER loud BEFORE INSERT ON notes FOR EACH ROW EXECUTE FUNCTION loud()`),
     'CREATE TRIGGER',
   )
-  const insert = begin(as('INSERT INTO notes (n) VALUES (0)'), 1)
+  const output = new RecordedOutput(near.connection)
+  cluster.nodes.ask(near.machine, (_node, done) => {
+    output.end = () => done(true)
+    near.connection.query(as('INSERT INTO notes (n) VALUES (0)'), output)
+  })
+  assert.deepEqual([output.notices[0]?.message, near.query("SELECT currval('ids')")], ['hi', '8'])
+  const text = as('INSERT INTO notes (id) VALUES ($1) RETURNING *')
   assert.deepEqual(
-    insert.finish(() => {}),
-    [undefined],
+    cluster.nodes.ask(near.machine, (_node, done) =>
+      near.connection.prepare('p', text, [], (error) => done([error])),
+    ),
+    [null],
   )
-  assert.deepEqual([insert.output.notices[0]?.message, near.query("SELECT currval('ids')")], ['hi', '8'])
-  for (const isCanceled of [false, true]) {
-    const { output, run, finish } = begin(
-      as("SELECT repeat('x', 1000) FROM notes, generate_series(1, 5000)"),
-      10,
-    )
-    cluster.nodes.pass(1_000)
-    assert.equal(output.rows.length, 10)
-    for (const client of clients) assert.ok((nodeOf(client).sql as QueryService).memoryBytes < 2 ** 20)
-    if (!isCanceled) output.limit = Infinity
-    assert.deepEqual(
-      finish(() => (isCanceled ? connection.cancel() : run.resume())),
-      [isCanceled ? '57014' : undefined],
-    )
-    assert.equal(output.rows.length, isCanceled ? 10 : 5000)
-    awaitIdle()
-  }
-  near.query(`PREPARE p AS INSERT INTO notes AS USER '${user}' (id) VALUES ($1) RETURNING *`)
   assert.equal(near.query('EXECUTE p(1)'), '1||')
   near.query('ALTER TABLE notes DROP COLUMN doc')
   assert.match(near.query('EXECUTE p(2)'), /^ERROR 0A000.*result type/)
+})
+
+test('M26: a query pauses while its tunnel is full', () => {
+  const { near, far } = setUp()
+  let peakBytes = 0
+  const add = () => {
+    peakBytes = Math.max(peakBytes, (nodeOf(near).sql as QueryService).memoryBytes)
+    return 1
+  }
+  assert.equal(
+    far.request("SELECT repeat('x', 9000) FROM notes, generate_series(1, 900)", {
+      rows: () => ({ add, rows: [] }),
+    }),
+    '',
+  )
+  assert.ok(peakBytes > 0 && peakBytes < 2 ** 20, `${peakBytes}`)
 })
 
 test('R17: a target answers forwarded requests before it stops', () => {

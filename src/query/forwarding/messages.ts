@@ -63,8 +63,6 @@ export interface StepContext {
   readonly usesKey: boolean
   /** See SessionState. */
   readonly isRepeatable: boolean
-  /** The sender passes the rows of a plain query on at once. */
-  readonly isStreaming: boolean
 }
 
 export interface ForwardedRequest extends Omit<SqlRequest, 'rows' | 'transaction'> {

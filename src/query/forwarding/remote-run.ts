@@ -1,6 +1,6 @@
 /**
  * RemoteRun (M26): the sender's side of a forwarded request or step. It passes the target's rows to the caller's sinks.
- * It sends the work again only if the last attempt had no effect, and has shown the client no row.
+ * It sends the work again only if the last attempt had no effect. The sinks keep their rows until the answer.
  */
 
 import { errorOf } from '../../api/command-error.ts'
@@ -72,10 +72,7 @@ export class RemoteRun {
   readonly #done: RemoteDone
   #tunnel: Tunnel | null = null
   #sinks: (OpenedSink & { bytes: number })[] = []
-  /** The rest of a message, while the client has no room for its rows. */
-  #unread: ByteReader | null = null
   #retries = 0
-  #isStreamed = false
   #isSignaled = false
 
   constructor(deps: ForwardingDeps, work: RemoteWork, done: RemoteDone) {
@@ -112,7 +109,7 @@ export class RemoteRun {
       if (this.#tunnel === opened) this.#lose()
     })
     const { control } = this.#work
-    if (control !== undefined) control.wake = this.#wake
+    if (control !== undefined) control.wake = () => this.review(this.#deps.host.clock.monotonicMs())
   }
 
   /** The target decides what a cancellation means, because only it knows whether a write has been sent (P20). */
@@ -123,40 +120,17 @@ export class RemoteRun {
     if (this.#isSignaled || !(options.session.closed || control?.cancellation)) return
     this.#isSignaled = true
     tunnel?.send([Buffer.of(options.session.closed ? SenderSignal.disconnect : SenderSignal.cancel)])
-    this.#wake()
-  }
-
-  readonly #wake = (): void => {
-    const { clock } = this.#deps.host
-    clock.defer(() => {
-      if (this.#tunnel === null) return
-      this.review(clock.monotonicMs())
-      const reader = this.#unread
-      if (reader === null) return
-      this.#unread = null
-      this.#tunnel.resume()
-      this.#read(reader)
-    })
   }
 
   #read(reader: ByteReader): void {
-    const { control } = this.#work
     const tunnel = this.#tunnel as Tunnel
-    let record: number
+    let record = reader.u8()
     try {
-      for (;;) {
-        if (control?.output?.isFull && this.#sinks.length > 0 && !this.#isSignaled) {
-          this.#unread = reader
-          tunnel.pause()
-          return control.pause(this.#wake)
-        }
-        record = reader.u8()
-        if (!this.#apply(record, reader)) break
-      }
+      while (this.#apply(record, reader)) record = reader.u8()
     } catch (thrown) {
       tunnel.destroy()
       const error = errorOf(this.#deps.host, thrown)
-      return this.#fail(this.#mayHaveWritten() ? { ...error, effect: 'unknown' } : error, 'lost')
+      return this.#fail(this.#work.mayWrite() ? { ...error, effect: 'unknown' } : error, 'lost')
     }
     if (record === ReplyRecord.answer) {
       const answer = readAnswer(reader, this.#sinks)
@@ -184,16 +158,10 @@ export class RemoteRun {
 
   #openSink(reader: ByteReader): void {
     const { rows, control } = this.#work
-    const isPaced = reader.u8() === 1
-    // F3: the query has turned out to call routines that may write, so its rows must wait for its commit.
-    if (control !== undefined && !isPaced) control.output = null
     const columns = reader.list(() =>
       control === undefined ? readColumn(reader) : { ...readColumn(reader), origin: readJsonField(reader) },
     )
-    const sink = rows(columns)
-    this.#isStreamed ||= sink.isStreaming === true
-    if (control !== undefined) control.isWriting = !this.#isStreamed
-    this.#sinks.push({ columns, sink, bytes: 0 })
+    this.#sinks.push({ columns, sink: rows(columns), bytes: 0 })
   }
 
   /** The limit of a result counts the bytes that its frontend keeps, which the target cannot know. */
@@ -201,7 +169,7 @@ export class RemoteRun {
     const number = reader.u32()
     const opened = this.#sinks[number] as OpenedSink & { bytes: number }
     const bytes = opened.sink.add(opened.columns.map(() => readValue(reader)))
-    if (opened.sink.isStreaming || opened.bytes > limits.queryBytes) return
+    if (opened.bytes > limits.queryBytes) return
     opened.bytes += bytes
     if (opened.bytes <= limits.queryBytes) return
     const writer = new ByteWriter()
@@ -210,18 +178,14 @@ export class RemoteRun {
     this.#tunnel?.send([writer.finish()])
   }
 
-  #mayHaveWritten(): boolean {
-    return !this.#isStreamed && this.#work.mayWrite()
-  }
-
   #lose(): void {
     const detail = 'the connection to the node that serves the shard was lost'
-    if (this.#mayHaveWritten()) this.#fail(clusterError('UNKNOWN_OUTCOME', detail), 'lost')
+    if (this.#work.mayWrite()) this.#fail(clusterError('UNKNOWN_OUTCOME', detail), 'lost')
     else if (!this.#repeats()) this.#fail(clusterError('NOT_READY', detail), 'lost')
   }
 
   #repeats(): boolean {
-    const isBound = this.#isStreamed || this.#work.request.transaction !== undefined
+    const isBound = this.#work.request.transaction !== undefined
     return !isBound && this.#retries < RETRIES_MAX && this.#retriesLater()
   }
 
@@ -239,7 +203,6 @@ export class RemoteRun {
   #detach(): void {
     const { control } = this.#work
     this.#tunnel = null
-    this.#unread = null
     this.#deps.reviews.delete(this)
     if (control === undefined) return
     control.wake = null

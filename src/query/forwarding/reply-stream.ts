@@ -55,16 +55,10 @@ export class ReplyStream {
     return !this.#tunnel.hasRoom
   }
 
-  /** Only the sender knows whether a pause counts toward statement_timeout, and it has a timer of its own. */
-  get isSuspended(): boolean {
-    return this.step?.isStreaming === true && this.isFull
-  }
-
   readonly rows = (columns: readonly (ResultColumn & DescribedColumn)[]): NumberedSink => {
     const number = this.#sinks++
     const isPaced = this.control.output !== null
     this.#record(ReplyRecord.open, (writer) => {
-      writer.u8(Number(isPaced))
       writer.list(columns, (column) => {
         writeColumn(writer, column)
         if (this.step !== undefined) writeJsonField(writer, column.origin)
@@ -79,7 +73,7 @@ export class ReplyStream {
       return isPaced ? 0 : bytes
     }
     const discard = (): void => void this.#record(ReplyRecord.discard, (writer) => writer.u32(number))
-    return { number, add, discard, isStreaming: isPaced && this.step?.isStreaming === true }
+    return { number, add, discard }
   }
 
   notice(report: ErrorReport): void {

@@ -20,7 +20,7 @@ import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
-import { hasUncountedWrites, writeOf } from '../effect.ts'
+import { effectiveSyntax, hasUncountedWrites, writeOf } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
 import type { ReplyStream } from '../forwarding/reply-stream.ts'
@@ -173,7 +173,11 @@ export class RequestRun {
     this.#record = record
     this.#executor.beginStep(step, record)
     if (this.#reply !== undefined)
-      this.#executor.control.output = step.every(isPlainQuery) ? this.#reply : null
+      this.#executor.control.output = step.every((one) =>
+        isPlainQuery({ ...one, statement: effectiveSyntax(one) }),
+      )
+        ? this.#reply
+        : null
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
     if (this.#host.hosts.hasShards && step.length < this.#statements.length) this.#route()
     else this.#runHere(this.#finish)
