@@ -2,9 +2,11 @@
  * Owner script: what an account does on one connection. It writes, reads and subscribes to its rows of `notes`, and
  * keeps using its login for as long as the node accepts it.
  */
+
 import { type Consistency, ROOT } from '../../../api/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
 import type { Random } from '../../../lib/random.ts'
+import { groupOfOwner } from '../../../protocol/shards.ts'
 import { pick, pickIfAny } from '../../random-choice.ts'
 import { type ClientScript, type ClientStatement, StatementFailed } from '../transactions/client.ts'
 import type { ClientAnswer, ClientConnection } from '../transactions/client-connection.ts'
@@ -162,7 +164,7 @@ class OwnerActions implements Record<OwnerAction, () => ClientScript> {
     const { name, owner, revokedAt } = this.#login
     const isStale = consistency === 'stale'
     const since = isStale ? 0 : oracle.time
-    const isHttp = isStale || this.#random.below(2) === 0
+    const isHttp = isStale || this.#picksHttp()
     const { rows } = yield { text, isHttp, request: { consistency }, mayFail: READ_ERRORS }
     const how = `A ${consistency} read of connection ${this.#connection.processId}`
     const tokens = rows.map(([token]) => Number(token))
@@ -175,7 +177,16 @@ class OwnerActions implements Record<OwnerAction, () => ClientScript> {
 
   #write(textOf: (attempt: TransactionAttempt) => string): ClientStatement {
     const commits = this.#deps.attempts.begin()
-    return { text: textOf(commits), commits, isHttp: this.#random.below(2) === 0, mayFail: WRITE_ERRORS }
+    return { text: textOf(commits), commits, isHttp: this.#picksHttp(), mayFail: WRITE_ERRORS }
+  }
+
+  /** A node that lacks the shard forwards requests. Connections are proxied by the frontend, which is not simulated. */
+  #picksHttp(): boolean {
+    const { shardMap, shardCount } = this.#connection.node
+    return (
+      this.#random.below(2) === 0 ||
+      shardMap.localState(groupOfOwner(this.#login.owner, shardCount)) !== 'serving'
+    )
   }
 
   #token(attempt: TransactionAttempt, login: OwnerLogin | null = this.#login, isOptional = false): number {
