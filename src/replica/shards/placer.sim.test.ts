@@ -147,6 +147,12 @@ test('M5: a forced removal does not count on a node that is leaving', () => {
     administer(cluster, n1, { kind: 'removeNode', name: 'n2', force: true }) ?? '',
     /never have a quorum/,
   )
+  cluster.machines[2]?.kill()
+  cluster.pass(2_000)
+  assert.match(
+    administer(cluster, n1, { kind: 'removeNode', name: 'n2', force: true }) ?? '',
+    /start n3 or wait until it has left/,
+  )
 })
 
 test('M5: a single node keeps its shards if a second one is lost while it copies them', () => {
@@ -211,16 +217,17 @@ test('M5: a forced removal counts on neither a dead voter nor a dead joining nod
   untilMembers(cluster, n1, 'n1 n2')
 })
 
-test('M24: a departing replica takes no new statement, whose outcome it might never learn', () => {
+test('M24: a departing replica forwards a new statement, whose outcome it might never learn', () => {
   const cluster = new SmallCluster({ params: { shards: 1 } })
   const { follower } = cluster
   runSql(cluster, follower, 'CREATE NAMESPACE app; CREATE USER TABLE t (id INT PRIMARY KEY)')
   follower.ask({ kind: 'removeNode', name: follower.name }, () => {})
   cluster.until('it departs', () => follower.node?.shardMap.localState(1) === 'departing')
+  follower.deafGroups.add(1)
   const answer = cluster.ask(follower, (_node, done) =>
     askSql(follower, 'INSERT INTO app.t VALUES (1)', ({ error }) => done(JSON.stringify(error))),
   )
-  assert.match(`${answer}`, /does not serve shard 1/)
+  assert.equal(answer, 'null')
 })
 
 test('M24: a joining node takes the place of a dead voter that is removed meanwhile', () => {
