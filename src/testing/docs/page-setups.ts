@@ -32,6 +32,7 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
     isRunnable: (block) => isRunnable(block) || block.language === 'js',
   },
   'docs/operations/shards.md': {},
+  'docs/operations/scale-out.md': {},
   'docs/guides/embedded.md': {},
   'docs/guides/redis-cluster.md': {},
   'docs/guides/sentinel.md': {},
