@@ -269,7 +269,12 @@ export type AdminRequest =
       readonly waitMs?: number
     }
   /** M5: with `force`, it does not wait until the shards have removed the node. */
-  | { readonly kind: 'removeNode'; readonly name: string; readonly force?: boolean }
+  | {
+      readonly kind: 'removeNode'
+      readonly name: string
+      readonly force?: boolean
+      readonly allowsQuorumLoss?: boolean
+    }
   /** The wiped or new node `name` takes over from the member of that name (another incarnation) or from `old`. */
   | {
       readonly kind: 'replaceNode'

@@ -142,9 +142,19 @@ function addChanges(node: Command): void {
         'shards, the replicas of the member first move to other nodes, and it deletes them.',
     )
     .option('--force', 'In a sharded cluster, do not wait until every shard has removed the member.')
-    .action((name: string, { force }: { force?: boolean }, command: Command) =>
-      drain(command, ['NODE', 'REMOVE', name, ...(force === true ? ['FORCE'] : [])]),
+    .option(
+      '--allow-quorum-loss',
+      'Like --force, for a permanently lost member, even if a shard then needs kvorum recover --shard.',
     )
+    .action((name: string, options: { force?: boolean; allowQuorumLoss?: boolean }, command: Command) => {
+      const force = options.force === true ? ['FORCE'] : []
+      return drain(command, [
+        'NODE',
+        'REMOVE',
+        name,
+        ...(options.allowQuorumLoss === true ? ['FORCE', 'ALLOWQUORUMLOSS'] : force),
+      ])
+    })
   withExamples(remove, ['kvorum -u redis://10.0.0.1 node remove n4'])
   const replace = withJson(node.command('replace <old> <name> <address>'), 'Print the result as JSON.')
     .description(

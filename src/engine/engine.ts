@@ -206,14 +206,19 @@ export class KvEngine implements Engine {
   /**
    * Prepares the state for a restored cluster. Its clients may have seen later writes of the former cluster, so no
    * revision or `_seq` may be issued twice. `lastMs` is a log time that the former cluster has certainly not reached.
+   * A shard that is recovered within its cluster (M23) keeps its exported files and their tasks.
    */
-  beginAfterRestore(lastMs: number, nowMs: number): void {
+  beginAfterRestore(lastMs: number, nowMs: number, keepsExports = false): void {
     this.#revision = revisionAfterRestore(this.#revision, lastMs)
     this.#sessions.closeAll()
     this.#endHoldersOfClosedSessions()
     this.#context.growthRefused = false
-    this.#context.sharding.beginAfterRestore()
-    this.#context.tables.beginAfterRestore(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
+    if (!keepsExports) this.#context.sharding.beginAfterRestore()
+    this.#context.tables.beginAfterRestore(
+      lastMs,
+      this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null,
+      keepsExports,
+    )
   }
 
   /** M23: an unsafe recovery makes the groups agree by changing this state without commands. */

@@ -82,7 +82,7 @@ describe('KVORUM', () => {
   test('anything else is told what is wanted, and asks nobody', async () => {
     requests.length = 0
     const node =
-      '-ERR usage: KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name [FORCE] | ' +
+      '-ERR usage: KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name [FORCE [ALLOWQUORUMLOSS]] | ' +
       'REPLACE old name host:port [WAIT ms]\r\n'
     const leader = '-ERR usage: KVORUM LEADER TRANSFER [name]\r\n'
     await ask(

@@ -40,3 +40,29 @@ test('a lost connection comes back in its database, whatever the URL names', asy
     server.close()
   }
 })
+
+test('it finds the node that serves a shard, also after a move', async (t) => {
+  let holder = 1
+  const candidates = []
+  for (const node of [0, 1, 2]) {
+    const replyTo = (request: Buffer): string => {
+      if (request.includes('DBSIZE') && node !== holder) return '-CLUSTERDOWN it does not serve shard 1'
+      if (!request.includes('EXISTS')) return '+OK'
+      return node === holder ? `:${node}` : '-MOVED 1 elsewhere:1'
+    }
+    const server = createServer((socket) =>
+      socket.on('error', () => {}).on('data', (bytes: Buffer) => socket.write(`${replyTo(bytes)}\r\n`)),
+    )
+    t.after(() => server.close())
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const { port } = server.address() as AddressInfo
+    candidates.push({
+      server: { host: '127.0.0.1', port, user: '', password: '', database: 0, tls: false },
+      caFile: '',
+    })
+  }
+  const link = new RedisLink({}, candidates)
+  t.after(() => link.close())
+  for (holder of [1, 2])
+    assert.deepEqual((await link.ask('EXISTS', 'key')).value, { kind: 'integer', value: holder })
+})

@@ -6,10 +6,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
+import type { RestoreSeams } from '../../node/restore/offline-state.ts'
+import { recoverSingleShard } from '../../node/restore/single-shard-recovery.ts'
 import type { RecoverySurvey, SurveyedRole, SurveyedShard } from '../../node/restore/survey.ts'
 import { type UnsafeRecoveryResult, unsafeRecover } from '../../node/restore/unsafe-recovery.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
+import type { Callback } from '../../storage/disk.ts'
 import { confirm } from '../confirm.ts'
 import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { counted, entriesText, ProgressBar } from '../progress.ts'
@@ -29,14 +32,20 @@ const DAMAGE_SHOWN = 5
 const SKIP_WARNING =
   'These commands will be lost, even if they were acknowledged. All later commands are applied without them:'
 
-export async function recoverNode(
-  folder: string,
+interface RecoveryTerminal {
+  readonly seams: RestoreSeams
+  readonly bar: ProgressBar
+  readonly ask: (text: string, answer: (isConfirmed: boolean) => void) => void
+}
+
+async function runRecovery<Result>(
+  folders: readonly [string, ...string[]],
   isSure: boolean,
-  skips: readonly LogPosition[],
-): Promise<void> {
-  requireOwner(existsSync(join(folder, 'IDENTITY')) ? join(folder, 'IDENTITY') : folder, 'recover')
+  run: (terminal: RecoveryTerminal, done: Callback<Result>) => void,
+): Promise<Result> {
+  for (const folder of folders)
+    requireOwner(existsSync(join(folder, 'IDENTITY')) ? join(folder, 'IDENTITY') : folder, 'recover')
   const bar = new ProgressBar('Replaying the log', process.stderr, entriesText)
-  let others: readonly string[] = []
   let refusal: Error | null = null
   const ask = (text: string, answer: (isConfirmed: boolean) => void): void => {
     bar.clear()
@@ -48,10 +57,29 @@ export async function recoverNode(
     })
   }
   try {
-    const recovered = await withOfflineSeams<UnsafeRecoveryResult>((seams, done) =>
+    return await withOfflineSeams<Result>((seams, done) => run({ seams, bar, ask }, done))
+  } catch (error) {
+    throw toCliError(refusal ?? (error as Error), folders[0])
+  } finally {
+    bar.clear()
+  }
+}
+
+export async function recoverNode(
+  folder: string,
+  otherFolders: readonly string[],
+  isSure: boolean,
+  skips: readonly LogPosition[],
+): Promise<void> {
+  let others: readonly string[] = []
+  const recovered = await runRecovery<UnsafeRecoveryResult>(
+    [folder, ...otherFolders],
+    isSure,
+    ({ seams, bar, ask }, done) =>
       unsafeRecover(
         {
           folder,
+          others: otherFolders,
           seams,
           confirm(survey, answer) {
             others = survey.others.map(({ name }) => name)
@@ -65,28 +93,57 @@ export async function recoverNode(
         },
         done,
       ),
-    )
-    bar.clear()
-    printRecovered(recovered, folder, others)
-  } catch (error) {
-    bar.clear()
-    throw toCliError(refusal ?? (error as Error), folder)
-  }
+  )
+  printRecovered(recovered, folder, others)
+}
+
+export async function recoverShard(folder: string, shard: number, isSure: boolean): Promise<void> {
+  const { source, lastIndex } = await runRecovery<SurveyedShard>([folder], isSure, ({ seams, ask }, done) =>
+    recoverSingleShard(
+      {
+        folder,
+        shard,
+        seams,
+        confirm: (survey, others, answer) => ask(singleShardText(survey, others), answer),
+      },
+      done,
+    ),
+  )
+  printResult(
+    { node: source, folder, shard, entry: lastIndex },
+    `Recovered shard ${shard} up to entry ${lastIndex}, with ${source} as its only voter.`,
+  )
+  narrate(
+    'Next: start this node with the same flags as before. The cluster then copies the shard to other nodes.',
+  )
+}
+
+function singleShardText(survey: SurveyedShard, others: readonly string[]): string {
+  return [
+    ...shardLines(survey),
+    'Writes that reached only other replicas are lost, even if they were acknowledged.',
+    ...others.map(
+      (name) => `The replica on ${name} will be discarded. Do not recover it too, and keep ${name} running.`,
+    ),
+    'Never start the removed nodes with their old data directories.',
+  ].join('\n')
 }
 
 function surveyText(survey: RecoverySurvey, isSkipping: boolean): string {
   const { node, clusterId, role, others, lastIndex, lastTerm, lastMs, commitIndex, shards } = survey
   const ofGroup = shards.length === 0 ? '' : ' of the meta group'
   const isCut = shards.some(({ cutIndex }) => cutIndex > 0)
-  const names = others.map(({ name }) => visibleText(name)).join(' and ')
+  const names = new Intl.ListFormat('en').format(others.map(({ name }) => visibleText(name)))
   return [
-    `${node} ${ROLES[role]}. The cluster is ${clusterId}, and its other members are ${names}.`,
-    `The last log entry${ofGroup} on ${node} is ${lastIndex} of term ${lastTerm}, ` +
+    `${node} ${shards.length > 0 && role === 'learner' ? 'has no vote in the meta group' : ROLES[role]}. The cluster is ${clusterId}, and its other members are ${names}.`,
+    `The last log entry${ofGroup} on ${survey.source} is ${lastIndex} of term ${lastTerm}, ` +
       `written at ${exactTime(lastMs)}.`,
     `Entries up to ${commitIndex} are known to be committed.`,
     ...shards.flatMap(shardLines),
-    'If several members survive, recover the one whose last entry has the highest term, then the highest number.',
-    `All ${isCut ? 'other ' : ''}entries on this node are kept` +
+    shards.length > 0
+      ? 'If more members survive, give each of their data directories with --data.'
+      : 'If several members survive, recover the one whose last entry has the highest term, then the highest number.',
+    `All ${isCut ? 'other ' : ''}entries ${shards.length > 0 ? 'of these replicas' : 'on this node'} are kept` +
       `${isSkipping ? ', except the commands given with --skip' : ''}. ` +
       'Writes that reached only the other members are lost, even if they were acknowledged.',
     `Continue only if ${names} cannot be restarted with their data. If a majority of the old members starts again, you will have two separate clusters.`,
@@ -96,8 +153,8 @@ function surveyText(survey: RecoverySurvey, isSkipping: boolean): string {
 function shardLines(survey: SurveyedShard): string[] {
   const { shard, lastIndex, lastTerm, lastMs, commitIndex, cutIndex, missingRecords, lostItems } = survey
   const lines = [
-    `Shard ${shard}: the last entry is ${lastIndex} of term ${lastTerm}, and those up to ${commitIndex} are known ` +
-      `to be committed. Its data is kept as of ${exactTime(lastMs)}.`,
+    `Shard ${shard}: the last entry is ${lastIndex} of term ${lastTerm} on ${survey.source}, ` +
+      `and those up to ${commitIndex} are known to be committed. Its data is kept as of ${exactTime(lastMs)}.`,
   ]
   if (cutIndex > 0)
     lines.push(
@@ -159,6 +216,18 @@ function toCliError(error: Error, folder: string): Error {
     case 'NO_DATA':
     case 'ALONE':
       return usageError(text, start)
+    case 'HAS_QUORUM':
+      return new CliError(
+        exitCodes.failed,
+        `Cannot recover ${shown}: ${text}. Nothing was changed`,
+        'start this node, remove each lost node with kvorum node remove NAME --allow-quorum-loss, and try again',
+      )
+    case 'SHARD_MISSING':
+      return new CliError(
+        exitCodes.failed,
+        `Cannot recover ${shown}: ${text}. Nothing was changed`,
+        'add --data DIR for each other survivor, or restore the newest backup with kvorum restore',
+      )
     case 'SHARD_UNFIT':
       return new CliError(
         exitCodes.failed,

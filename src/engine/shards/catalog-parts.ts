@@ -14,7 +14,7 @@ import { draftOf } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
 import { readStorage, writeStorage } from '../tables/parquet/export-codec.ts'
-import { readPlacement, writePlacement } from './placement.ts'
+import { readPlacement, withRecoveredShard, writePlacement } from './placement.ts'
 import { applyTaskOrder } from './tasks.ts'
 
 export interface CatalogPart {
@@ -156,7 +156,10 @@ const placement: CatalogPart = {
     isFirst || sharding.placement !== sharding.committed.placement
       ? (writer) => writePlacement(writer, sharding.placement)
       : null,
-  apply: ({ sharding }, reader) => sharding.update({ placement: readPlacement(reader) }),
+  apply({ sharding }, reader) {
+    const next = readPlacement(reader)
+    sharding.update({ placement: withRecoveredShard(next, sharding.placement, sharding.group) ?? next })
+  },
 }
 
 const taskOrders: CatalogPart = {

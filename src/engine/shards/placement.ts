@@ -108,6 +108,23 @@ export function isSwapped({ from, to }: ShardMove, voters: readonly PeerId[]): b
   return voters.length > 0 && !voters.includes(replicaId(must(from, 'source of a move')))
 }
 
+/**
+ * M23: `placement` with the shard's entry from `own`, if that has a later generation; otherwise null. Only an unsafe
+ * recovery of the shard puts its own catalog ahead of the meta group's.
+ */
+export function withRecoveredShard(placement: Placement, own: Placement, shard: number): Placement | null {
+  const [known, recovered] = [placement.shards[shard - 1], own.shards[shard - 1]]
+  if (known === undefined || recovered === undefined || recovered.generation <= known.generation) return null
+  // If two survivors were recovered, the first to report removes the other from the placement.
+  const ids = allReplicas(known).map(replicaId)
+  if (
+    own.clusterId !== placement.clusterId ||
+    !recovered.replicas.every((one) => ids.includes(replicaId(one)))
+  )
+    return null
+  return { ...placement, shards: placement.shards.with(shard - 1, recovered) }
+}
+
 /** A shard's applied Raft configuration. */
 export interface ShardConfiguration {
   /** An index of the shard's log at which it was in effect. A report with a lower one is outdated. */

@@ -213,12 +213,12 @@ export class Tables {
    * Prepares the tables for a restored cluster: numbers continue after any that were issued before `lastMs`, and
    * exported files are forgotten. `nowMs` is the time of the restore, or null if the saved state cannot hold it.
    */
-  beginAfterRestore(lastMs: number, nowMs: number | null): void {
+  beginAfterRestore(lastMs: number, nowMs: number | null, keepsExports = false): void {
     const last = this.seqAt(lastMs)
     this.#lastSeq = Math.max(this.#lastSeq, last)
     this.#lastId = Math.max(this.#lastId, last)
     if (nowMs !== null) this.#seqOrigin = { ms: nowMs, seq: this.#lastSeq }
-    this.parquet.forgetFiles()
+    if (!keepsExports) this.parquet.forgetFiles()
     this.commit()
   }
 

@@ -29,7 +29,7 @@ const row = { group: 'server', flags: ['admin', 'noscript', 'loading', 'stale'],
 const categories = ['@admin', '@slow', '@dangerous']
 
 const NODE_HELP = errorReply(
-  'ERR usage: KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name [FORCE] | REPLACE old name host:port [WAIT ms]',
+  'ERR usage: KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name [FORCE [ALLOWQUORUMLOSS]] | REPLACE old name host:port [WAIT ms]',
 )
 /** Clients repeat a request to poll its progress; it is logged only once. */
 const lastAsked = new WeakMap<RedisClient, string>()
@@ -53,7 +53,7 @@ const node = localCommand('kvorum|node', {
   ...row,
   categories,
   syntax:
-    '( LIST | ADD name:string address:string [WAIT milliseconds:integer] | REMOVE name:string [FORCE] | REPLACE old:string name:string address:string [WAIT milliseconds:integer] )',
+    '( LIST | ADD name:string address:string [WAIT milliseconds:integer] | REMOVE name:string [FORCE [ALLOWQUORUMLOSS]] | REPLACE old:string name:string address:string [WAIT milliseconds:integer] )',
   inTransaction: 'refuse',
   summary:
     'Lists, adds, removes or replaces cluster members. If WAIT times out, returns the catch-up progress of the new node.',
@@ -123,6 +123,8 @@ function nodeRequest(subcommand: string, words: readonly string[]): AdminRequest
   if (subcommand === 'REMOVE' && words.length === 1) return { kind: 'removeNode', name: first }
   if (subcommand === 'REMOVE' && words.length === 2 && second.toUpperCase() === 'FORCE')
     return { kind: 'removeNode', name: first, force: true }
+  if (subcommand === 'REMOVE' && words.slice(1).join(' ').toUpperCase() === 'FORCE ALLOWQUORUMLOSS')
+    return { kind: 'removeNode', name: first, force: true, allowsQuorumLoss: true }
   const named = subcommand === 'ADD' ? 2 : 3
   const wait = waitIn(words.slice(named))
   if (words.length < named || wait === null) return null

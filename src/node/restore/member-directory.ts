@@ -37,6 +37,9 @@ export function beginLog(
   { group: id = META_GROUP, log, store, clock, attempt }: BeginLogOptions,
   done: Callback,
 ): void {
+  const record = log.replicas().get(id)
+  // The log lets only a higher generation follow a deleted replica.
+  if (record?.isDeleted) log.setReplica(id, { generation: record.generation + 1, isDeleted: false }, () => {})
   // M25: a new cluster begins with the first generation, whichever a survivor's replica had.
   if (id !== META_GROUP && log.replicas().get(id)?.generation !== FIRST_GENERATION)
     log.setReplica(id, { generation: FIRST_GENERATION, isDeleted: false }, () => {})
@@ -45,23 +48,30 @@ export function beginLog(
   const { index, term, manifest } = snapshot
   snapshot.release()
   const hardState = { term, votedFor: NO_PEER, commitIndex: index }
+  const stopWatching = watchLogSpace({ log, clock, attempt })
+  group.install({ index, term, manifest }, hardState, () => {
+    group.installed(index)
+    group.append([], null, () => {
+      stopWatching()
+      done(null)
+    })
+    log.flush()
+  })
+  log.flush()
+}
+
+/** Fails the attempt while the log waits for disk space, which it would do forever. The result ends the watch. */
+export function watchLogSpace({ log, clock, attempt }: Omit<BeginLogOptions, 'store'>): () => void {
   let isDurable = false
-  // The log would wait forever for disk space.
   const watch = (): void => {
     if (isDurable || attempt.isOver) return
     if (log.status().spaceShort) attempt.fail(codedError('ENOSPC', 'not enough disk space for the log'))
     else clock.setTimer(POLL_MS, watch)
   }
   clock.setTimer(POLL_MS, watch)
-  group.install({ index, term, manifest }, hardState, () => {
-    group.installed(index)
-    group.append([], null, () => {
-      isDurable = true
-      done(null)
-    })
-    log.flush()
-  })
-  log.flush()
+  return () => {
+    isDurable = true
+  }
 }
 
 /** The open resources of a directory that is being built. */

@@ -40,13 +40,15 @@ export interface NewClusterOptions {
   readonly clock: Clock
   /** Default: the clock's. */
   readonly wallMs?: number | undefined
+  /** M23: only a shard starts over, so tokens, tasks and exported files stay valid. */
+  readonly keepsCluster?: boolean
   /** Aborted if the manifest cannot be written. */
   readonly attempt: AbortableSteps
 }
 
 /** Calls `done` when the manifest with the new state is durable. */
 export function startNewCluster(options: NewClusterOptions, done: Callback): void {
-  const { state, initialMembers, index, term, clock, attempt } = options
+  const { state, initialMembers, index, term, clock, attempt, keepsCluster = false } = options
   const until = (condition: () => boolean): CallbackStep => {
     return (next) => attempt.until(clock, condition, () => next(null))
   }
@@ -54,7 +56,7 @@ export function startNewCluster(options: NewClusterOptions, done: Callback): voi
   const written = [...engine.tables.parquet.directories].map(({ tableId }) =>
     engine.tables.definitions.tableById(tableId),
   )
-  const tables = written.filter((table) => table !== null)
+  const tables = keepsCluster ? [] : written.filter((table) => table !== null)
   steps(
     [
       ...tables.map((table) => forgetFiles(state, table)),
@@ -63,13 +65,13 @@ export function startNewCluster(options: NewClusterOptions, done: Callback): voi
           engine.stampMs,
           engine.wallTime.toLog(Math.floor(options.wallMs ?? clock.wallMs())),
         )
-        engine.beginAfterRestore(nowMs + AHEAD_MS, nowMs)
+        engine.beginAfterRestore(nowMs + AHEAD_MS, nowMs, keepsCluster)
         if (engine.engineLevel >= ACCOUNTS_LEVEL) {
           const { key, value } = restoreFloorRow(engine.tables.lastSeq)
           store.put(key, value)
         }
         // The old cluster's tokens must not be valid here.
-        store.put(TOKEN_KEYS, null)
+        if (!keepsCluster) store.put(TOKEN_KEYS, null)
         const conf = confOfVoters(initialMembers.map(({ peerId }) => peerId))
         configuration.applied({ steps: [], members: initialMembers }, conf)
         store.endEntry(index + 1, term + 1)

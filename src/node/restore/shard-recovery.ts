@@ -54,6 +54,7 @@ export class ShardRecovery {
         if (error !== null) return done(error, undefined as never)
         done(null, {
           shard: id,
+          source: this.#shard.directory.identity.node,
           lastIndex,
           lastTerm: log.term(lastIndex) ?? 0,
           lastMs: engine.wallTime.toWall(engine.stampMs),
@@ -189,7 +190,10 @@ export class ShardRecovery {
   }
 
   #unfit(what: string): Error {
-    return codedError('SHARD_UNFIT', `this node's replica of shard ${this.#shard.id} ${what}`)
+    return codedError(
+      'SHARD_UNFIT',
+      `${this.#shard.directory.identity.node}'s replica of shard ${this.#shard.id} ${what}`,
+    )
   }
 }
 

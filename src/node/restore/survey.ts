@@ -19,6 +19,8 @@ export interface RecoverySurvey {
   readonly node: string
   readonly clusterId: string
   readonly role: SurveyedRole
+  /** The node whose replica is used. */
+  readonly source: string
   /** The other members, according to this node's log. */
   readonly others: readonly Member[]
   /** The last entry. `lastMs` is its wall-clock time, or NaN if unknown. */
@@ -34,7 +36,7 @@ export interface RecoverySurvey {
 
 /** M23: a shard's log, and what the recovery does with it. `lastMs` is the time of the last entry that is kept. */
 export interface SurveyedShard
-  extends Pick<RecoverySurvey, 'lastIndex' | 'lastTerm' | 'lastMs' | 'commitIndex'> {
+  extends Pick<RecoverySurvey, 'source' | 'lastIndex' | 'lastTerm' | 'lastMs' | 'commitIndex'> {
   readonly shard: number
   /** The entry with the first catalog record that the meta group lacks, from which on the log is lost; 0 if none. */
   readonly cutIndex: number

@@ -1,6 +1,6 @@
 /** One Raft group of the data directory that an unsafe recovery works on: its state, its log and their replay. */
 
-import { FIRST_GENERATION } from '../../engine/shards/placement.ts'
+import { FIRST_GENERATION, initialHolders } from '../../engine/shards/placement.ts'
 import { must } from '../../lib/assert.ts'
 import type { Member } from '../../protocol/members.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
@@ -12,8 +12,7 @@ import type { Callback } from '../../storage/disk.ts'
 import { discardStaged, stagingDisk } from '../../storage/lsm/staged-store.ts'
 import type { StoreResources } from '../../storage/lsm/store-resources.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
-import type { Log, LogGroup } from '../../storage/wal/types.ts'
-import type { PartsBeforeLog } from '../missing-files.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
 import type { AbortableSteps } from './abortable-steps.ts'
 import { closeAll } from './member-directory.ts'
 import { startNewCluster } from './new-cluster.ts'
@@ -31,15 +30,22 @@ import {
   type SkipOptions,
 } from './replay.ts'
 import { type SkippedCommand, skippedIn, unmatchedError } from './skipped-commands.ts'
+import type { SurvivingDirectory } from './surviving-directory.ts'
+
+/**
+ * More entries and terms than lost replicas can be ahead. Their messages and reports are thus outdated, and the log
+ * archive sees a gap where it would otherwise mix two histories.
+ */
+const INDEX_GAP = 1_000_000_000
+const TERM_GAP = 1_000_000
 
 export interface SurvivingGroupOptions extends CollectionShapeOptions, SkipOptions {
-  /** The data directory. */
-  readonly folder: string
+  readonly directory: SurvivingDirectory
   readonly seams: RestoreSeams
-  /** The identity of the new cluster's member. */
+  /** A new identity, which names the SSTables that are written. */
   readonly identity: DirectoryIdentity
-  readonly parts: PartsBeforeLog
-  readonly log: Log
+  /** The group's term in the directory that gets the result. */
+  readonly minTerm?: number
   readonly resources: StoreResources
   readonly attempt: AbortableSteps
   /** M23: changes take effect only when the staged store is adopted. */
@@ -50,6 +56,7 @@ export interface SurvivingGroupOptions extends CollectionShapeOptions, SkipOptio
 
 export class SurvivingGroup {
   readonly id: number
+  readonly directory: SurvivingDirectory
   readonly log: LogGroup
   /** The node knew that the entries up to here were committed. */
   readonly commitIndex: number
@@ -69,14 +76,15 @@ export class SurvivingGroup {
   #isClosed = false
 
   constructor(id: number, options: SurvivingGroupOptions) {
-    const { hardState } = options.log.recovered(id)
+    const { hardState } = options.directory.log.recovered(id)
     this.id = id
-    this.log = options.log.group(id)
+    this.directory = options.directory
+    this.log = options.directory.log.group(id)
     this.commitIndex = hardState.commitIndex
     this.#options = options
-    this.#folder = groupFolder(options.folder, id)
+    this.#folder = groupFolder(options.directory.folder, id)
     this.#index = this.log.lastIndex()
-    this.#term = Math.max(hardState.term, this.log.term(this.#index) ?? 0)
+    this.#term = Math.max(options.minTerm ?? 0, hardState.term, this.log.term(this.#index) ?? 0)
   }
 
   get state(): OfflineState {
@@ -89,15 +97,17 @@ export class SurvivingGroup {
   }
 
   open(done: Callback): void {
-    const { seams, parts, log, isStaged, attempt } = this.#options
+    const { seams, isStaged, attempt } = this.#options
+    const { folder, parts, log } = this.directory
     const { install } = log.recovered(this.id)
-    const manifests = [parts.manifests.get(this.id), install?.manifest].filter((bytes) => bytes != null)
+    const manifests = this.directory.manifestsOf(this.id)
     const disk = isStaged ? stagingDisk(seams.disk, `${this.#folder}/store`, manifests) : seams.disk
     const options = {
       ...this.#options,
       seams: { ...seams, disk },
+      folder,
       group: this.id,
-      initialMembers: parts.bootstrap?.members ?? [],
+      initialMembers: initialHolders(parts.bootstrap?.members ?? [], this.id),
       pendingInstall: install?.manifest ?? null,
       fail: attempt.fail,
     }
@@ -184,6 +194,16 @@ export class SurvivingGroup {
     const { seams, attempt } = this.#options
     const last = { index: this.#index, term: this.#term }
     startNewCluster({ ...last, state: this.state, initialMembers: [self], clock: seams.clock, attempt }, done)
+  }
+
+  /** Makes the replayed state that of a shard with one voter, in the old cluster. */
+  startAlone(self: Member, done: Callback): void {
+    const { seams, attempt } = this.#options
+    const last = { index: this.#index + INDEX_GAP, term: this.#term + TERM_GAP }
+    startNewCluster(
+      { ...last, state: this.state, initialMembers: [self], clock: seams.clock, attempt, keepsCluster: true },
+      done,
+    )
   }
 
   #until(condition: () => boolean, done: () => void): void {

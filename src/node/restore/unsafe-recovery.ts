@@ -5,54 +5,47 @@
  * Commands that crash every node can be skipped (R21).
  *
  * With shards, only the replay shows whether the groups fit together (M23). It therefore runs on staged stores before
- * the confirmation, and the mark in IDENTITY commits all of them at once.
+ * the confirmation, and the mark in IDENTITY commits all of them at once. Each group is replayed in the directory that
+ * has its best replica.
  */
 
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { assert, must } from '../../lib/assert.ts'
-import { codedError, errorCode } from '../../lib/coded-error.ts'
+import { codedError } from '../../lib/coded-error.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import type { Configuration } from '../../replica/members/configuration.ts'
-import { readFileIfPresent } from '../../storage/atomic-file.ts'
 import {
   type DirectoryIdentity,
   finished,
   groupFolder,
+  makeShardFolder,
   newIdentity,
-  readIdentity,
   sharded,
-  unfinishedError,
   writeIdentity,
 } from '../../storage/data-directory.ts'
-import type { Callback, DirectoryLock } from '../../storage/disk.ts'
-import { adoptStaged } from '../../storage/lsm/staged-store.ts'
+import type { Callback } from '../../storage/disk.ts'
+import { adoptStaged, copyStaged } from '../../storage/lsm/staged-store.ts'
 import { StoreResources } from '../../storage/lsm/store-resources.ts'
 import type { StoreSizes } from '../../storage/lsm/types.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
-import type { FoundGroup, Log } from '../../storage/wal/types.ts'
-import { openLog } from '../../storage/wal/write-ahead-log.ts'
-import { bootstrappedClusterId, clusterIdOf, decodeBootstrapFile } from '../bootstrap/bootstrap-record.ts'
-import { ALL_GROUPS, checkDirectory, type PartsBeforeLog, readManifests } from '../missing-files.ts'
+import { clusterIdOf } from '../bootstrap/bootstrap-record.ts'
+import { ALL_GROUPS } from '../missing-files.ts'
 import { selfMember } from '../node-storage.ts'
 import { AbortableSteps } from './abortable-steps.ts'
-import {
-  ADDRESS_UNKNOWN,
-  beginLog,
-  closeAll,
-  setExportAside,
-  writeBootstrapRecord,
-} from './member-directory.ts'
+import { ADDRESS_UNKNOWN, beginLog, setExportAside, writeBootstrapRecord } from './member-directory.ts'
 import type { CollectionShapeOptions, RestoreSeams } from './offline-state.ts'
 import type { SkipOptions } from './replay.ts'
 import { recoverGroups } from './sharded-recovery.ts'
 import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
 import { type RecoverySurvey, readLogEnd, type SurveyedRole, type SurveyedShard } from './survey.ts'
+import { bestSurvivor, SurvivingDirectory } from './surviving-directory.ts'
 import { SurvivingGroup } from './surviving-group.ts'
 import { traceRemoved } from './target-directory.ts'
 
 export interface UnsafeRecoveryOptions extends CollectionShapeOptions, SkipOptions {
   readonly folder: string
+  /** M23: the data directories of other survivors, whose data is left unchanged. */
+  readonly others?: readonly string[]
   readonly seams: RestoreSeams
   /** Called before anything is changed; false cancels. Not called when an earlier recovery is resumed. */
   readonly confirm: (survey: RecoverySurvey, answer: (isConfirmed: boolean) => void) => void
@@ -85,8 +78,8 @@ export interface UnsafeRecoveryResult {
 
 /**
  * Errors: NO_NODE, LOCKED, NO_DATA, ALONE, DECLINED, UNFINISHED (a restore), INCOMPLETE with the missing part,
- * CORRUPT with file and offset, UNSUPPORTED, NO_COMMAND (a skip names none), SHARD_UNFIT (M23); ReplayCrash;
- * system errors.
+ * CORRUPT with file and offset, UNSUPPORTED, NO_COMMAND (a skip names none), SHARD_UNFIT, SHARD_MISSING and FOREIGN
+ * (M23); ReplayCrash; system errors.
  */
 export function unsafeRecover(options: UnsafeRecoveryOptions, done: Callback<UnsafeRecoveryResult>): void {
   new UnsafeRecovery(options).run(done)
@@ -95,12 +88,11 @@ export function unsafeRecover(options: UnsafeRecoveryOptions, done: Callback<Uns
 class UnsafeRecovery {
   readonly #options: UnsafeRecoveryOptions
   readonly #attempt = new AbortableSteps()
-  #lock: DirectoryLock | null = null
-  /** The identity that was found, and the one that the directory has during the recovery. */
-  #former: DirectoryIdentity | null = null
+  /** The directory that becomes the new cluster's. It is the first of all. */
+  readonly #home: SurvivingDirectory
+  readonly #directories: SurvivingDirectory[]
+  /** The identity that it has during the recovery. */
   #identity: DirectoryIdentity | null = null
-  #parts: PartsBeforeLog = { bootstrap: null, manifests: new Map() }
-  #log: Log | null = null
   /** The meta group and the shards, in order. */
   #groups: readonly SurvivingGroup[] = []
   /** The groups whose staged stores must be discarded if the recovery ends now. */
@@ -116,20 +108,22 @@ class UnsafeRecovery {
 
   constructor(options: UnsafeRecoveryOptions) {
     this.#options = options
+    this.#home = new SurvivingDirectory(options.folder, options.seams, this.#attempt)
+    this.#directories = [this.#home]
   }
 
   run(done: Callback<UnsafeRecoveryResult>): void {
     this.#attempt.run(
       [
-        (next) => this.#lockDirectory(next),
-        (next) => this.#readParts(next),
-        (next) => this.#openLog(next),
-        (next) => this.#openGroups(this.#shards > 0 && !this.#isResuming, next),
+        (next) => this.#home.open(true, next),
+        (next) => this.#openDirectories(next),
+        (next) => this.#openGroups(this.#shards > 0 && !this.#home.isResuming, next),
         (next) => this.#findSkipped(next),
         (next) => this.#surveyMember(next),
         (next) => this.#stage(next),
         (next) => this.#confirm(next),
         (next) => this.#confirmSkips(next),
+        (next) => this.#gather(next),
         (next) => this.#commit(next),
         (next) => this.#replayAndStartCluster(next),
         (next) => this.#initializeMember(next),
@@ -142,7 +136,7 @@ class UnsafeRecovery {
   }
 
   get #shards(): number {
-    return this.#parts.bootstrap?.shards ?? 0
+    return this.#home.parts.bootstrap?.shards ?? 0
   }
 
   get #groupIds(): readonly number[] {
@@ -161,83 +155,34 @@ class UnsafeRecovery {
     return must(this.#identity, 'identity')
   }
 
-  /** An earlier call has begun. The old identity is gone, but everything that is needed remains. */
-  get #isResuming(): boolean {
-    return this.#former?.unfinished?.command === 'recover'
-  }
-
-  #lockDirectory(done: Callback): void {
-    const { folder, seams } = this.#options
-    const { disk, random, clock } = seams
-    const nobody = codedError('NO_NODE', `${folder} is not the data directory of a node`)
-    disk.lock(folder, (error, lock) => {
-      if (error !== null) return done(errorCode(error) === 'ENOENT' ? nobody : error)
-      this.#lock = lock
-      readIdentity(disk, folder, (failure, identity) => {
-        if (failure !== null || identity === null) return done(failure ?? nobody)
-        this.#former = identity
-        this.#identity = this.#isResuming
-          ? identity
-          : newIdentity(identity.node, random, clock.wallMs(), { command: 'recover' })
-        done(this.#isResuming ? null : unfinishedError(identity, folder))
-      })
+  /** A resumed recovery has already copied what it needs from the other directories. */
+  #openDirectories(done: Callback): void {
+    const { others = [], seams } = this.#options
+    const home = this.#home
+    this.#identity = home.identity
+    if (home.isResuming) return done(null)
+    const identity = newIdentity(home.identity.node, seams.random, seams.clock.wallMs(), {
+      command: 'recover',
     })
-  }
-
-  #readParts(done: Callback): void {
-    const { folder, seams } = this.#options
-    const path = `${folder}/formation`
-    readFileIfPresent(seams.disk, path, (error, bytes) => {
-      if (error !== null) return done(error)
-      const formation = bytes === null ? null : decodeBootstrapFile(bytes)
-      if (typeof formation === 'string')
-        return done(codedError('CORRUPT', `Cannot use ${path}: ${formation}`))
-      if (formation?.shards !== undefined) this.#identity = sharded(this.#newIdentity)
-      readManifests(seams.disk, folder, (failure, manifests) => {
-        this.#parts = { bootstrap: formation, manifests }
-        done(failure)
-      })
-    })
-  }
-
-  #openLog(done: Callback): void {
-    const { folder, seams } = this.#options
-    const logOptions = {
-      ...seams,
-      folder: `${folder}/log`,
-      onFatal: this.#attempt.fail,
-      // The replay reports damage too, because applying stops there.
-      onDamage: () => {},
-      engineLevelMax: ENGINE_LEVEL,
-      validate: (found: (group: number) => FoundGroup) => (this.#isResuming ? null : this.#checkParts(found)),
+    this.#identity = this.#shards === 0 ? identity : sharded(identity)
+    if (this.#shards === 0 && others.length > 0)
+      return done(codedError('UNSUPPORTED', 'a cluster without shards is recovered from one data directory'))
+    const open = (folder: string, next: Callback): void => {
+      const other = new SurvivingDirectory(folder, seams, this.#attempt)
+      this.#directories.push(other)
+      const foreign = codedError('FOREIGN', `${folder} belongs to another cluster`)
+      other.open(false, (error) => next(error ?? (other.clusterId === home.clusterId ? null : foreign)))
     }
-    openLog(logOptions, (error, log) => {
-      if (error === null) this.#log = log
-      done(error)
-    })
+    eachInSeries(others, open, (error) => done(error ?? this.#missingShards()))
   }
 
-  #checkParts(found: (group: number) => FoundGroup): Error | null {
-    const { folder } = this.#options
-    const missing = checkDirectory(folder, this.#parts, found)
-    if (missing instanceof Error) return missing
-    if (missing !== null)
-      return codedError(
-        'INCOMPLETE',
-        `part of the data directory is missing: ${folder}/${missing}. Restore the missing files`,
-      )
-    const isFormed = bootstrappedClusterId(this.#parts.bootstrap) !== ''
-    if (isFormed && found(META_GROUP).lastIndex > 0) {
-      const empty = this.#groupIds.find((group) => found(group).lastIndex === 0)
-      if (empty === undefined) return null
-      if (found(empty).replica?.isDeleted)
-        return codedError('SHARD_UNFIT', `this node has deleted its replica of shard ${empty}`)
-      return codedError('SHARD_UNFIT', `this node has not received any data of shard ${empty}`)
-    }
-    const what = isFormed
-      ? 'has not received any data from its cluster'
-      : 'has never been a member of a cluster'
-    return codedError('NO_DATA', `the node in ${folder} ${what}, so there is nothing to recover`)
+  #missingShards(): Error | null {
+    const missing = this.#groupIds.filter((id) => bestSurvivor(this.#directories, id) === undefined)
+    if (missing.length === 0) return null
+    return codedError(
+      'SHARD_MISSING',
+      `no given directory has a replica of shard${missing.length > 1 ? 's' : ''} ${missing.join(', ')}`,
+    )
   }
 
   #openGroups(isStaged: boolean, done: Callback): void {
@@ -246,14 +191,19 @@ class UnsafeRecovery {
     const options = {
       ...this.#options,
       identity: this.#newIdentity,
-      parts: this.#parts,
-      log: must(this.#log, 'log'),
       resources: new StoreResources(seams.clock, this.#options.storeSizes ?? {}),
       attempt: this.#attempt,
       isStaged,
       onApplied: () => onProgress?.(++applied, total),
     }
-    this.#groups = this.#groupIds.map((id) => new SurvivingGroup(id, options))
+    this.#groups = this.#groupIds.map((id) => {
+      const directory = isStaged ? must(bestSurvivor(this.#directories, id), 'replica') : this.#home
+      return new SurvivingGroup(id, {
+        ...options,
+        directory,
+        minTerm: this.#home.log.recovered(id).hardState.term,
+      })
+    })
     if (isStaged) this.#staged = this.#groups
     const adopt = ({ id }: SurvivingGroup, next: Callback): void =>
       adoptStaged(seams.disk, `${groupFolder(folder, id)}/store`, next)
@@ -274,7 +224,7 @@ class UnsafeRecovery {
     const elsewhere = this.#options.skips?.filter(({ shard = META_GROUP }) => shard > this.#shards) ?? []
     eachInSeries(
       this.#groups,
-      (group, next) => group.findSkipped(this.#isResuming, next),
+      (group, next) => group.findSkipped(this.#home.isResuming, next),
       (error) => done(error ?? unmatchedError(elsewhere, [])),
     )
   }
@@ -284,11 +234,11 @@ class UnsafeRecovery {
     readLogEnd(state, log, commitIndex, (error, end) => {
       if (error !== null) return done(error)
       const { configuration, stampMs } = end
-      const { node, incarnation } = must(this.#former, 'identity')
+      const { node, incarnation } = this.#home.identity
       // It keeps its name and address. The new incarnation makes it a different peer.
       const address = configuration.named(node)?.peerAddress ?? ADDRESS_UNKNOWN
       this.#self = selfMember({ identity: this.#newIdentity }, address)
-      if (this.#isResuming) return done(null)
+      if (this.#home.isResuming) return done(null)
       const peer = peerIdOf(node, incarnation)
       const others = configuration.members.filter(({ peerId }) => peerId !== peer)
       const role = roleOf(configuration, peer)
@@ -298,8 +248,9 @@ class UnsafeRecovery {
       }
       this.#survey = {
         node,
-        clusterId: bootstrappedClusterId(this.#parts.bootstrap),
+        clusterId: this.#home.clusterId,
         role,
+        source: this.#meta.directory.identity.node,
         others,
         lastIndex: log.lastIndex(),
         lastTerm: log.term(log.lastIndex()) ?? 0,
@@ -338,11 +289,34 @@ class UnsafeRecovery {
     confirmSkips(this.#toSkip, (isConfirmed) => done(isConfirmed ? null : declined()))
   }
 
+  /** Copies the groups that were recovered in other directories. They remain staged. */
+  #gather(done: Callback): void {
+    const { folder, seams } = this.#options
+    const copy = ({ id, directory }: SurvivingGroup, next: Callback): void => {
+      const stores = {
+        from: `${groupFolder(directory.folder, id)}/store`,
+        to: `${groupFolder(folder, id)}/store`,
+      }
+      steps(
+        [
+          (then) => (id === META_GROUP ? then(null) : makeShardFolder(seams.disk, folder, id, then)),
+          (then) => copyStaged(seams.disk, { ...stores, manifests: this.#home.manifestsOf(id) }, then),
+        ],
+        next,
+      )
+    }
+    eachInSeries(this.#stagedElsewhere, copy, done)
+  }
+
+  get #stagedElsewhere(): readonly SurvivingGroup[] {
+    return this.#staged.filter(({ directory }) => directory !== this.#home)
+  }
+
   /** The first change. Staged stores must stay even after an error, because the new identity may be durable. */
   #commit(done: Callback): void {
     const { folder, seams } = this.#options
     const staged = this.#staged
-    this.#staged = []
+    this.#staged = this.#stagedElsewhere
     writeIdentity(seams.disk, folder, this.#newIdentity, (error) =>
       error !== null || staged.length === 0 ? done(error) : this.#openGroups(false, done),
     )
@@ -365,7 +339,7 @@ class UnsafeRecovery {
     const { folder, seams } = this.#options
     const { disk, clock } = seams
     const self = must(this.#self, 'member')
-    const shared = { log: must(this.#log, 'log'), clock, attempt: this.#attempt }
+    const shared = { log: this.#home.log, clock, attempt: this.#attempt }
     const begin = ({ id, state }: SurvivingGroup, next: Callback): void =>
       beginLog({ ...shared, group: id, store: state.store }, next)
     steps(
@@ -404,13 +378,14 @@ class UnsafeRecovery {
       [
         (next) => eachInSeries(this.#groups, (group, then) => group.close(then), next),
         (next) => eachInSeries(this.#staged, (group, then) => group.discard(() => then(null)), next),
+        (next) => eachInSeries(this.#directories, (directory, then) => directory.close(then), next),
       ],
-      () => closeAll([{ states: [], log: this.#log, lock: this.#lock }], done),
+      () => done(),
     )
   }
 }
 
-function declined(): Error {
+export function declined(): Error {
   return codedError('DECLINED', 'nothing was changed')
 }
 

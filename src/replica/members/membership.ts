@@ -220,7 +220,9 @@ export class Membership {
         if (member === undefined) return this.#unknown(request.name)
         const isLast = configuration.confState.voters.length === 1 && configuration.isVoter(member.peerId)
         if (isLast) return 'the last voter cannot be removed'
-        return this.#options.placer?.checkRemoval(member, request.force === true) ?? null
+        return (
+          this.#options.placer?.checkRemoval(member, request.force === true, request.allowsQuorumLoss) ?? null
+        )
       }
       case 'transferLeader':
         return request.to === null ? null : this.#checkSuccessor(request.to)

@@ -147,10 +147,11 @@ export class Placer {
   }
 
   /** Why the member cannot be removed, or null. */
-  checkRemoval({ name, peerId }: Member, isForced: boolean): string | null {
+  checkRemoval({ name, peerId }: Member, isForced: boolean, allowsQuorumLoss = false): string | null {
     if (this.#placement().nodes.every(({ node }) => node === peerId))
       return `no other node would keep the shards; add one first, or replace ${name}`
     if (!isForced) return null
+    if (allowsQuorumLoss) return this.#checkLoss(name, peerId)
     const { configuration, nodeReports } = this.#options
     const { sharding } = this.#options.engine
     // Removing a running node must not leave a quorum that depends on a silent one.
@@ -168,8 +169,30 @@ export class Placer {
       return voting.some(({ node }) => node === peerId) && staying.length <= voting.length / 2
     })
     if (lost.length === 0) return this.#whyBlocked(peerId)
-    const advice = this.#silentAdvice(peerId) ?? 'remove it without --force'
+    const ifLost = nodeReports.isReachable(peerId)
+      ? ''
+      : '. If it is lost for good, see kvorum recover --help'
+    const advice = this.#silentAdvice(peerId) ?? `remove it without --force${ifLost}`
     return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; ${advice}`
+  }
+
+  /** M23: a lost node may take quorums with it, if each of its shards has a running replica to be recovered from. */
+  #checkLoss(name: string, peer: PeerId): string | null {
+    const { configuration, engine, nodeReports } = this.#options
+    if (nodeReports.isReachable(peer)) return `${name} is running; remove it without --allow-quorum-loss`
+    const surviving = this.#shardsWhere((shard, id) => {
+      const { voters } = engine.sharding.reportOf(id).configuration
+      return allReplicas(shard).some(
+        (one) =>
+          voters.includes(replicaId(one)) &&
+          configuration.contains(one.node) &&
+          nodeReports.isReachable(one.node),
+      )
+    })
+    const lost = this.#holding(peer).filter((id) => !surviving.includes(id))
+    return lost.length === 0
+      ? null
+      : `no running node has ${shardList(lost)}; start one that does, or restore a backup`
   }
 
   /** What to do about another node that does not respond, when a running one is to be removed; null if all respond. */

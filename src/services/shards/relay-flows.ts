@@ -11,6 +11,8 @@ import {
   trimCommand,
 } from '../../engine/shards/commands.ts'
 import { CATALOG_LOG, decodeItem, type NumberedLog, OUTBOX } from '../../engine/shards/numbered-log.ts'
+import { withRecoveredShard } from '../../engine/shards/placement.ts'
+import { placementCommand } from '../../engine/shards/set-placement.ts'
 import type { ShardingView } from '../../engine/shards/sharding.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -65,6 +67,10 @@ const status: RelayFlow = {
   next({ state: { sharding }, cluster: { voters, members, appliedIndex: index, isRemoved } }, meta) {
     // M5: the others may need this replica's vote until one of them knows of its removal.
     if (isRemoved === true) return null
+    // M23: a recovered shard reports only when the placement has it. If `meta` merely lags, the command does nothing.
+    const recovered = withRecoveredShard(meta.placement, sharding.placement, sharding.group)
+    if (recovered !== null)
+      return { progress: -recovered.version, commands: () => [placementCommand(recovered)] }
     const { version, configuration: known } = meta.reportOf(sharding.group)
     const learners = members.map(({ peerId }) => peerId).filter((peer) => !voters.includes(peer))
     const isKnown =

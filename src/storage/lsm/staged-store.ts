@@ -3,13 +3,20 @@
  * manifests go to a file of another name, and the SSTables that it began with stay. The staged state is then adopted or
  * discarded (M23). If neither happens, the next start removes the new SSTables as leftovers.
  */
+
+import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import type { Callback, Disk } from '../disk.ts'
-import { eachInSeries } from '../steps.ts'
+import { crc32 } from '../../lib/crc32.ts'
+import { readFileIfPresent, writeAndSyncFile } from '../atomic-file.ts'
+import type { Callback, Disk, DiskFile } from '../disk.ts'
+import { eachInSeries, steps } from '../steps.ts'
+import { CorruptError } from './errors.ts'
 import { MANIFEST_NAME } from './file-names.ts'
 import { decodeManifest, manifestSSTables } from './manifest.ts'
+import type { SSTableInfo } from './sstable-format.ts'
 
 const STAGED_NAME = 'manifest.staged'
+const CHUNK_BYTES = 1024 * 1024
 
 /** The disk for the store in `folder`. `manifests` are those that a start could use: the stored and the pending one. */
 export function stagingDisk(disk: Disk, folder: string, manifests: readonly Buffer[]): Disk {
@@ -50,4 +57,61 @@ export function discardStaged(disk: Disk, folder: string, filePrefix: string, do
     const staged = names.filter((name) => name === STAGED_NAME || name.startsWith(`${filePrefix}-`))
     eachInSeries(staged, (name, next) => disk.remove(`${folder}/${name}`, next), done)
   })
+}
+
+export function readStaged(disk: Disk, folder: string, done: Callback<Buffer>): void {
+  readFileIfPresent(disk, `${folder}/${STAGED_NAME}`, (error, bytes) =>
+    done(error, error === null ? must(bytes, 'staged manifest') : (undefined as never)),
+  )
+}
+
+export interface StagedCopy {
+  /** The directories of two closed stores. */
+  readonly from: string
+  readonly to: string
+  /** Those of `to`, as for stagingDisk(). Their SSTables must stay untouched, and equal names mean equal contents. */
+  readonly manifests: readonly Buffer[]
+}
+
+/** Durably stages in one store what another has staged. */
+export function copyStaged(disk: Disk, { from, to, manifests }: StagedCopy, done: Callback): void {
+  const kept = new Set(
+    manifests.flatMap((bytes) => manifestSSTables(decodeManifest(bytes))).map(({ name }) => name),
+  )
+  const copy = (table: SSTableInfo, next: Callback): void =>
+    disk.open(`${from}/${table.name}`, 'read', (error, source) => {
+      if (error !== null) return next(error)
+      const end: Callback = (failure) => source.close(() => next(failure))
+      disk.open(`${to}/${table.name}`, 'create', (failure, target) => {
+        if (failure !== null) end(failure)
+        else copyVerified(source, target, table, (problem) => target.close(() => end(problem)))
+      })
+    })
+  readStaged(disk, from, (error, manifest) => {
+    if (error !== null) return done(error)
+    const tables = manifestSSTables(decodeManifest(manifest)).filter(({ name }) => !kept.has(name))
+    steps(
+      [
+        (next) => eachInSeries(tables, copy, next),
+        (next) => writeAndSyncFile(disk, `${to}/${STAGED_NAME}`, manifest, next),
+        (next) => disk.syncFolder(to, next),
+      ],
+      done,
+    )
+  })
+}
+
+function copyVerified(source: DiskFile, target: DiskFile, table: SSTableInfo, done: Callback): void {
+  const copyFrom = (offset: number, crc: number): void =>
+    source.read(offset, CHUNK_BYTES, (error, bytes) => {
+      if (error !== null) return done(error)
+      if (bytes.length === 0)
+        return crc === table.crc
+          ? target.sync(done)
+          : done(new CorruptError(source.path, 0, 'the file does not match its checksum'))
+      target.write(offset, [bytes], (failure) =>
+        failure === null ? copyFrom(offset + bytes.length, crc32(bytes, crc)) : done(failure),
+      )
+    })
+  copyFrom(0, 0)
 }
