@@ -155,6 +155,7 @@ describe('--cluster dns:NAME', () => {
       resolve({ ...found, expect: '4' }).warnings.join(),
       /A cluster of 4 nodes tolerates no more failures/,
     )
+    assert.doesNotMatch(resolve({ ...found, expect: '4', shards: '4' }).warnings.join(), /odd number/)
     const listed = { ...found, cluster: 'a:9090,b:9090,c:9090' }
     assert.match(resolve(listed).warnings.join(), /--expect is ignored without --cluster dns:NAME/)
     assert.match(resolve({ ...found, host: '127.0.0.1' }).warnings.join(), /listens only on 127\.0\.0\.1/)

@@ -312,7 +312,8 @@ function warningsOf(config: NodeConfig): string[] {
   // Without a peer port, each node lists only the other nodes.
   const listed = config.cluster.length + (config.cluster.length > 0 && !config.hasPeerPort ? 1 : 0)
   const size = isFound ? config.expect : listed
-  if (size > 0 && size % 2 === 0) {
+  // With shards, a node beyond the third adds capacity.
+  if (size > 0 && size % 2 === 0 && !(config.shards > 0 && size > 2)) {
     warnings.push(
       `A cluster of ${size} nodes tolerates no more failures than a cluster of ${size - 1}. Use an odd number of nodes`,
     )

@@ -1,7 +1,7 @@
 /** Clients of the scale-out scenario that measure pauses. Each adds the numbers 1, 2, 3… to a set in one shard. */
 import assert from 'node:assert/strict'
 import type { Cluster } from 'ioredis'
-import { rowsOf, runSql } from '../clients/sql-request.ts'
+import { askSql, rowsOf } from '../clients/sql-request.ts'
 import { answerText, WireClient } from '../postgres/wire-client.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
@@ -74,7 +74,10 @@ function insert(number: number): string {
 export function overHttp(anyNode: () => NodeProcess, options: { readonly login?: string }): NumberSet {
   return {
     protocol: 'HTTP',
-    add: (number) => runSql(anyNode(), insert(number), options),
+    add: async (number) => {
+      const { error } = await askSql(anyNode(), insert(number), options)
+      if (error !== null) throw new Error(error.code)
+    },
     count: () => rowsOf(anyNode(), 'SELECT count(*) FROM numbers', options),
   }
 }
