@@ -3,7 +3,8 @@
  * as the placement changes (M25), one at a time.
  */
 
-import { resolve } from 'node:path'
+import { resolve, sep } from 'node:path'
+import type { GroupMetrics } from '../api/execute.ts'
 import { Groups } from '../api/groups.ts'
 import { NodeReports } from '../api/node-reports.ts'
 import { KvEngine } from '../engine/engine.ts'
@@ -27,6 +28,7 @@ import { NodeShardMap } from './node-shard-map.ts'
 import type { GroupStorage, NodeStorage } from './node-storage.ts'
 import { nextReplicaChange, type ReplicaChange } from './replica-changes.ts'
 import { shardLogger } from './shard-logger.ts'
+import { totalMetrics } from './total-metrics.ts'
 
 /** How often the replicas are compared with the placement. */
 const REVIEW_MS = 50
@@ -68,6 +70,8 @@ export class NodeReplicas {
   #start: ReplicasStart | null = null
   /** What follows the creation or deletion of a replica's storage; null unless one is in progress. */
   #afterChange: (() => void) | null = null
+  /** The total of the deleted replicas, if any, so that the node's metrics never fall. */
+  #deletedMetrics: readonly GroupMetrics[] = []
   #reviewMs = 0
   #notificationClasses = 0
   #isLeaving = false
@@ -122,6 +126,11 @@ export class NodeReplicas {
     for (const group of this.groups.all) group.stop()
     if (this.#afterChange === null) done()
     else this.#afterChange = done
+  }
+
+  metrics(): GroupMetrics {
+    const { meta, shards } = this.groups
+    return totalMetrics(meta.metrics(), [...shards.map((shard) => shard.metrics()), ...this.#deletedMetrics])
   }
 
   wantNotifications(classes: number): void {
@@ -208,12 +217,13 @@ export class NodeReplicas {
       generation,
     })
     group.stop()
+    this.#deletedMetrics = [totalMetrics(group.metrics(), this.#deletedMetrics)]
     this.groups.remove(group)
     for (const byGroup of [this.stores, this.engines, this.exports]) delete byGroup[shard]
     this.shardMap.announce()
     // Other nodes may share a storage root that is outside the data directory.
     const { folder, storageRoot } = this.#options.settings
-    if (files === undefined || !storageRoot.startsWith(`${resolve(folder)}/`)) done()
+    if (files === undefined || !storageRoot.startsWith(resolve(folder) + sep)) done()
     else files.removeFiles({ meta: this.groups.meta.state, isWanted: () => !this.#isLeaving }, done)
   }
 

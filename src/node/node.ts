@@ -59,7 +59,6 @@ import type { NodeOptions } from './node-options.ts'
 import { NodeReplicas, type NodeResources, type ReplicasStart } from './node-replicas.ts'
 import { NodeServices } from './node-services.ts'
 import type { NodeStorage } from './node-storage.ts'
-import { totalMetrics } from './total-metrics.ts'
 
 /** How long a shutdown waits for the commands of blocked clients. The outcome of those that remain is unknown. */
 const SETTLE_MS = 1_000
@@ -353,10 +352,7 @@ export class Node implements Executor {
     const { size, history } = this.#services.watches
     const names = new Set<string>()
     return {
-      ...totalMetrics(
-        this.group.metrics(),
-        this.groups.shards.map((shard) => shard.metrics()),
-      ),
+      ...this.#replicas.metrics(),
       logSync: this.storage.log.syncDurations,
       // Another incarnation of a member may have had the same name; the newest one counts.
       peers: this.#transport

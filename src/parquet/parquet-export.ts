@@ -57,7 +57,9 @@ const FILE_LIMITS: ExportFileLimits = {
 }
 
 /** A move waits this long for the next file, because the rest may be lost on every node. */
-const MISSING_FILES_MS = 60_000
+export const MISSING_FILES_MS = 60_000
+/** That wait starts again if the leader is silent for this long, or the move does not ask. */
+const CUT_OFF_MS = 5_000
 
 /** A destination with its reconcilers. */
 interface ExportLane {
@@ -170,7 +172,11 @@ export class ParquetExport {
       this.#wait = null
       return false
     }
-    if (this.#wait === null || nowMs - this.#wait.askedMs > MISSING_FILES_MS)
+    // A replica that is cut off learns nothing about the files. Its leader may have them all.
+    const { group, self, transport } = this.#options
+    const { leader } = group.cluster
+    const isCutOff = leader !== self.peerId && nowMs - transport.lastHeardMs(leader) > CUT_OFF_MS
+    if (this.#wait === null || isCutOff || nowMs - this.#wait.askedMs > CUT_OFF_MS)
       this.#wait = { sinceMs: nowMs, askedMs: nowMs }
     this.#wait.askedMs = nowMs
     return nowMs - this.#wait.sinceMs < MISSING_FILES_MS

@@ -16,21 +16,48 @@ export interface CountedReplica {
 /** The meta group's replica, those of the shards, and what they share. */
 export interface CounterSources extends CountedReplica {
   readonly shards: readonly CountedReplica[]
+  /** The work of deleted replicas. Monitoring would take a counter that falls for a restart. */
+  readonly deletedWork: Readonly<Record<string, number>>
   readonly log: Log
   readonly damage: DamageRegistry
   readonly space: SpaceMonitor
 }
 
 export function nodeCounters(sources: CounterSources): Record<string, number> {
-  const sums = summedCounters(sources)
-  for (const shard of sources.shards) {
-    for (const [name, value] of Object.entries(summedCounters(shard))) sums[name] = (sums[name] ?? 0) + value
+  const sums = { ...sources.deletedWork }
+  for (const group of [sources, ...sources.shards]) {
+    addCounters(sums, workCounters(group))
+    addCounters(sums, resourceGauges(group))
   }
   return { ...sums, ...singleCounters(sources) }
 }
 
-/** Work and resources, which add up over the groups. */
-function summedCounters({ replica, engine, store }: CountedReplica): Record<string, number> {
+export function addCounters(sums: Record<string, number>, added: Record<string, number>): void {
+  for (const [name, value] of Object.entries(added)) sums[name] = (sums[name] ?? 0) + value
+}
+
+/** What a replica holds now. */
+function resourceGauges({ replica, engine, store }: CountedReplica): Record<string, number> {
+  const storeStatus = store.status()
+  return {
+    writes_held: replica.clients.forwarder.heldCount,
+    writes_unresolved: replica.clients.forwarder.unresolvedCount,
+    reads_waiting: replica.clients.gate.waiting,
+    lock_holders: engine.locks.stats.holders,
+    lock_grants: engine.locks.stats.grants,
+    lock_waiters: engine.locks.stats.waiters,
+    lock_bytes: engine.locks.stats.bytes,
+    memtable_bytes: storeStatus.memtableBytes,
+    tables: storeStatus.tables,
+    table_bytes: storeStatus.tableBytes,
+    table_entries: storeStatus.tableEntries,
+    index_bytes: storeStatus.indexBytes,
+    pinned_bytes: storeStatus.pinnedBytes,
+  }
+}
+
+/** What a replica has done since it started. */
+export function workCounters({ replica, engine, store }: CountedReplica): Record<string, number> {
   const storeStatus = store.status()
   return {
     entries_proposed: replica.leaderSide.proposer.entriesCut,
@@ -38,26 +65,13 @@ function summedCounters({ replica, engine, store }: CountedReplica): Record<stri
     commands_applied: replica.applier.commandsApplied,
     apply_misses: replica.applier.misses,
     writes_resolved: replica.clients.forwarder.resolved,
-    writes_held: replica.clients.forwarder.heldCount,
-    writes_unresolved: replica.clients.forwarder.unresolvedCount,
     stream_restarts: replica.clients.forwarder.restarts,
     read_rounds: replica.clients.gate.rounds,
-    reads_waiting: replica.clients.gate.waiting,
     apply_stalls: replica.applier.stalls,
-    lock_holders: engine.locks.stats.holders,
-    lock_grants: engine.locks.stats.grants,
-    lock_waiters: engine.locks.stats.waiters,
-    lock_bytes: engine.locks.stats.bytes,
     deadlocks: engine.locks.stats.deadlocks,
     snapshots_sent: replica.leaderSide.sender.sent,
     snapshots_received: replica.installer.receiver.received,
     snapshot_bytes_sent: replica.leaderSide.sender.bytesSent,
-    memtable_bytes: storeStatus.memtableBytes,
-    tables: storeStatus.tables,
-    table_bytes: storeStatus.tableBytes,
-    table_entries: storeStatus.tableEntries,
-    index_bytes: storeStatus.indexBytes,
-    pinned_bytes: storeStatus.pinnedBytes,
     flushes: storeStatus.flushes,
     compactions: storeStatus.compactions,
     bytes_flushed: storeStatus.bytesFlushed,

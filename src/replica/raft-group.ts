@@ -48,6 +48,7 @@ import type { PinnedState } from '../storage/lsm/types.ts'
 import { FrameType, type GroupTransport, type Lane, type PeerInfo } from '../transport/types.ts'
 import { EarlyCommands } from './clients/early-commands.ts'
 import { newSession, sessionIn } from './clients/pending.ts'
+import { addCounters, workCounters } from './counters.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { decodeMeta } from './durable/meta.ts'
 import { EffectsHub } from './effects-hub.ts'
@@ -83,6 +84,7 @@ export class RaftGroup implements Group {
   readonly #meta: RaftGroup | null
   /** The node's running shards, in the order of their ids. Empty in a shard. */
   #shards: readonly RaftGroup[] = []
+  readonly #deletedWork: Record<string, number> = {}
   #placement = (): Placement => NO_PLACEMENT
   readonly #effects: EffectsHub
   readonly #early: EarlyCommands
@@ -361,6 +363,8 @@ export class RaftGroup implements Group {
     this.#supervisor?.stop()
     this.#dispatcher?.stop()
     if (this.#meta === null) return
+    const { replica } = this
+    if (replica !== null) addCounters(this.#meta.#deletedWork, workCounters({ ...this.#options, replica }))
     this.#meta.#shards = this.#meta.#shards.filter((shard) => shard !== this)
     // The process outlives a deleted replica, which gets no further tick or frame.
     this.#jobs.stop()
@@ -462,6 +466,7 @@ export class RaftGroup implements Group {
     return nodeStatus({
       ...this.#options,
       shards,
+      deletedWork: this.#deletedWork,
       identity,
       replica,
       space,

@@ -38,6 +38,8 @@ import { LogTime } from './time/log-time.ts'
 import { coreTicks } from './timing.ts'
 import { Wire, type WireHandlers } from './wire.ts'
 
+const nothing = (): null => null
+
 export class Replica {
   readonly configuration: Configuration
   readonly reachability: Reachability
@@ -167,6 +169,10 @@ export class Replica {
     this.order?.stop()
     this.installer.receiver.stop()
     this.clients.stop()
+    // The log outlives a deleted replica, and must not keep it in memory.
+    const groupLog = this.#options.log.group(this.#options.group)
+    groupLog.setSnapshotProvider(nothing)
+    groupLog.onFetched(nothing)
   }
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {

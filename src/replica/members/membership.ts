@@ -25,7 +25,7 @@ import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from 
 const INTERVAL_MS = 50
 /** A former member that was heard this recently is really running. */
 const ALIVE_MS = 500
-/** The most concurrent changes: learners that are catching up, and at most one other change. */
+/** The most concurrent changes: learners that catch up, nodes that are drained, and at most one other change. */
 const OPERATIONS_MAX = 8
 const BUSY = 'another membership change is in progress; try again when it has finished'
 /** A learner is promoted when it lacks at most this many entries, not counting recently committed ones. */
@@ -68,7 +68,7 @@ export class Membership {
 
   /** A node to connect to although it is no member yet. */
   joining(): { name: string; address: string } | null {
-    const request = this.#operations.find(({ learner }) => learner === 0)?.request
+    const request = this.#operations.find(({ learner, request }) => learner === 0 && isJoin(request))?.request
     return request !== undefined && isJoin(request)
       ? { name: request.name, address: request.peerAddress }
       : null
@@ -95,9 +95,9 @@ export class Membership {
       )
     const isDone = this.#isDone(request, Number.NEGATIVE_INFINITY)
     // A new leader receives again all requests that its predecessor was working on.
-    const isResumed = request.kind === 'removeNode' && this.#isLeaving(request.name)
-    const isNew = !isDone && !isResumed && !isBegun(request, this.#options.configuration)
-    const isBusy = isNew && this.#operations.some(({ learner }) => learner === 0)
+    const isNew = !isDone && !this.#isDraining(request) && !isBegun(request, this.#options.configuration)
+    const isBusy =
+      isNew && this.#operations.some((other) => other.learner === 0 && !this.#isDraining(other.request))
     if (same !== undefined || isBusy || this.#operations.length >= OPERATIONS_MAX) return done(BUSY)
     // A replacement counts as done only once it is heard again, which the operation waits for.
     if (isDone && request.kind !== 'replaceNode') return done(null)
@@ -134,6 +134,11 @@ export class Membership {
       to: peerAddress,
     })
     return null
+  }
+
+  /** A drain may take hours, or need another node to be replaced or removed, so other changes do not wait for it. */
+  #isDraining(request: MemberChange): boolean {
+    return request.kind === 'removeNode' && this.#isLeaving(request.name)
   }
 
   #isLeaving(name: string): boolean {

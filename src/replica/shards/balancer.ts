@@ -114,16 +114,15 @@ class Balancer {
     return from !== null && reachable.has(from.node) && archiveNeeds?.(at + 1) === true
   }
 
-  /** A repair does not wait for a silent node if another can take the replica. */
+  /** A repair does not wait for a silent node if another can take the replica, or if that node's move is optional. */
   #hasFailed(shard: ShardPlacement, { kind, to }: ShardMove, at: number): boolean {
     if (to === null) return false
     const { stalled, reachable, eligible } = this.#inputs
     if (!this.#domains.has(to.node) || stalled[at]) return true
-    return (
-      kind === 'repair' &&
-      !reachable.has(to.node) &&
-      this.#nodesWithout(shard).some((node) => eligible.has(node))
-    )
+    if (reachable.has(to.node)) return false
+    if (kind === 'repair') return this.#nodesWithout(shard).some((node) => eligible.has(node))
+    const staying = shard.replicas.filter(({ node }) => this.#domains.has(node))
+    return staying.length < Math.max(shard.replicas.length, wantedReplicas(this.#placement))
   }
 
   #beginBalancing(): void {

@@ -2,13 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { must } from '../../lib/assert.ts'
-import { ParquetExport } from '../../parquet/parquet-export.ts'
+import { MISSING_FILES_MS, ParquetExport } from '../../parquet/parquet-export.ts'
+import { collectGarbage } from '../../testing/garbage.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
-import { compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
+import { administer, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
-import { patch } from '../../testing/patch.ts'
+import { intercept, patch } from '../../testing/patch.ts'
+import { RaftGroup } from '../raft-group.ts'
 import { MOVE_STALL_MS } from './move-watchdog.ts'
 import { DEPARTURE_MS } from './placement-reconciler.ts'
 
@@ -135,6 +138,12 @@ for (const [root, kept] of [
     t.after(resume)
     b1.ask({ kind: 'removeNode', name: 'a1' }, () => {})
     cluster.nodes.pass(2 * DEPARTURE_MS)
+    // The files are not lost just because their node is away.
+    if (kept === 0) a1.sim.pauseFor(MISSING_FILES_MS)
+    else a1.kill()
+    cluster.nodes.pass(MISSING_FILES_MS)
+    a1.start()
+    cluster.nodes.pass(DEPARTURE_MS)
     assert.equal(groupOn(b1, 1).isVoter, false)
     resume()
     cluster.await('the deletion', () => storedShards(a1).length === 0)
@@ -154,6 +163,94 @@ test('M25: a replica that is stopped answers its pending admin requests', () => 
     })
   }
   assert.equal(answers.filter(Boolean).length, 3)
+})
+
+/** Uses the only shard on a1, and returns a function that moves it away. */
+function usedReplica() {
+  const cluster = new PlacedCluster(1, { names: ['a1'], params: { replicas: 1 } })
+  const a1 = cluster.named('a1')
+  fill(cluster)
+  runSql(cluster.nodes, a1, 'CREATE NAMESPACE app; CREATE USER TABLE t (id INT PRIMARY KEY)')
+  runSql(cluster.nodes, a1, 'INSERT INTO t VALUES (1); SELECT * FROM t; STORAGE FLUSH TABLE t')
+  runSql(cluster.nodes, a1, 'BEGIN; DELETE FROM t WHERE id > 0; COMMIT')
+  cluster.add('b1')
+  const move = (): void => {
+    a1.ask({ kind: 'removeNode', name: 'a1' }, () => {})
+    cluster.await('the deletion', () => storedShards(a1).length === 0)
+  }
+  return { node: must(a1.node, 'node'), move }
+}
+
+test('M25: nothing keeps a deleted replica in memory', async () => {
+  const { node, move } = usedReplica()
+  const refs = [node.stores, node.engines, node.exports].map((all) => new WeakRef(must(all[1], 'part')))
+  move()
+  await setImmediate()
+  collectGarbage()
+  assert.deepEqual([refs.filter((ref) => ref.deref()).length, node.groups.shards], [0, []])
+})
+
+test("M25: a node's counters keep the work of a deleted replica, and its gauges lose the data", () => {
+  const { node, move } = usedReplica()
+  const counters = () => {
+    const { jobs, stages } = node.measurements()
+    const jobCommands = jobs.reduce((sum, { commands }) => sum + commands, 0)
+    return [node.status().counters.commands_applied ?? 0, stages.applied?.count ?? 0, jobCommands]
+  }
+  let before: number[] = []
+  const undo = intercept(RaftGroup.prototype, 'stop', ({ original }) => {
+    undo()
+    before = counters()
+    original()
+  })
+  move()
+  assert.ok(
+    counters().every((value, at) => value >= must(before[at], 'counter')),
+    `${before}, then ${counters()}`,
+  )
+  assert.equal(node.status().counters.table_bytes, node.stores[0]?.status().tableBytes)
+})
+
+test('M24: a dead node can be removed while the drain of another waits for it', () => {
+  const cluster = new PlacedCluster(2)
+  const a2 = cluster.add('a2')
+  cluster.settle()
+  cluster.request({ kind: 'transferLeader', to: 'b1' })
+  a2.wipe()
+  cluster.nodes.pass(1_000)
+  const b1 = cluster.named('b1')
+  b1.ask({ kind: 'removeNode', name: 'a1' }, () => {})
+  cluster.nodes.pass(1_000)
+  assert.equal(administer(cluster.nodes, b1, { kind: 'removeNode', name: 'a2' }), null)
+  cluster.settle()
+  assert.deepEqual(cluster.layout, ['b1 c1', 'b1 c1'])
+})
+
+test("M24: a drained node stays while the meta group's quorum needs it", () => {
+  const cluster = new PlacedCluster(1, { params: { replicas: 1 } })
+  cluster.settle()
+  const holder = cluster.named(`${cluster.layout}`)
+  const [drained, dead] = cluster.machines.filter((machine) => machine !== holder) as [Machine, Machine]
+  cluster.request({ kind: 'transferLeader', to: holder.name })
+  dead.kill()
+  const answers: (string | null)[] = []
+  holder.ask({ kind: 'removeNode', name: drained.name }, (error) => answers.push(error))
+  cluster.await('the answer', () => answers.length > 0)
+  assert.match(`${answers}`, new RegExp(`start or remove ${dead.name} first`))
+  cluster.remove(dead.name)
+  cluster.await('both removals', () => holder.node?.group.cluster.members.length === 1)
+})
+
+test('M24: a move for balance whose target has died does not delay a repair', () => {
+  const cluster = new PlacedCluster(2)
+  const a2 = cluster.add('a2', ({ deafGroups }) => deafGroups.add(1).add(2))
+  cluster.await('the new replica', () => a2.node?.groups.shards.length === 1)
+  a2.kill()
+  const c1 = cluster.named('c1')
+  c1.wipe()
+  c1.start()
+  cluster.request({ kind: 'replaceNode', old: 'c1', name: 'c1', peerAddress: addressOf('c1') })
+  assert.deepEqual(storedShards(c1), [1, 2])
 })
 
 const copyOn = (cluster: PlacedCluster) => cluster.named('a2').node?.groups.shards[0]?.replica

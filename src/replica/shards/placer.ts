@@ -104,12 +104,19 @@ export class Placer {
     return !isEligible && this.isPlaced(node) && this.#holding(node).length === 0
   }
 
-  /** Marks the node as leaving. Returns true once no shard has it. */
+  /** Marks the node as leaving. Returns true once no shard has it, and the meta group can spare its vote. */
   evict(node: PeerId): boolean {
     const { leaving, nodes } = this.#placement()
-    if (leaving.includes(node)) return this.#holding(node).length === 0
+    if (leaving.includes(node)) return this.#holding(node).length === 0 && this.#hasQuorumWithout(node)
     this.#propose({ nodes: nodes.filter((other) => other.node !== node), leaving: [...leaving, node] })
     return false
+  }
+
+  /** A removal ends long after it was requested, and other voters may have failed since. */
+  #hasQuorumWithout(peer: PeerId): boolean {
+    const { configuration, nodeReports } = this.#options
+    const rest = configuration.confState.voters.filter((node) => node !== peer)
+    return majority(rest, (node) => nodeReports.isReachable(node))
   }
 
   /**
@@ -134,10 +141,14 @@ export class Placer {
     return demoted !== undefined && keepsQuorum ? [...steps, { kind: 'addLearner', peer: demoted }] : steps
   }
 
-  /** What the removal of a leaving member waits for; null if it is not the shards. */
+  /** What the removal of a leaving member waits for; null if that is not known. */
   whyWaiting({ name, peerId }: Member): string | null {
-    const shards = this.leaving.includes(peerId) ? this.#holding(peerId) : []
-    if (shards.length === 0) return null
+    if (!this.leaving.includes(peerId)) return null
+    const shards = this.#holding(peerId)
+    if (shards.length === 0) {
+      const advice = this.#hasQuorumWithout(peerId) ? null : this.#silentAdvice(peerId)
+      return advice && `${name} is leaving, but the meta group has no quorum without it; ${advice}`
+    }
     return (
       this.#whyBlocked(peerId) ??
       `${name} is leaving, but has not yet been removed from ${shardList(shards)}. The removal continues ` +
@@ -169,10 +180,9 @@ export class Placer {
       return voting.some(({ node }) => node === peerId) && staying.length <= voting.length / 2
     })
     if (lost.length === 0) return this.#whyBlocked(peerId)
-    const ifLost = nodeReports.isReachable(peerId)
-      ? ''
-      : '. If it is lost for good, see kvorum recover --help'
-    const advice = this.#silentAdvice(peerId) ?? `remove it without --force${ifLost}`
+    const advice = nodeReports.isReachable(peerId)
+      ? (this.#silentAdvice(peerId) ?? 'remove it without --force')
+      : 'remove it without --force. If it is lost for good, see kvorum recover --help'
     return `without the vote of ${name}, ${shardList(lost)} might never have a quorum again; ${advice}`
   }
 
@@ -195,7 +205,7 @@ export class Placer {
       : `no running node has ${shardList(lost)}; start one that does, or restore a backup`
   }
 
-  /** What to do about another node that does not respond, when a running one is to be removed; null if all respond. */
+  /** What to do about another node that does not respond, when `peer` is leaving or running; null if nothing helps. */
   #silentAdvice(peer: PeerId): string | null {
     const { configuration, nodeReports } = this.#options
     const isLeaving = ({ peerId }: Member): boolean => this.leaving.includes(peerId)
@@ -203,10 +213,9 @@ export class Placer {
       configuration.members.filter(({ peerId }) => !nodeReports.isReachable(peerId)),
       (member) => [Number(isLeaving(member))],
     )
-    if (silent === undefined || !nodeReports.isReachable(peer)) return null
-    return isLeaving(silent)
-      ? `start ${silent.name} or wait until it has left`
-      : `start or remove ${silent.name} first`
+    if (silent === undefined) return null
+    if (!isLeaving(silent)) return `start or remove ${silent.name} first`
+    return nodeReports.isReachable(peer) ? `start ${silent.name} or wait until it has left` : null
   }
 
   /** A shard keeps a voter while a silent joining node should take its place, even if the meta group has removed it. */

@@ -20,6 +20,7 @@ import { CatalogHold } from '../../replica/shards/catalog-hold.ts'
 import { CatalogOrder } from '../../replica/shards/catalog-order.ts'
 import { PlacementReconciler } from '../../replica/shards/placement-reconciler.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { TunnelService } from '../../services/tunnels/tunnel-service.ts'
 import { EntryIndex } from '../../storage/wal/entry-index.ts'
 import { FrameBuffer } from '../../storage/wal/frame-buffer.ts'
 import { GroupLog } from '../../storage/wal/group-log.ts'
@@ -241,4 +242,9 @@ export const shardBugs = {
         }),
       })
     }),
+  /** M26: a forwarded write is sent again after its tunnel broke. */
+  forwardedTwice: () =>
+    intercept(TunnelService.prototype, 'open', ({ original }, request, ...rest) =>
+      original({ ...request, isRepeatable: true }, ...rest),
+    ),
 } satisfies Record<string, () => Undo>

@@ -28,6 +28,12 @@ const FILLING: Partial<NodeSimParams> = {
   ...{ clients: 2, thinkMs: 15, valueBytes: 20_000, transactorThinkMs: 1_000, ownerMix: 'joins' },
   ...{ segmentBytes: 16 * 1024, memtableLogBytes: 32 * 1024, trailingLogBytes: 16 * 1024 },
 }
+/** Each shard is on one node, so most statements go through tunnels, which often break. */
+const FORWARDING: Partial<NodeSimParams> = {
+  ...ONE_NODE,
+  ...{ nodes: 2, replicas: 1, departureMs: 0, ownerMix: 'joins', relayFaultRate: 0 },
+  ...{ latencyMs: 5, resetOneMs: 30, faultyMs: 4_000 },
+}
 
 const UNVALIDATED = /violate a validated constraint|missing_index_entry/
 
@@ -102,6 +108,7 @@ export const SHARD_SCHEDULES: readonly (readonly [Partial<NodeSimParams>, Findin
       replicaDeletedEarly: /deleted the voter/,
     },
   ],
+  [FORWARDING, { forwardedTwice: /was written twice/ }],
   [FILLING, { segmentsNotFreed: /log segments/ }],
   [
     { ...FILLING, killMs: 500 },
