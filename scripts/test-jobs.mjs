@@ -35,6 +35,7 @@ const LONGEST = [
   'src/cli/migration.docs.test.ts',
   'src/testing/released/stored-data.process.test.ts',
   'src/cli/released-data.long.test.ts',
+  'src/testing/scenarios/scale-out.process.test.ts',
   'src/testing/scenarios/backup.process.test.ts',
   'src/testing/scenarios/backup-schedule.process.test.ts',
   'src/testing/scenarios/links.process.test.ts',

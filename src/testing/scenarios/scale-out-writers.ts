@@ -7,7 +7,6 @@ import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
 export const NUMBERS_TABLE = 'CREATE USER TABLE numbers (id INT PRIMARY KEY)'
-const INTERVAL_MS = 50
 const RETRY_MS = 10
 
 interface NumberSet {
@@ -26,9 +25,9 @@ export class NumberWriter {
   #isWriting = true
   readonly #done: Promise<void>
 
-  constructor(set: NumberSet) {
+  constructor(set: NumberSet, intervalMs: number) {
     this.set = set
-    this.#done = this.#run()
+    this.#done = this.#run(intervalMs)
   }
 
   async progress(): Promise<void> {
@@ -50,13 +49,13 @@ export class NumberWriter {
     assert.equal(Number(await this.set.count()), this.acknowledged, `the writes over ${this.set.protocol}`)
   }
 
-  async #run(): Promise<void> {
+  async #run(intervalMs: number): Promise<void> {
     for (let sinceMs = performance.now(); this.#isWriting; ) {
       try {
         await this.set.add(this.acknowledged + 1)
         this.acknowledged++
         this.longestMs = Math.max(this.longestMs, performance.now() - sinceMs)
-        await pause(INTERVAL_MS)
+        await pause(intervalMs)
         sinceMs = performance.now()
       } catch (error) {
         this.errors.push(String(error))

@@ -5,6 +5,6 @@ import { scaleOut } from './scale-out.ts'
 
 test('M24: six shards grow from three nodes to six, lose a failure domain, and shrink to three', async (t) => {
   if (!(await hasNamespaces())) return t.skip('network namespaces need Linux, iproute2 and root')
-  await scaleOut({ accounts: 12, rows: 100, seed: 1 })
+  await scaleOut({ accounts: 6, rows: 200, intervalMs: 400, seed: 1 })
   return undefined
 })

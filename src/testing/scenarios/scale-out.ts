@@ -33,12 +33,13 @@ const SHARDS = 6
 const DOMAINS = ['a', 'b', 'c', 'a', 'b', 'c']
 /** Every node has a host of its own. */
 const PORTS = { 'postgres-port': 5432, 'redis-cluster-port': 7000 }
-const WRITE_INTERVAL_MS = 30
 
 interface ScaleOutOptions {
   readonly accounts: number
   /** Each account has this many rows of 1 kB for the moves to copy. */
   readonly rows: number
+  /** The pause of each measuring writer. All accounts together write as often as one of those. */
+  readonly intervalMs: number
   readonly seed: number
 }
 
@@ -63,7 +64,7 @@ export async function scaleOut(options: ScaleOutOptions): Promise<object> {
     const fill = `INSERT INTO ballast SELECT i, repeat(md5(i::text), 32)
       FROM generate_series(1, ${options.rows}) AS g(i)`
     for (const name of names) await runSql(node, `EXECUTE AS USER '${name}' (${fill})`)
-    const run = new ScaleOutRun(cluster, names, options.seed)
+    const run = new ScaleOutRun(cluster, names, options)
     return run.run().finally(() => run.close())
   }).finally(() => hosts.close())
 }
@@ -78,7 +79,7 @@ class ScaleOutRun {
   /** The nodes to which a load balancer would send the writers. The accounts try all six throughout. */
   #entrances: readonly NodeProcess[]
 
-  constructor(cluster: TestCluster, names: readonly string[], seed: number) {
+  constructor(cluster: TestCluster, names: readonly string[], { seed, intervalMs }: ScaleOutOptions) {
     const random = new SeededRandom(seed)
     const gateways = new GatewayPool([...cluster.nodes], 4, random)
     const anyNode = (): NodeProcess => pick(random, this.#entrances)
@@ -87,7 +88,7 @@ class ScaleOutRun {
     this.#report = { seed }
     this.#accounts = names.map(
       (name, i) =>
-        new ShardAccount(name, gateways, new SeededRandom(seed + 1 + i), names.length * WRITE_INTERVAL_MS),
+        new ShardAccount(name, gateways, new SeededRandom(seed + 1 + i), names.length * intervalMs),
     )
     for (const { name, login } of this.#accounts)
       this.#probes[groupOfOwner(name, SHARDS)] = { table: 'probes', options: { login } }
@@ -100,7 +101,7 @@ class ScaleOutRun {
       ...this.#probes.slice(1).map(({ options }) => overHttp(anyNode, options)),
       overPostgres(anyNode, PORTS['postgres-port']),
       ...names.slice(0, SHARDS).map((key) => overRedisCluster(this.#redis, key)),
-    ].map((set) => new NumberWriter(set))
+    ].map((set) => new NumberWriter(set, intervalMs))
   }
 
   async run(): Promise<object> {
