@@ -116,11 +116,12 @@ async function logRanges(target: BackupTarget, backups: readonly StoredBackup[])
 }
 
 /** One state per cluster, newest last: that of its last backup, or the end of the log that follows it. */
-function newestStates(backups: readonly StoredBackup[], log: readonly LogRange[]): NewestState[] {
+export function newestStates(backups: readonly StoredBackup[], log: readonly LogRange[]): NewestState[] {
   const last = new Map(backups.map(({ head }) => [head.clusterId, head]))
   return [...last.values()]
     .map(({ clusterId, index, timeMs }) => {
-      const following = log.find(
+      // With shards, an earlier range can have the same entries of the meta group, but end at a gap in a shard's log.
+      const following = log.findLast(
         (range) => range.clusterId === clusterId && range.firstEntry <= index + 1 && range.lastEntry > index,
       )
       return {

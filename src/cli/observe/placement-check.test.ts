@@ -47,3 +47,22 @@ test('a node that is down has used up the margin of its groups', () => {
     'warn: the loss of failure domain b would stop shard2',
   ])
 })
+
+test('the shards without a quorum are named', () => {
+  assert.deepEqual(findings(['a1 b1 c1', 'a1 c1', 'a1 b1', 'b1 c1'], 'c1', false), [
+    'warn: the shards are not balanced (paused); c1 is down; no quorum in shards 1, 3',
+  ])
+})
+
+test('a replacement does not count as the voter whose name it has', () => {
+  const nodes = ['a', 'b', 'c', 'c'].map((name, at) => ({
+    name,
+    domain: name,
+    isMetaVoter: at < 3,
+    isReachable: at !== 2,
+  }))
+  const shards = [{ id: 1, replicas: nodes.map(({ name }, at) => ({ node: name, isVoter: at < 3 })) }]
+  const placement = { nodes, shards, isBalanced: true, settings: {} }
+  const [first] = placementCheck({ nodes: [{ status: { placement } }] } as never)
+  assert.equal(first?.message, 'the loss of one running node can stop meta, shard1')
+})

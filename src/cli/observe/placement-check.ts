@@ -1,7 +1,7 @@
 /** The check of `kvorum doctor` that says which failures the placement survives (M24). Nodes that are down count. */
 import type { PlacementReport } from '../../protocol/placement-status.ts'
 import { counted } from '../progress.ts'
-import { balancerState } from '../shards/placement-text.ts'
+import { balancerState, runningNode } from '../shards/placement-text.ts'
 import { type CheckResult, type DoctorCheck, type NodeDiagnostics, pass, warn } from './findings.ts'
 import { leaderOf } from './observer.ts'
 
@@ -34,7 +34,7 @@ export const placementCheck: DoctorCheck = ({ nodes }) => {
 
 function marginsOf({ nodes, shards }: PlacementReport): GroupMargin[] {
   const margin = (name: string, all: readonly string[]): GroupMargin => {
-    const voters = nodes.filter((node) => node.isReachable && all.includes(node.name))
+    const voters = all.flatMap((voter) => runningNode(nodes, voter) ?? [])
     return { name, voters, spare: voters.length - Math.floor(all.length / 2) - 1 }
   }
   return [

@@ -59,7 +59,11 @@ async function runRecovery<Result>(
   try {
     return await withOfflineSeams<Result>((seams, done) => run({ seams, bar, ask }, done))
   } catch (error) {
-    throw toCliError(refusal ?? (error as Error), folders[0])
+    const failure = refusal ?? (error as Error)
+    const named = folders.find((folder) =>
+      ['/', ' ', "'"].some((end) => failure.message.includes(folder + end)),
+    )
+    throw toCliError(failure, named ?? folders[0])
   } finally {
     bar.clear()
   }

@@ -1,5 +1,6 @@
 /** Text for the placement (M24): the tables of `kvorum shards`, and what the balancer is doing. */
 import type { PlacementReport, ShardPlacementStatus } from '../../protocol/placement-status.ts'
+import { shardList } from '../../replica/shards/shard-list.ts'
 import { formatBytes } from '../../server/config-values.ts'
 import { bytesText } from '../progress.ts'
 import { formatTable } from '../table.ts'
@@ -41,13 +42,28 @@ export function describePlacement(placement: PlacementReport): string {
 
 export function balancerState({ isBalanced, settings, nodes, shards }: PlacementReport): string {
   const paused = settings.isPaused ? ' (paused)' : ''
-  if (isBalanced) return `balanced${paused}`
   const obstacles = nodes.flatMap(({ name, isReachable, isEligible }) => {
     if (!isReachable) return `; ${name} is down`
     return isEligible ? [] : `; ${name} is low on disk space or has damaged files`
   })
-  const isMoving = shards.some(({ move }) => move !== null)
-  return `${isMoving ? 'moving' : 'not balanced'}${paused}${obstacles.join('')}`
+  const stopped = shards.flatMap((shard) => (hasQuorum(shard, nodes) ? [] : shard.id))
+  if (stopped.length > 0) obstacles.push(`; no quorum in ${shardList(stopped)}`)
+  const unbalanced = shards.some(({ move }) => move !== null) ? 'moving' : 'not balanced'
+  return `${isBalanced ? 'balanced' : unbalanced}${paused}${obstacles.join('')}`
+}
+
+function hasQuorum({ replicas }: ShardPlacementStatus, nodes: PlacementReport['nodes']): boolean {
+  const voters = replicas.filter(({ isVoter }) => isVoter)
+  return voters.filter(({ node }) => runningNode(nodes, node) !== undefined).length > voters.length / 2
+}
+
+/** Replicas have only the name of their node, which a dead member shares with its replacement until that has joined. */
+export function runningNode(
+  nodes: PlacementReport['nodes'],
+  name: string,
+): PlacementReport['nodes'][number] | undefined {
+  const named = nodes.filter((node) => node.name === name)
+  return named.every(({ isReachable }) => isReachable) ? named[0] : undefined
 }
 
 export function moveText({ move }: ShardPlacementStatus): string {

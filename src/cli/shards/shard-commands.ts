@@ -45,7 +45,7 @@ export function addShardCommands(program: Command): void {
     .option('--replicas <COUNT>', 'Number of nodes that store each shard.', wholeNumber(1, REPLICAS_MAX))
     .option(
       '--move-rate <BYTES>',
-      'Bytes per second that a node copies to new replicas, or 0 for no limit.',
+      'Bytes per second at which a node receives the snapshots of new replicas, or 0 for no limit.',
       parseRate,
     )
     .action(({ replicas, moveRate }: { replicas?: number; moveRate?: number }, command: Command) => {
@@ -87,7 +87,10 @@ async function wait(command: Command): Promise<void> {
     for (;;) {
       const placement = await placementOf(command)
       const state = balancerState(placement)
-      if (placement.isBalanced) break
+      if (placement.isBalanced) {
+        display.clear()
+        return printResult({ ok: true }, `The shards are ${state}`)
+      }
       if (placement.settings.isPaused && placement.shards.every(({ move }) => move === null))
         throw usageError('The shards are not balanced, and moves are paused', 'Run kvorum shards resume')
       if (performance.now() >= endMs) throw new CliError(exitCodes.noQuorum, `The shards are still ${state}`)
@@ -102,5 +105,4 @@ async function wait(command: Command): Promise<void> {
   } finally {
     display.clear()
   }
-  printResult({ ok: true }, 'The shards are balanced')
 }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { flushCommand } from '../../parquet/export-job.ts'
 import { keySlot, shardOfSlot } from '../../protocol/shards.ts'
 import { makeShardFolder } from '../../storage/data-directory.ts'
 import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
@@ -84,6 +85,8 @@ for (const lostReturn of [false, true]) {
         interruption,
       )
     const removal = { kind: 'removeNode', force: true, allowsQuorumLoss: true } as const
+    runSql(nodes, survivor, 'CREATE USER TABLE default.notes (id INT PRIMARY KEY)')
+    const tasks = () => [...must(nodes.leader.node, 'leader').engine.sharding.tasks.all].length
     increment(cluster)
     assert.throws(() => cluster.request({ ...removal, name: 'b1' }), /b1 is running/)
     survivor.kill()
@@ -96,6 +99,11 @@ for (const lostReturn of [false, true]) {
     cluster.machines.splice(1, 2)
     survivor.start()
     nodes.pass(3_000)
+    // The shard answers this task during its recovery, and the answer must not get a delivered item's number.
+    const { group } = must(nodes.leader.node, 'leader')
+    const flush = flushCommand(group.state.tables.definitions.tables.map(({ id }) => id))
+    nodes.leader.sim.process.schedule(0, 'flush', () => group.submit(flush, () => {}))
+    cluster.await('the flush', () => tasks() === 1)
     for (const machine of lost) {
       machine.removing = true
       cluster.request({ ...removal, name: machine.name })
@@ -111,6 +119,7 @@ for (const lostReturn of [false, true]) {
     survivor.start()
     cluster.await('the repair', () => cluster.layout[0] === 'a1 d1 e1')
     cluster.settle()
+    assert.equal(tasks(), 0)
     survivor.kill()
     nodes.pass(2_000)
     assert.deepEqual(
@@ -118,7 +127,7 @@ for (const lostReturn of [false, true]) {
       KEYS.map((key) => 1 + shardOfSlot(keySlot(Buffer.from(key)), 2)),
     )
     publish(cluster.named('d1'))
-    nodes.until('the next delivery', () => delivered() === 2)
+    nodes.until('the next delivery', () => delivered() === 3)
     runSql(nodes, nodes.leader, 'CREATE NAMESPACE later')
   })
 }

@@ -15,7 +15,7 @@ import type { CommandCursor } from '../../protocol/command-cursor.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { Row } from '../../storage/lsm/types.ts'
-import { eachInSeries, steps } from '../../storage/steps.ts'
+import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 import { eachBatch, executeOffline } from './offline-batches.ts'
 import type { OfflineState } from './offline-state.ts'
 import { isSkipped } from './skipped-commands.ts'
@@ -34,7 +34,7 @@ export class ShardRecovery {
   }
 
   /** Fails with SHARD_UNFIT if this replica cannot be given the meta group's catalog. */
-  run(done: Callback<SurveyedShard>): void {
+  run(done: Callback<SurveyedShard>, afterReplay: CallbackStep = (next) => next(null)): void {
     const { id, log, commitIndex, state } = this.#shard
     const { engine } = state
     const lastIndex = log.lastIndex()
@@ -44,6 +44,7 @@ export class ShardRecovery {
         (next) => this.#checkManifest(next),
         (next) => this.#findCut(state.store.manifestIndex + 1, next),
         (next) => this.#replay(next),
+        afterReplay,
         (next) => {
           version = engine.sharding.version
           this.#applyMissingRecords(next)

@@ -75,11 +75,13 @@ class SingleShardRecovery {
           this.#meta.replay(Math.min(this.#meta.commitIndex, this.#meta.log.lastIndex()), undefined, next),
         (next) => next(this.#checkReplica()),
         (next) =>
-          new ShardRecovery(this.#shard, this.#meta.state).run((error, survey) => {
-            this.#survey = survey
-            next(error ?? this.#checkQuorum(survey) ?? this.#checkBackfills())
-          }),
-        (next) => this.#skipDeliveredItems(next),
+          new ShardRecovery(this.#shard, this.#meta.state).run(
+            (error, survey) => {
+              this.#survey = survey
+              next(error ?? this.#checkQuorum(survey) ?? this.#checkBackfills())
+            },
+            (then) => this.#skipDeliveredItems(then),
+          ),
         (next) => this.#becomeOnlyVoter(next),
         (next) => this.#shard.close(next),
         (next) => this.#confirm(next),
@@ -184,7 +186,10 @@ class SingleShardRecovery {
     return isAnswered ? codedError('SHARD_UNFIT', `this node's replica of shard ${shard} ${what}`) : null
   }
 
-  /** M13: the meta group would ignore new items with the numbers of those that lost replicas have delivered. */
+  /**
+   * M13: the meta group would ignore new items with the numbers of those that lost replicas have delivered. This must
+   * precede the missing records, because applying one can answer a task.
+   */
   #skipDeliveredItems(done: Callback): void {
     const { store, engine } = this.#shard.state
     const { trimmed, trimmedBytes, last, bytes } = engine.sharding.outbox
@@ -193,6 +198,7 @@ class SingleShardRecovery {
     engine.offlineSharding.update({
       outbox: { trimmed: delivered, trimmedBytes: trimmedBytes + bytes, last: delivered, bytes: 0 },
     })
+    engine.offlineSharding.commit()
     const remove = (rows: readonly Row[], next: Callback): void => {
       for (const { key } of rows) store.put(key, null)
       this.#shard.endEntry(next)
