@@ -14,6 +14,12 @@ export interface TunnelRequest {
   readonly payload: readonly Buffer[]
   /** The payload alone changes nothing, so it may go to another node after a tunnel has broken. */
   readonly isRepeatable: boolean
+  /**
+   * Whether to break the tunnel because its target has fallen silent and another node is preferable. By default, that
+   * happens only to the first attempt of a repeatable request, before it is accepted. The work itself may be what stalls
+   * its target, so it should not move more than once.
+   */
+  readonly mayAbandon?: () => boolean
   /** For work that continues where it began. Only this node is tried, and its replica may be departing. */
   readonly node?: PeerId | undefined
 }
@@ -35,7 +41,8 @@ export interface ShardTunnels {
    * the tunnel's handlers at once. After any error but UNKNOWN_OUTCOME, no service has acted on the payload.
    */
   open(request: TunnelRequest, options: ExecuteOptions, done: (opened: Tunnel | TunnelError) => void): void
-  serve(service: string, accept: (accepted: AcceptedTunnel) => void): void
+  /** While `isFull`, the node refuses with OVERLOADED, and the sender tries another. */
+  serve(service: string, accept: (accepted: AcceptedTunnel) => void, isFull?: () => boolean): void
   /** The tunnels that are open to and from this node. */
   readonly count: number
 }

@@ -7,8 +7,9 @@ import { must } from '../lib/assert.ts'
 import { COPY_DONE, cancelRequest, copyData, exchange, query } from '../testing/postgres/messages.ts'
 import { logInAsRoot, rawClient } from '../testing/postgres/port-fixture.ts'
 import { scramLogin } from '../testing/postgres/scram-client.ts'
-import { answerOf, answerText, type WireClient, wireMessage } from '../testing/postgres/wire-client.ts'
+import { answerOf, answerText, WireClient, wireMessage } from '../testing/postgres/wire-client.ts'
 import { NO_REFUSALS, withCluster } from '../testing/processes/cluster.ts'
+import { runKvorumOrThrow, urlOf } from '../testing/processes/kvorum.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
 
@@ -19,6 +20,32 @@ const portOf = (node: NodeProcess) => Number([...node.output.matchAll(/postgresP
 const connect = (node: NodeProcess) => logInAsRoot(rawClient(portOf(node)))
 const ask = async (client: WireClient, text: string) => answerText(await client.query(text))
 const next = async (client: WireClient) => answerText(answerOf(await client.untilReady()))
+
+test('M26: a login goes to another replica if the first has reached its client limit', () =>
+  withCluster({ flags: { ...flags, 'max-clients': 20 } }, async ({ nodes }) => {
+    await runKvorumOrThrow('shards', 'wait', '--url', urlOf(must(nodes[0], 'node')))
+    const homeOf = async (node: NodeProcess) => {
+      const home = await ask(await connect(node), OWN_NODE)
+      return must(
+        nodes.find(({ name }) => name === home),
+        home,
+      )
+    }
+    const logIn = (node: NodeProcess) =>
+      WireClient.open({ host: node.options.host, port: portOf(node) }, { user: 'root', database: 'kvorum' })
+    const fill = (node: NodeProcess) =>
+      assert.rejects(async () => {
+        for (;;) await logIn(node)
+      }, /53300/)
+    const homes = await Promise.all(nodes.map(homeOf))
+    const proxy = must(
+      nodes.find((node) => !homes.includes(node)),
+      'proxy',
+    )
+    await fill(await homeOf(proxy))
+    await fill(await homeOf(proxy))
+    await assert.rejects(logIn(proxy), /53300/)
+  }))
 
 test('M26: proxied connections', (t) =>
   withCluster({ flags }, async (cluster) => {

@@ -136,7 +136,9 @@ export class FileHomes {
     writer.text(JSON.stringify(call))
     writer.list(args, (arg) => writer.bytes(arg))
     const isRepeatable = !('code' in call)
-    tunnels.open({ shard, service: SERVICE, payload: [writer.finish()], isRepeatable }, options, (tunnel) => {
+    const mayAbandon = (): boolean => isRepeatable && attempt === 1
+    const request = { shard, service: SERVICE, payload: [writer.finish()], isRepeatable, mayAbandon }
+    tunnels.open(request, options, (tunnel) => {
       if ('kind' in tunnel) return done({ ...tunnel, effect: 'none' })
       let answer: Buffer | StatementError = refusal(isRepeatable ? 'NOT_READY' : 'UNKNOWN_OUTCOME')
       const timer = clock.setTimer(Math.max(0, options.deadlineMs - clock.monotonicMs()) + GRACE_MS, () =>

@@ -21,6 +21,8 @@ export const timing = {
   idlePingAfterMs: 1_000,
   /** A dialled control connection pings at least this often, even when busy, so the round trip is always known. */
   measureEveryMs: 2_000,
+  /** After this long without hearing from a peer, the work in its tunnels may go to another node. */
+  tunnelSilentMs: 500,
   /** A control connection that heard nothing for this long is destroyed. */
   controlSilentMs: 3_000,
   /** The same for a bulk connection. Data still buffered by then must not arrive after its sender has given up. */

@@ -21,7 +21,7 @@ import { PeerLink, type PeerLinkOwner } from './link.ts'
 import type { Connection, NetworkListener } from './network.ts'
 import { Peer } from './peer.ts'
 import { RefusalReporter } from './refusal-reporter.ts'
-import { timing } from './timing.ts'
+import { answerMs, timing } from './timing.ts'
 import { TunnelLinks } from './tunnel-links.ts'
 import {
   type ConnectedPeer,
@@ -434,6 +434,8 @@ class NodeTransport implements Transport, PeerLinkOwner {
   readonly #tick = (): void => {
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#tickMs > timing.tickMs + timing.stalledMs
+    // What has arrived since the previous tick may be unread, if this process was busy.
+    const readMs = this.#tickMs
     this.#tickMs = nowMs
     this.#tickTimer = this.#options.clock.setTimer(timing.tickMs, this.#tick)
     for (const [link, peer] of this.#peerOf) this.#repeatHeartbeats(link, peer, nowMs)
@@ -442,6 +444,9 @@ class NodeTransport implements Transport, PeerLinkOwner {
       link.tick(nowMs, this.#peerOf.get(link)?.heardMs ?? nowMs)
     }
     this.tunnels.dismiss((peer, bootId) => this.#isGone(peer, bootId, nowMs))
+    this.tunnels.reportSilence(
+      (peer) => readMs - this.lastHeardMs(peer) > answerMs(timing.tunnelSilentMs, this.rttMs(peer)),
+    )
     if (!hasStalled && this.#targets.forgetLost(nowMs)) this.#noteDialled()
     for (const peer of this.#peers.values()) {
       if (peer.links.size > 0 || nowMs - peer.heardMs < timing.forgetPeerMs) continue

@@ -56,6 +56,10 @@ export class TunnelLink implements TunnelCarrier {
     for (const tunnel of this.#tunnels.values()) tunnel.close(this.#link === null ? 'unreachable' : 'broken')
   }
 
+  reportSilence(): void {
+    for (const tunnel of this.#tunnels.values()) tunnel.reportSilence()
+  }
+
   schedule(tunnel: TunnelStream): void {
     this.#ready.add(tunnel)
     this.#pump()

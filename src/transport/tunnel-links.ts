@@ -62,6 +62,10 @@ export class TunnelLinks implements PeerTunnels {
       if (link.isTrusted && isGone(peer, link.hello.bootId)) link.destroy()
   }
 
+  reportSilence(isSilent: (peer: PeerId) => boolean): void {
+    for (const [peer, carrier] of this.#dialled) if (isSilent(peer)) carrier.reportSilence()
+  }
+
   #connect(to: PeerId): TunnelLink {
     const carrier = new TunnelLink(to, this.#clock)
     this.#dialled.set(to, carrier)

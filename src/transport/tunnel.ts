@@ -21,9 +21,11 @@ export interface Tunnel {
   readonly bufferedBytes: number
   /** Queues one message of any size, which must not change afterward. It is dropped after the end. */
   send(chunks: readonly Buffer[]): void
-  /** Each of these two replaces the previous handler. A message may be a view of a larger buffer. */
+  /** Each of these three replaces the previous handler. A message may be a view of a larger buffer. */
   onMessage(handler: (message: Buffer) => void): void
   onDrain(handler: () => void): void
+  /** The side that has opened the tunnel gets repeated calls while the peer is silent. It may yet recover. */
+  onSilence(handler: () => void): void
   /** Adds a handler. It is called once, whoever has closed the tunnel, and never within a call of a method here. */
   onClose(handler: (end: TunnelEnd) => void): void
   pause(): void
@@ -59,6 +61,7 @@ const FRAGMENT_OVERHEAD = 128
 
 export class TunnelStream implements Tunnel {
   readonly id: number
+  reportSilence: () => void = () => {}
   readonly #carrier: TunnelCarrier
   #state: 'open' | 'ending' | 'closed' = 'open'
   #outgoing: Fragment[] = []
@@ -100,6 +103,10 @@ export class TunnelStream implements Tunnel {
 
   onDrain(handler: () => void): void {
     this.#onDrain = handler
+  }
+
+  onSilence(handler: () => void): void {
+    this.reportSilence = handler
   }
 
   onClose(handler: (end: TunnelEnd) => void): void {

@@ -32,7 +32,11 @@ export class PostgresListener {
     this.#tls = tls
     this.#server = createTcpServer((socket) => this.#accept(socket))
     const { tunnels, shardMap } = frontend.executor
-    tunnels.serve(POSTGRES_SERVICE, (accepted) => this.#acceptTunnel(accepted))
+    tunnels.serve(
+      POSTGRES_SERVICE,
+      (accepted) => this.#acceptTunnel(accepted),
+      () => this.#isFull,
+    )
     // M26: an idle connection ends as soon as its replica departs, before a pool hands it out again.
     frontend.stopHooks.push(
       shardMap.onChange((shard) => {
@@ -83,10 +87,10 @@ export class PostgresListener {
       oldest.destroy()
     }
     void new Startup(this.#frontend, socket, this.#tls).run(isOverLimit, (login) =>
-      openLoginTunnel(this.#frontend, login, (tunnel) => {
+      openLoginTunnel(this.#frontend, login, (tunnel, isFull = false) => {
         this.#starting.delete(socket)
         if (socket.destroyed || login.socket.destroyed) tunnel?.destroy()
-        else if (tunnel === null) this.#serve(login, false)
+        else if (tunnel === null) this.#serve(login, isFull)
         else this.#proxy(login, tunnel)
       }),
     )
@@ -104,10 +108,9 @@ export class PostgresListener {
     if (this.#frontend.isClosing) return accepted.tunnel.destroy()
     const login = loginOfTunnel(accepted)
     const { socket } = login
-    const isOverLimit = this.#isFull
     this.#sockets.add(socket)
     socket.once('close', () => this.#sockets.delete(socket))
-    this.#serve(login, isOverLimit)
+    this.#serve(login, false)
   }
 
   #serve(login: LoggedIn, isOverLimit: boolean): void {

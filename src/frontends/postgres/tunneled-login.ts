@@ -22,11 +22,11 @@ export function groupOfAccount({ shardCount }: Executor, principal: Principal): 
   return actor === null ? META_GROUP : groupOfOwner(actor.owner, shardCount)
 }
 
-/** `done` gets null if this node serves the account's shard, or if no other does. */
+/** `done` gets null if this node serves the account's shard, or if no other accepts. `isFull` says why none has. */
 export function openLoginTunnel(
   { executor, clock }: FrontendContext,
   { identity: { principal }, database, origin, settings }: LoggedIn,
-  done: (tunnel: Tunnel | null) => void,
+  done: (tunnel: Tunnel | null, isFull?: boolean) => void,
 ): void {
   const shard = groupOfAccount(executor, principal)
   if (executor.shardMap.localState(shard) === 'serving') return done(null)
@@ -38,7 +38,8 @@ export function openLoginTunnel(
     { session, principal, consistency: 'linearizable', deadlineMs: clock.monotonicMs() + OPEN_MS },
     (opened) => {
       executor.closeSession(session)
-      done('code' in opened ? null : opened)
+      if ('code' in opened) done(null, opened.code === 'OVERLOADED')
+      else done(opened)
       releaseAccount?.()
     },
   )

@@ -106,10 +106,11 @@ export function destinationOf(
   const isSingle = statements.length === 1
   const shard = remoteShardOf(host, principal, isSingle ? statements[0] : undefined)
   if (shard === null) return null
+  const isDivisible = !isOneTransaction(statements)
   let isNeeded = false
   for (const parsed of statements) {
     if (seemsToUseShard(host, parsed)) isNeeded ||= isSingle || parsed.statement.kind !== 'execute as'
-    else if (concernsNode(parsed)) return null
+    else if (isDivisible && concernsNode(parsed)) return null
   }
   return isNeeded ? shard : null
 }
@@ -121,8 +122,18 @@ export function fallbackOf(
   statements: readonly ParsedStatement[],
 ): number | null {
   const isMovable =
-    statements.some(canUseShard) && statements.every((one) => canUseShard(one) || !concernsNode(one))
+    statements.some(canUseShard) &&
+    (isOneTransaction(statements) || statements.every((one) => canUseShard(one) || !concernsNode(one)))
   return isMovable ? remoteShardOf(host, principal, statements[0]) : null
+}
+
+/** Such a request is a single step, so no part of it can stay on this node. */
+function isOneTransaction(statements: readonly ParsedStatement[]): boolean {
+  return (
+    statements[0]?.statement.kind === 'begin' &&
+    statements.findIndex(({ statement }) => statement.kind === 'commit' || statement.kind === 'rollback') ===
+      statements.length - 1
+  )
 }
 
 function concernsNode({ statement }: ParsedStatement): boolean {

@@ -18,6 +18,8 @@ import { ReplyStream } from './reply-stream.ts'
 
 /** The charge for the objects of a request, which also bounds the number of small ones. */
 const REQUEST_BYTES = 1024
+/** The size up to which a request of an open transaction is always admitted. */
+const EXEMPT_BYTES = 4 * 1024
 
 export type SessionSource = Pick<Executor, 'openSession' | 'closeSession'>
 type RunForwarded = (
@@ -55,7 +57,9 @@ export class ForwardingServer {
     const request = decodeForwarded(payload, reply.rows)
     const { step, transaction } = request
     const pool = step === undefined ? this.#requests : this.#steps
-    const room = pool.roomFor(principal)
+    // The pool may be full of requests that wait for this transaction's locks. It runs one request at a time.
+    const isExempt = transaction?.isNew === false && payload.length <= EXEMPT_BYTES
+    const room = isExempt ? Number.POSITIVE_INFINITY : pool.roomFor(principal)
     if (room <= 0) {
       tunnel.send([Buffer.of(ReplyRecord.busy)])
       return tunnel.end()

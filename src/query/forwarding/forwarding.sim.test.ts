@@ -23,17 +23,16 @@ const USERS = [1, 2, 3].map((shard) =>
 const keyed = (key: string) => ({ idempotency: { key: Buffer.from(key), fingerprint: Buffer.alloc(32) } })
 const nodeOf = ({ machine }: ClusterSqlClient) => must(machine.node, 'node')
 
-/** Three shards on three nodes. `near` has root's shard, and `far` lacks it unless every node has it. */
-function setUp(replicas = 1) {
-  const cluster = new PlacedCluster(3)
+/** `near` has root's shard, and `far` lacks it unless every node has it. */
+function setUp(replicas = 1, cluster = new PlacedCluster(3)) {
   const place = (count: number) => {
     cluster.request({ kind: 'setPlacement', settings: { replicas: count } })
     cluster.settle()
   }
   place(replicas)
-  const clients = [0, 1, 2].map((at) => clientOf(cluster.nodes, 'root', at))
+  const clients = cluster.machines.map((_, at) => clientOf(cluster.nodes, 'root', at))
   const hasShard = (client: ClusterSqlClient) =>
-    nodeOf(client).groups.get(groupOfOwner('root', 3)) !== undefined
+    nodeOf(client).groups.get(groupOfOwner('root', nodeOf(client).shardCount)) !== undefined
   const near = must(clients.find(hasShard), 'client')
   const far = clients.find((client) => !hasShard(client)) ?? near
   const created = far.request(`CREATE USER TABLE notes (id INT PRIMARY KEY, n INT, doc FILE);
@@ -125,6 +124,13 @@ test('M26: a forwarded request has the answer of a local one', () => {
     /^ERROR 5.*The result/,
   )
   awaitIdle()
+})
+
+test('M26: a transaction that also reads a system table is forwarded', () => {
+  const { far, start } = setUp()
+  const texts = ['UPDATE notes SET n = 1', 'SELECT count(*) FROM information_schema.tables']
+  assert.equal(start(far, `BEGIN; ${texts.join(';')}; COMMIT`)().error, null)
+  assert.equal(start(far, '', { batch: texts.map((text) => ({ text, parameters: [] })) })().error, null)
 })
 
 test('M26: EXECUTE AS USER reaches several owners, with the key and the session of its client', () => {
@@ -262,6 +268,38 @@ test('M26: the death of the target makes only writes unknown, and fails only sha
   assert.deepEqual(ends, ['NOT_READY none', 'UNKNOWN_OUTCOME unknown'])
   const { effect, failed } = start(far, 'INSERT INTO common VALUES (1); SELECT * FROM notes')()
   assert.deepEqual([effect, failed], ['partial', 1])
+})
+
+test('M26: reads and writes with a key leave a silent target within a second, and others wait for it', () => {
+  const { cluster, far, start } = setUp(3, new PlacedCluster(1, { names: ['a1', 'b1', 'c1', 'd1'] }))
+  const { process } = cluster.named(must(cluster.placement.shards[0], 'shard').leader).sim
+  const add = (amount: number) => `UPDATE notes SET n = n + ${amount}`
+  const halfDone = start(far, `${add(1)}; SELECT pg_sleep(0.15)`, { ...keyed('a'), dialect: 'postgres' })
+  cluster.nodes.pass(100)
+  process.pause()
+  const beganMs = cluster.nodes.world.nowMs
+  const moved = [halfDone, start(far, add(10), keyed('b')), start(far, 'SELECT n FROM notes')]
+  const failing = start(far, 'INSERT INTO notes (id) VALUES (1)', keyed('c'))
+  const plain = start(far, add(100))
+  for (const wait of moved) assert.equal(wait().error, null)
+  assert.ok(cluster.nodes.world.nowMs - beganMs < 1_000)
+  assert.equal(failing().effect, 'unknown')
+  process.resume()
+  assert.equal(plain().error, null)
+  cluster.nodes.pass(1_000)
+  assert.equal(far.request('SELECT n FROM notes'), '111')
+})
+
+test('M26: a transaction can commit while requests that wait for its locks fill the target', () => {
+  const { cluster, far, start } = setUp()
+  const client = { id: 'a', peer: '', isGone: () => false, redact: String }
+  const sessions = { openSession: () => nodeOf(far).openSession(), closeSession() {} }
+  const within = (isNew: boolean) => ({ transaction: { ...client, ...sessions, isNew } })
+  assert.equal(far.request('BEGIN; UPDATE notes SET n = 5', within(true)), 'OK 1')
+  const more = { dialect: 'postgres', parameters: ['x'.repeat(4 << 20)] } as const
+  const waiting = [1, 2, 3, 4].map(() => start(far, 'SELECT $1 IS NULL FROM notes FOR UPDATE', more))
+  cluster.nodes.pass(1_000)
+  for (const wait of [start(far, 'COMMIT', within(false)), ...waiting]) assert.equal(wait().error, null)
 })
 
 test('M26: requests wait for a target that has reached its limit', () => {

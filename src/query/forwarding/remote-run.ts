@@ -1,6 +1,7 @@
 /**
  * RemoteRun (M26): the sender's side of a forwarded request or step. It passes the target's rows to the caller's sinks.
- * It sends the work again only if the last attempt had no effect. The sinks keep their rows until the answer.
+ * It sends the work again only if the last attempt had no effect, or if an idempotency key prevents a second one. The
+ * sinks keep their rows until the answer.
  */
 
 import { errorOf } from '../../api/command-error.ts'
@@ -44,6 +45,7 @@ const BACKOFF = { initialMs: 10, maxMs: 250 }
 const RETRIES_MAX = 4
 /** The target answers by the deadline, unless it has stalled. */
 const GRACE_MS = 5_000
+const LOST = 'the connection to the node that serves the shard was lost'
 
 export interface ForwardingDeps {
   readonly host: QueryHost
@@ -56,7 +58,7 @@ export interface RemoteWork {
   readonly request: ForwardedRequest
   readonly rows: SqlRequest['rows']
   readonly options: ExecuteOptions
-  /** Is asked only after a failure. */
+  /** Is asked only after a failure, or while the target is silent. */
   readonly mayWrite: () => boolean
   /** A step has these two. */
   readonly control?: RunControl
@@ -74,6 +76,9 @@ export class RemoteRun {
   #sinks: (OpenedSink & { bytes: number })[] = []
   #retries = 0
   #isSignaled = false
+  #hasLostTarget = false
+  /** A lost attempt may have taken effect, or still may. */
+  #isInDoubt = false
 
   constructor(deps: ForwardingDeps, work: RemoteWork, done: RemoteDone) {
     this.#deps = deps
@@ -92,8 +97,10 @@ export class RemoteRun {
       return this.#fail(errorOf(host, thrown), 'refused')
     }
     if (control !== undefined) control.isWriting = true
+    const mayAbandon = (): boolean =>
+      !this.#hasLostTarget && this.#mayRetry && (this.#hasKey || !this.#work.mayWrite())
     host.tunnels.open(
-      { shard, node, service: SQL_SERVICE, payload, isRepeatable: false },
+      { shard, node, service: SQL_SERVICE, payload, isRepeatable: false, mayAbandon },
       options,
       (opened) => this.#attach(opened),
     )
@@ -134,8 +141,10 @@ export class RemoteRun {
     }
     if (record === ReplyRecord.answer) {
       const answer = readAnswer(reader, this.#sinks)
-      if (!(isUnavailable(answer.error) && answer.effect === 'none' && this.#repeats()))
-        this.#end(answer, tunnel)
+      const { error, effect } = answer
+      if (isUnavailable(error) && effect === 'none' && this.#repeats()) return
+      if (this.#isInDoubt && error !== null && effect !== 'applied') this.#fail(error, 'lost')
+      else this.#end(answer, tunnel)
     } else if (record === ReplyRecord.busy && !this.#retriesLater())
       this.#fail(clusterError('OVERLOADED', 'the node that serves the shard is busy'), 'refused')
   }
@@ -179,14 +188,24 @@ export class RemoteRun {
   }
 
   #lose(): void {
-    const detail = 'the connection to the node that serves the shard was lost'
-    if (this.#work.mayWrite()) this.#fail(clusterError('UNKNOWN_OUTCOME', detail), 'lost')
-    else if (!this.#repeats()) this.#fail(clusterError('NOT_READY', detail), 'lost')
+    this.#hasLostTarget = true
+    this.#isInDoubt ||= this.#work.mayWrite()
+    if ((this.#isInDoubt && !this.#hasKey) || !this.#repeats())
+      this.#fail(clusterError('NOT_READY', LOST), 'lost')
+  }
+
+  /** A step does not count, because its stored answer lacks its changes to the session. */
+  get #hasKey(): boolean {
+    const { idempotency, step } = this.#work.request
+    return idempotency !== null && step === undefined
+  }
+
+  get #mayRetry(): boolean {
+    return this.#work.request.transaction === undefined && this.#retries < RETRIES_MAX
   }
 
   #repeats(): boolean {
-    const isBound = this.#work.request.transaction !== undefined
-    return !isBound && this.#retries < RETRIES_MAX && this.#retriesLater()
+    return this.#mayRetry && this.#retriesLater()
   }
 
   #retriesLater(): boolean {
@@ -209,8 +228,11 @@ export class RemoteRun {
     control.isWriting = false
   }
 
+  /** R16: the failure of a later attempt proves nothing about a lost one. */
   #fail(error: StatementError, source: 'refused' | 'lost'): void {
-    this.#end(failedRequest(error, this.#work.request.batch === undefined ? 0 : -1), source)
+    const at = this.#work.request.batch === undefined ? 0 : -1
+    if (this.#isInDoubt) this.#end(failedRequest(clusterError('UNKNOWN_OUTCOME', LOST), at), 'lost')
+    else this.#end(failedRequest(error, at), source)
   }
 
   #end(...outcome: Parameters<RemoteDone>): void {

@@ -102,6 +102,18 @@ test('M26: a slow client holds its target back, and resumes elsewhere when that 
   assert.equal(mirror.error?.code, 'SLOW_CLIENT')
 })
 
+test('M26: a subscription leaves a silent target within a second', () => {
+  const { cluster, remote, subscribe, tunnels } = setUp()
+  const mirror = subscribe()
+  tunnels()
+    .find((machine) => machine !== remote.machine)
+    ?.sim.process.pause()
+  cluster.nodes.pass(800)
+  assert.equal(remote.request('DELETE FROM notes WHERE id = 1'), 'OK 1')
+  cluster.nodes.pass(100)
+  assert.deepEqual([mirror.error, mirror.changes.length], [null, 1])
+})
+
 test("M26: the client's node lists a subscription, which KILL and DROP USER end", () => {
   const { cluster, remote, subscribe, tunnels } = setUp()
   const root = clientOf(cluster.nodes, 'root', cluster.machines.indexOf(remote.machine))

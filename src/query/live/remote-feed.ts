@@ -50,7 +50,14 @@ export class RemoteFeed {
 
   /** Throws SqlFailure. */
   open(tunnels: ShardTunnels, shard: number, handover: LiveHandover, options: ExecuteOptions): void {
-    const request = { shard, service: LIVE_SERVICE, payload: [encodeHandover(handover)], isRepeatable: true }
+    const mayAbandon = (): boolean => this.#hasSettled || this.#tunnel === null
+    const request = {
+      shard,
+      service: LIVE_SERVICE,
+      payload: [encodeHandover(handover)],
+      isRepeatable: true,
+      mayAbandon,
+    }
     tunnels.open(request, options, (opened) => {
       if ('code' in opened) {
         if (opened.code === 'UNAUTHENTICATED') return this.#end(userGone(), false)

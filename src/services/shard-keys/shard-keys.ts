@@ -44,6 +44,8 @@ export class ShardKeys {
   readonly #options: ShardKeysOptions
   /** The sessions that have forwarded something. The first in each queue is running. */
   readonly #queues = new WeakMap<Session, (() => void)[]>()
+  /** The commands that a session had begun on this node before that, and which its queue waits for. */
+  readonly #running = new WeakMap<Session, number>()
   readonly #writers = new WeakSet<Session>()
   readonly #inFlight: AccountPool
 
@@ -60,11 +62,12 @@ export class ShardKeys {
   }
 
   /** Whether work with these options must go through this class. */
-  takes({ mayForward, session }: ExecuteOptions): boolean {
-    return mayForward === true && (this.#queues.has(session) || !this.#isLocal(session))
+  takes({ mayForward }: ExecuteOptions): boolean {
+    return mayForward === true
   }
 
   execute(command: Command, given: ExecuteOptions, done: ExecuteDone): void {
+    if (this.#isDirect(given.session)) return this.#executeDirectly(command, given, done)
     const { spec, args } = command
     const revision = revisionOf(given)
     this.#enqueue(given, (options, next) => {
@@ -82,6 +85,7 @@ export class ShardKeys {
 
   openListing(given: ListingOptions, done: ListingDone): void {
     const { listings, clock } = this.#options
+    if (this.#isDirect(given.session)) return listings.open(given, done)
     this.#enqueue(given, (options, next) => {
       const end: ListingDone = (listing, error) => {
         next()
@@ -96,6 +100,24 @@ export class ShardKeys {
           error,
         ),
       )
+    })
+  }
+
+  #isDirect(session: Session): boolean {
+    return !this.#queues.has(session) && this.#isLocal(session)
+  }
+
+  #executeDirectly(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    const { session } = options
+    const { groupOf, clock } = this.#options
+    const running = this.#running
+    running.set(session, (running.get(session) ?? 0) + 1)
+    groupOf(shardOf(session)).execute(command, options, (result) => {
+      const left = (running.get(session) as number) - 1
+      running.set(session, left)
+      const first = this.#queues.get(session)?.[0]
+      if (left === 0 && first !== undefined) clock.defer(first)
+      done(result)
     })
   }
 
@@ -120,7 +142,7 @@ export class ShardKeys {
       const hasWritten = session.lastWrite > 0 || this.#writers.has(session)
       run(hasWritten ? { ...options, consistency: 'linearizable' } : options, next)
     })
-    if (queue.length === 1) queue[0]?.()
+    if (queue.length === 1 && !this.#running.get(session)) queue[0]?.()
   }
 
   #call(
@@ -129,6 +151,7 @@ export class ShardKeys {
     isRepeatable: boolean,
     options: ExecuteOptions,
     done: (result: ExecuteResult, tunnel?: Tunnel) => void,
+    mayRepeat = isRepeatable,
   ): void {
     const { tunnels, clock } = this.#options
     const writer = new ByteWriter()
@@ -136,15 +159,16 @@ export class ShardKeys {
     writer.u32(code)
     writer.list(args, (arg) => writer.bytes(arg))
     writer.bytes(options.note ?? NO_NOTE)
+    let isAnswered = false
     const request = {
       shard: shardOf(options.session),
       service: SERVICE,
       payload: [writer.finish()],
       isRepeatable,
+      mayAbandon: () => mayRepeat && !isAnswered,
     }
     tunnels.open(request, options, (tunnel) => {
       if ('kind' in tunnel) return done(refusal(tunnel.code, tunnel.detail))
-      let isAnswered = false
       const timer = clock.setTimer(Math.max(0, options.deadlineMs - clock.monotonicMs()) + GRACE_MS, () =>
         tunnel.destroy(),
       )
@@ -156,7 +180,9 @@ export class ShardKeys {
       })
       tunnel.onClose(() => {
         timer.cancel()
-        if (!isAnswered)
+        if (isAnswered) return
+        if (mayRepeat) this.#call(code, args, true, options, done, false)
+        else
           done(
             refusal(isRepeatable ? 'NOT_READY' : 'UNKNOWN_OUTCOME', 'the connection to the shard was lost'),
           )

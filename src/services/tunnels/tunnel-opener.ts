@@ -65,8 +65,8 @@ export class TunnelOpener {
   }
 
   #ask(target: PeerId, leftMs: number): void {
-    const { clock, peers } = this.#host
-    const { shard, payload, isRepeatable } = this.#request
+    const { clock, peers, shardMap } = this.#host
+    const { shard, node, payload, isRepeatable, mayAbandon } = this.#request
     this.#tried.push(target)
     const tunnel = peers.open(target)
     let wait: Timer | null = clock.setTimer(Math.min(leftMs + GRACE_MS, ANSWER_MS_MAX), () =>
@@ -80,6 +80,11 @@ export class TunnelOpener {
       this.#refusal = answer.toString() as ErrorCode
       if (this.#refusal === 'UNAUTHENTICATED') this.#fail(this.#refusal, '')
       else this.tryNext()
+    })
+    tunnel.onSilence(() => {
+      const isMovable = mayAbandon?.() ?? (isRepeatable && wait !== null && this.#tried.length === 1)
+      if (isMovable && node === undefined && (shardMap.gateways(shard)[0] ?? target) !== target)
+        tunnel.destroy()
     })
     tunnel.onClose((end) => {
       if (wait === null) return

@@ -20,7 +20,7 @@ export class TunnelService implements ShardTunnels {
   /** R17: the node is shutting down, and takes no new work. */
   isLeaving = false
   readonly #options: TunnelServiceOptions
-  readonly #services = new Map<string, (accepted: AcceptedTunnel) => void>()
+  readonly #services = new Map<string, { accept(accepted: AcceptedTunnel): void; isFull(): boolean }>()
 
   constructor(options: TunnelServiceOptions) {
     this.#options = options
@@ -35,8 +35,8 @@ export class TunnelService implements ShardTunnels {
     new TunnelOpener(this.#options, request, options, done).tryNext()
   }
 
-  serve(service: string, accept: (accepted: AcceptedTunnel) => void): void {
-    this.#services.set(service, accept)
+  serve(service: string, accept: (accepted: AcceptedTunnel) => void, isFull = () => false): void {
+    this.#services.set(service, { accept, isFull })
   }
 
   #admit(tunnel: Tunnel, message: Buffer): void {
@@ -44,13 +44,13 @@ export class TunnelService implements ShardTunnels {
     const preamble = decodePreamble(message)
     const { shard, payload, consistency, minRevision } = preamble
     const deadlineMs = clock.monotonicMs() + preamble.leftMs
-    const accept = this.#services.get(preamble.service)
+    const service = this.#services.get(preamble.service)
     const refuse = (code: ErrorCode): void => {
       tunnel.send([Buffer.from(code)])
       tunnel.end()
     }
     tunnel.onMessage(() => {})
-    if (accept === undefined) return refuse('NOT_READY')
+    if (service === undefined) return refuse('NOT_READY')
     if (this.count > limits.tunnels) return refuse('OVERLOADED')
     const session = sessions.openSession()
     tunnel.onClose(() => sessions.closeSession(session))
@@ -59,9 +59,10 @@ export class TunnelService implements ShardTunnels {
       this.#identify(preamble, (principal) => {
         if (typeof principal === 'string') return refuse(principal)
         if (session.closed || !this.#serves(preamble)) return refuse('NOT_READY')
+        if (service.isFull()) return refuse('OVERLOADED')
         if (principal.account !== null) tunnel.onClose(principal.account.hold(() => {}))
         tunnel.send([])
-        accept({
+        service.accept({
           tunnel,
           shard,
           payload,
