@@ -353,6 +353,12 @@ export class Membership {
     const { configuration, placer } = this.#options
     const member = configuration.named(name)
     if (member === undefined) return this.#finish(operation, null)
+    // During a replacement two members have the name, and the request was checked only for the first.
+    const isSecond = isForced && ![0, member.peerId].includes(operation.removing)
+    const refusal = isSecond ? this.#check(operation.request) : null
+    if (refusal !== null)
+      return this.#finish(operation, `one member named ${name} was removed, and the other stays: ${refusal}`)
+    operation.removing = member.peerId
     operation.timeoutReason = placer?.whyWaiting(member) ?? operation.timeoutReason
     this.#proposeRemoval(member.peerId, isForced)
   }

@@ -30,6 +30,8 @@ export class MembershipOperation {
   readonly initialVoters: ReadonlySet<PeerId>
   /** What it is waiting for, which becomes the error message at a timeout. */
   timeoutReason = 'the change was not completed in time'
+  /** The member that a removal is working on; 0 before it has begun. */
+  removing: PeerId = 0
   /** There are several if the request was repeated. */
   #waiting: Waiter[] = []
   #deadlineMs: number

@@ -183,6 +183,27 @@ test('M5: a forced removal does not count on a node that has just been removed',
   )
 })
 
+test('M23: the removal of a lost node does not force out its running replacement', () => {
+  const cluster = new SmallCluster({ params })
+  const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
+  n3.wipe()
+  n3.deafGroups.add(2)
+  n3.start()
+  administer(cluster, n1, {
+    kind: 'replaceNode',
+    old: 'n3',
+    name: 'n3',
+    peerAddress: addressOf('n3'),
+    waitMs: 2_000,
+  })
+  assert.match(
+    administer(cluster, n1, { kind: 'removeNode', name: 'n3', force: true, allowsQuorumLoss: true }) ?? '',
+    /the other stays: n3 is running/,
+  )
+  n3.deafGroups.clear()
+  untilMembers(cluster, n3, 'n1 n2 n3')
+})
+
 /** The shards are being copied to n4, and n3 is dead. */
 function copyingWithoutN3() {
   const cluster = new SmallCluster({ params })
