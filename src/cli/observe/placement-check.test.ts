@@ -50,7 +50,7 @@ test('a node that is down has used up the margin of its groups', () => {
 
 test('the shards without a quorum are named', () => {
   assert.deepEqual(findings(['a1 b1 c1', 'a1 c1', 'a1 b1', 'b1 c1'], 'c1', false), [
-    'warn: the shards are not balanced (paused); c1 is down; no quorum in shards 1, 3',
+    'warn: the shards are not balanced (paused); c1 is down; no quorum in shard1, shard3',
   ])
 })
 

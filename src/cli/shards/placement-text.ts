@@ -1,6 +1,5 @@
 /** Text for the placement (M24): the tables of `kvorum shards`, and what the balancer is doing. */
 import type { PlacementReport, ShardPlacementStatus } from '../../protocol/placement-status.ts'
-import { shardList } from '../../replica/shards/shard-list.ts'
 import { formatBytes } from '../../server/config-values.ts'
 import { bytesText } from '../progress.ts'
 import { formatTable } from '../table.ts'
@@ -46,8 +45,8 @@ export function balancerState({ isBalanced, settings, nodes, shards }: Placement
     if (!isReachable) return `; ${name} is down`
     return isEligible ? [] : `; ${name} is low on disk space or has damaged files`
   })
-  const stopped = shards.flatMap((shard) => (hasQuorum(shard, nodes) ? [] : shard.id))
-  if (stopped.length > 0) obstacles.push(`; no quorum in ${shardList(stopped)}`)
+  const stopped = shards.flatMap((shard) => (hasQuorum(shard, nodes) ? [] : `shard${shard.id}`))
+  if (stopped.length > 0) obstacles.push(`; no quorum in ${stopped.join(', ')}`)
   const unbalanced = shards.some(({ move }) => move !== null) ? 'moving' : 'not balanced'
   return `${isBalanced ? 'balanced' : unbalanced}${paused}${obstacles.join('')}`
 }
