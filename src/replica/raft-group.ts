@@ -374,7 +374,9 @@ export class RaftGroup implements Group {
 
   /** Returns the replica that sent a node's frame, and its payload; null if it is not for this replica (M25). */
   unwrap(node: PeerInfo, frame: Buffer): readonly [from: PeerInfo, payload: Buffer] | null {
-    return this.#shardTransport === null ? [node, frame] : this.#shardTransport.receive(node, frame)
+    return this.#shardTransport === null
+      ? [node, frame]
+      : this.#shardTransport.receive(node, frame, this.placement.shards[this.id - 1])
   }
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {

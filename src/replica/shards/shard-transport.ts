@@ -3,7 +3,13 @@
  * transport's are nodes. Every payload begins with the generations of its sender and its receiver, each a u32. A frame
  * for a node's earlier replica thus never reaches a later one, which has neither that replica's log nor its vote.
  */
-import { FIRST_GENERATION, type PlacedReplica, replicaId } from '../../engine/shards/placement.ts'
+import {
+  allReplicas,
+  FIRST_GENERATION,
+  type PlacedReplica,
+  replicaId,
+  type ShardPlacement,
+} from '../../engine/shards/placement.ts'
 import { readU32, writeU32 } from '../../lib/bytes.ts'
 import { type Member, type PeerId, peerIdOf } from '../../protocol/members.ts'
 import type {
@@ -35,11 +41,20 @@ export class ShardTransport implements GroupTransport {
     this.#members = members
   }
 
-  /** Returns the sending replica and the payload proper; null if the frame is for another generation. */
-  receive(from: PeerInfo, frame: Buffer): readonly [from: PeerInfo, payload: Buffer] | null {
+  /**
+   * Returns the sending replica and the payload proper; null if the frame is for another generation, or from a replica
+   * that has left `placed`. After an unsafe recovery (M23), such replicas can still elect a leader among themselves.
+   */
+  receive(
+    from: PeerInfo,
+    frame: Buffer,
+    placed?: ShardPlacement,
+  ): readonly [from: PeerInfo, payload: Buffer] | null {
     if (frame.length < HEADER_SIZE || readU32(frame, 4) !== this.generation) return null
     const sender = { node: from.peerId, generation: readU32(frame, 0) }
     const peerId = replicaId(sender)
+    const isCovered = placed !== undefined && sender.generation <= placed.generation
+    if (isCovered && !allReplicas(placed).some((one) => replicaId(one) === peerId)) return null
     if (!this.#routes.has(peerId)) this.#addRoute(sender)
     return [peerId === from.peerId ? from : { ...from, peerId }, frame.subarray(HEADER_SIZE)]
   }
