@@ -51,7 +51,8 @@ export class UserExportJob implements LeaderJob {
     if (!isStepDone(reply) || taken === null || taken.file >= ATTEMPTS_MAX) return
     const attempt = new ExportAttempt(this.#host, taken)
     this.#attempt = attempt
-    while (!attempt.isOver && isUnfinished(parquet.job(number) ?? { state: 'cancelled' }))
-      yield* pass.sleep(0)
+    // A deposed leader's command may take the job late. This attempt's archive is then removed as an orphan.
+    const isCurrent = (job: TableJob | null): boolean => job?.file === taken.file && isUnfinished(job)
+    while (!attempt.isOver && isCurrent(parquet.job(number))) yield* pass.sleep(0)
   }
 }
