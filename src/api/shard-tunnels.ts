@@ -16,7 +16,7 @@ export interface TunnelRequest {
   readonly isRepeatable: boolean
   /**
    * Whether to break the tunnel because its target has fallen silent and another node is preferable. By default, that
-   * happens only to the first attempt of a repeatable request, before it is accepted. The work itself may be what stalls
+   * happens only to the first attempt of a repeatable request, before it is accepted. The work itself may stall
    * its target, so it should not move more than once.
    */
   readonly mayAbandon?: () => boolean

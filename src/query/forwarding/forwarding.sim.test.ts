@@ -7,6 +7,7 @@ import type { SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
+import { WriteForwarder } from '../../replica/clients/write-forwarder.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
 import { RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
@@ -288,6 +289,20 @@ test('M26: reads and writes with a key leave a silent target within a second, an
   assert.equal(plain().error, null)
   cluster.nodes.pass(1_000)
   assert.equal(far.request('SELECT n FROM notes'), '111')
+})
+
+test('R16: a target that resumes does not resend a write that its sender has given up', (t) => {
+  const { cluster, far, start } = setUp(3, new PlacedCluster(1, { names: ['a1', 'b1', 'c1', 'd1'] }))
+  const target = cluster.named(must(cluster.placement.shards[0], 'shard').leader)
+  const { mock } = t.mock.method(WriteForwarder.prototype, 'submit')
+  const wait = start(far, 'INSERT INTO notes (id) VALUES (2)')
+  cluster.nodes.world.runUntil(() => mock.callCount() > 0, 'the write')
+  target.sim.process.pause()
+  assert.equal(wait().effect, 'unknown')
+  cluster.nodes.pass(3_000)
+  target.sim.process.resume()
+  cluster.nodes.pass(1_500)
+  assert.equal(far.request('SELECT id FROM notes'), '1')
 })
 
 test('M26: a transaction can commit while requests that wait for its locks fill the target', () => {

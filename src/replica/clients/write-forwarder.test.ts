@@ -280,6 +280,18 @@ test('R15: a held write of a client that is gone is dropped', () => {
   assert.deepEqual(sent, [])
 })
 
+test('R15: a write of a client that is gone is not resent, unless its outcome is awaited', () => {
+  const { forwarder, sent, errors, write, send } = readyFixture()
+  const session: OrderedSession = { id: 1, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
+  for (const one of [write(1_000, session), { ...write(1_000, session), awaitsOutcome: true }, write()])
+    send(one, 0)
+  session.closed = true
+  forwarder.setLeader(8)
+  forwarder.flush(1)
+  assert.deepEqual(sent.at(-1)?.runs, [{ first: 2, count: 2, floor: 2 }])
+  assert.deepEqual(errors(), ['UNKNOWN_OUTCOME', 'waiting', 'waiting'])
+})
+
 test('a frame that could not be sent breaks the stream; the next flush starts another', () => {
   const { forwarder, sent, state, write, send } = readyFixture()
   state.accept = false

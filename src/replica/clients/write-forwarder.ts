@@ -283,8 +283,21 @@ export class WriteForwarder {
     this.#streamOpen = false
   }
 
+  /**
+   * R15, M26: this process may have been paused for any time since another node told the client that the outcome is
+   * unknown. The client may have concluded from a read that the write was not applied.
+   */
+  #giveUpOrphans(): void {
+    for (let sequence = this.#floor; sequence < this.#nextSequence; sequence++) {
+      const write = this.#at(sequence)
+      if (write?.session?.closed === true && !write.awaitsOutcome)
+        this.#giveUp(sequence, write, 'SHUTTING_DOWN')
+    }
+  }
+
   /** Starts a new stream: everything unresolved goes again, in order, before anything newer. */
   #openStream(nowMs: number): void {
+    this.#giveUpOrphans()
     const next = this.#nextSequence
     assert(
       this.#sentBelow <= next,
