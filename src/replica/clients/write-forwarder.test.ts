@@ -292,6 +292,17 @@ test('R15: a write of a client that is gone is not resent, unless its outcome is
   assert.deepEqual(errors(), ['UNKNOWN_OUTCOME', 'waiting', 'waiting'])
 })
 
+test('R15: a resent frame does not stay in flight for a later write that was given up', () => {
+  const { forwarder, write, send } = readyFixture()
+  const session: OrderedSession = { id: 1, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
+  for (const one of [write(), write(1_000, session)]) send(one, 0)
+  session.closed = true
+  forwarder.setLeader(8)
+  forwarder.flush(1)
+  forwarder.resolve(1, OK, 10, 2)
+  assert.equal(forwarder.hasFramesInFlight, false)
+})
+
 test('a frame that could not be sent breaks the stream; the next flush starts another', () => {
   const { forwarder, sent, state, write, send } = readyFixture()
   state.accept = false

@@ -379,7 +379,8 @@ export class WriteForwarder {
       if (!this.#options.send(this.#leader, chunks) || !this.#streamOpen) return false
       this.#nextFrame++
       this.#sentBelow = Math.max(this.#sentBelow, to)
-      this.#sendWindow.sent({ number, from, to, bytes, sentMs: nowMs })
+      // Sequences after `last` are not in the frame, and may never be applied.
+      this.#sendWindow.sent({ number, from, to: last + 1, bytes, sentMs: nowMs })
       if (this.#options.isRemote(this.#leader)) this.#groupCommit.sent(last, commands, nowMs)
     }
     this.#unsentFrom = to
