@@ -81,9 +81,9 @@ test('M26: proxied connections', (t) =>
     )
     const [proxy, third] = cluster.others(target) as [NodeProcess, NodeProcess]
     /** Resolves to a proxied connection on which the statement is running. */
-    const running = async (text: string) => {
+    const running = async (text: string, ...following: Buffer[]) => {
       const [client, observer] = [await connect(proxy), await connect(target)]
-      client.socket.write(query(text))
+      client.socket.write(Buffer.concat([query(text), ...following]))
       const state = `SELECT query FROM pg_stat_activity WHERE pid = ${client.key.readInt32BE()}`
       await until('it runs', async () => (await ask(observer, state)) === text)
       observer.close()
@@ -150,6 +150,17 @@ test('M26: proxied connections', (t) =>
         await until('it ends', async () => (await ask(local, 'TABLE notes')) === 'FATAL 57P01')
       },
     )
+
+    await t.test('R15: a Terminate does not keep a session running that has lost its proxy', async () => {
+      const { key } = await running('SELECT pg_sleep(600)', query('DELETE FROM notes'), wireMessage('X'))
+      const observer = await connect(target)
+      await proxy.kill()
+      proxy.start()
+      await proxy.ready()
+      const sessions = `SELECT count(*) FROM pg_stat_activity WHERE pid = ${key.readInt32BE()}`
+      await until('it ends', async () => (await ask(observer, sessions)) === '0')
+      assert.equal(await ask(observer, 'SELECT count(*) FROM notes'), '1')
+    })
 
     await t.test('R17: either node finishes the running statement before it stops', async () => {
       for (const node of [proxy, target]) {

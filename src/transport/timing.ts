@@ -31,6 +31,11 @@ export const timing = {
   oldBulkSilentMs: 10_000,
   /** After a stall of this length, a ping must confirm that the other side still has the connection open. */
   doubtAfterMs: 1_000,
+  /**
+   * After a stall of this length, a node breaks its tunnels. Their senders may have reported unknown outcomes, and be
+   * unable to say so. Waiting for their silence could apply those writes later than clients are promised (R15).
+   */
+  tunnelStallMs: 10_000,
   /** The redial backoff doubles from the minimum to the maximum, and each wait is jittered down to half. */
   backoffMinMs: 20,
   backoffMaxMs: 500,

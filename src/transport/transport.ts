@@ -443,7 +443,8 @@ class NodeTransport implements Transport, PeerLinkOwner {
       if (hasStalled) link.forgiveSilence(nowMs)
       link.tick(nowMs, this.#peerOf.get(link)?.heardMs ?? nowMs)
     }
-    this.tunnels.dismiss((peer, bootId) => this.#isGone(peer, bootId, nowMs))
+    const areTunnelsStale = nowMs - readMs > Math.max(timing.tunnelStallMs, this.#options.silentMs ?? 0)
+    this.tunnels.dismiss((peer, bootId) => areTunnelsStale || this.#isGone(peer, bootId, nowMs))
     this.tunnels.reportSilence(
       (peer) => readMs - this.lastHeardMs(peer) > answerMs(timing.tunnelSilentMs, this.rttMs(peer)),
     )

@@ -76,7 +76,7 @@ test('a tunnel breaks when it is destroyed or its peer dies, and a later one is 
   const { two, open, connect, closed } = setUp()
   const [first, second] = [connect(), connect()]
   first.near.tunnel.destroy()
-  assert.deepEqual(closed(first.near, first.far), ['broken', 'broken'])
+  assert.deepEqual(closed(first.near, first.far), ['broken', 'reset'])
   assert.deepEqual(second.near.closes, [])
   two.transport.close(() => {})
   assert.deepEqual(closed(second.near), ['broken'])

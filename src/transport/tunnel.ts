@@ -9,9 +9,10 @@ import type { PeerId } from '../protocol/members.ts'
 /**
  * - `ended`: one side has called end(), and the other has been given all its messages.
  * - `unreachable`: no connection could be made, so nothing has arrived.
- * - `broken`: the connection was lost or a side has called destroy(). Any message may or may not have arrived.
+ * - `broken`: the connection was lost or this side has called destroy(). Any message may or may not have arrived.
+ * - `reset`: the same, but the other side has called destroy().
  */
-export type TunnelEnd = 'ended' | 'unreachable' | 'broken'
+export type TunnelEnd = 'ended' | 'unreachable' | 'broken' | 'reset'
 
 export interface Tunnel {
   readonly peer: PeerId
@@ -174,7 +175,7 @@ export class TunnelStream implements Tunnel {
   }
 
   receive(kind: number, bytes: Buffer): void {
-    if (kind === TunnelFrame.reset) return this.close('broken')
+    if (kind === TunnelFrame.reset) return this.close('reset')
     if (kind === TunnelFrame.credit) {
       this.#credit += readU32(bytes, 0)
       return this.#carrier.schedule(this)

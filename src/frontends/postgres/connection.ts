@@ -332,6 +332,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   /** R15: what a client has sent before it closed in order still runs, although nobody takes the replies. */
   #socketClosed(): void {
+    if (this.#tunneled?.isBroken) return this.destroy()
     const isOrderly = this.#backpressure.hasEnded || this.#input.pendingTypes().has(ClientMessage.terminate)
     if (!isOrderly || this.#stage !== 'open' || this.#frontend.isClosing) return this.destroy()
     this.#backpressure.end()

@@ -17,6 +17,8 @@ export const ANSWERED_BYTES = 4
 export class TunnelSocket {
   readonly stream: Duplex
   isProxyClosing = false
+  /** The client may have been told long ago that the outcome is unknown, so its remaining input must not run (R15). */
+  isBroken = false
   /** R20: the input that may pile up in the tunnel. For a real socket, the kernel would hold it. */
   heldBytes = 0
   /** Called when `heldBytes` has grown. */
@@ -52,6 +54,7 @@ export class TunnelSocket {
     tunnel.onDrain(() => this.#continueWriting())
     tunnel.onClose((end) => {
       this.#isTunnelClosed = true
+      this.isBroken = end === 'broken'
       if (end !== 'ended' || !this.#hasInputEnded || stream.readableEnded) return void stream.destroy()
       // R15: what the client has sent before it closed in order still runs.
       stream.once('end', () => stream.destroy())
