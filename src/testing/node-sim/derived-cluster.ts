@@ -98,6 +98,9 @@ export class DerivedCluster {
   #start(): void {
     for (const machine of this.machines) machine.start()
     const isReady = this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
+    // A backup keeps the placement's settings, so the operator must end a pause before the shards can be balanced.
+    const paused = this.machines.find(({ node }) => node?.engine.sharding.placement.settings.isPaused)
+    if (isReady) paused?.ask({ kind: 'setPlacement', settings: { isPaused: false } }, () => {})
     // Shards must deliver the items and finish the tasks that they had at the restore point.
     const isSettled = this.#options.params.shards === 0 || !this.machines.some(unsettledOn)
     if (isReady && isSettled) this.#verify([...this.machines])
