@@ -226,6 +226,19 @@ test('M24: a dead node can be removed while the drain of another waits for it', 
   assert.deepEqual(cluster.layout, ['b1 c1', 'b1 c1'])
 })
 
+test('M24: a node is not replaced under its name while a request to remove that name waits', () => {
+  const cluster = new PlacedCluster(1)
+  const [b1, c1] = [cluster.named('b1'), cluster.named('c1')]
+  cluster.add('c2', ({ deafGroups }) => deafGroups.add(1))
+  cluster.request({ kind: 'transferLeader', to: 'b1' })
+  c1.wipe()
+  b1.ask({ kind: 'removeNode', name: 'c1' }, () => {})
+  c1.start()
+  cluster.nodes.pass(1_000)
+  const replacement = { kind: 'replaceNode', old: 'c1', name: 'c1', peerAddress: addressOf('c1') } as const
+  assert.match(`${administer(cluster.nodes, b1, replacement)}`, /another membership change is in progress/)
+})
+
 test("M24: a drained node stays while the meta group's quorum needs it", () => {
   const cluster = new PlacedCluster(1, { params: { replicas: 1 } })
   cluster.settle()

@@ -17,7 +17,7 @@ import { createAccounts, STATEMENTS } from './shards-bench.ts'
 export const SHARDS = 6
 const ACCOUNTS = namesInShards(SHARDS, SHARDS)
 /** Every pair of a shard and a node gets equally many. */
-const CONNECTIONS = 288
+const CONNECTIONS = 72
 
 /** The nodes to which the clients of a shard connect. */
 export type ClientEntrance = 'leader' | 'any node' | 'other node'
@@ -26,7 +26,7 @@ export class ScaleCluster {
   readonly cluster: TestCluster
   #tokens: readonly string[] = []
   #shards: PlacementReport['shards'] = []
-  #written = 0
+  written = 0
 
   private constructor(cluster: TestCluster) {
     this.cluster = cluster
@@ -82,7 +82,7 @@ export class ScaleCluster {
     })
     // The first request of each connection has written the row with the connection's number.
     const request = (_: number, connection: number): Buffer => {
-      const params = [work === 'INSERT' ? this.#written++ : connection]
+      const params = [work === 'INSERT' ? this.written++ : connection]
       return encodeJsonPost(
         '/v1/api/sql',
         { sql: STATEMENTS[work], params },
@@ -97,7 +97,7 @@ export class ScaleCluster {
     const all = await Promise.all(
       ACCOUNTS.map((tag, at) => {
         const first = Number(this.nodesFor(at, 'leader')[0]?.options.flags['redis-cluster-port'])
-        const next = within(ms, () => Buffer.from(`SET {${tag}}${this.#written++} ${'v'.repeat(128)}\r\n`))
+        const next = within(ms, () => Buffer.from(`SET {${tag}}${this.written++} ${'v'.repeat(128)}\r\n`))
         return respLoad(first + at, CONNECTIONS / SHARDS, { next })
       }),
     )

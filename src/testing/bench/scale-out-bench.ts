@@ -12,9 +12,10 @@ import { runPgbench } from './pgbench.ts'
 import { type ClientEntrance, ScaleCluster, SHARDS } from './scale-cluster.ts'
 import { STATEMENTS } from './shards-bench.ts'
 
-const WARM_UP_REQUESTS = 60_000
+/** For each node, whose code takes this long to be optimized. */
+const WARM_UP_REQUESTS = 8_000
 /** Inserts per second. Two cores must be enough for six nodes at this rate. */
-const EQUAL_LOAD = 500
+const EQUAL_LOAD = 300
 const CPU_SHARE = 0.2
 const ENTRANCES = ['any node', 'leader'] as const
 
@@ -29,12 +30,13 @@ export async function scaleOutBench(rounds: number, share: number, print: Print)
     const cells = part.map(([title, a, b]) => [title, withCommas(a), withCommas(b), (b / a).toFixed(2)])
     printTable([...heads, 'Ratio'], cells, print)
   }
-  const ms = 3_000 * share
+  const ms = 5_000 * share
   try {
     for (const size of [3, 6]) targets.push(await ScaleCluster.open(size))
     for (const target of targets) {
       await target.prepare()
-      await target.sql('INSERT', 'any node', { requests: share * WARM_UP_REQUESTS })
+      const requests = share * WARM_UP_REQUESTS * target.pids.length
+      for (const work of ['INSERT', 'SELECT'] as const) await target.sql(work, 'any node', { requests })
     }
     show(
       [`Busiest node at ${EQUAL_LOAD} inserts per second`, '3 nodes', '6 nodes'],
@@ -84,14 +86,14 @@ async function equalLoad(
     }
     rows.push(await compare(`CPU ms per second, clients at ${entrance}`, rounds, targets, busiest))
   }
-  const fullest = async ({ cluster }: ScaleCluster): Promise<number> => {
+  const fullest = async ({ cluster, written }: ScaleCluster): Promise<number> => {
     const all = await Promise.all(cluster.nodes.map((node) => node.status()))
     return (
       Math.max(...all.map(({ groups }) => groups.reduce((sum, { storeBytes }) => sum + storeBytes, 0))) /
-      1_000
+      written
     )
   }
-  return [...rows, await compare('Data, kB', 1, targets, fullest)]
+  return [...rows, await compare('Bytes stored per row of the cluster', 1, targets, fullest)]
 }
 
 async function tunnels(target: ScaleCluster, rounds: number, ms: number): Promise<Comparison[]> {
@@ -109,7 +111,7 @@ async function tunnels(target: ScaleCluster, rounds: number, ms: number): Promis
       )
       const conflict = work === 'INSERT' ? ' ON CONFLICT (id) DO UPDATE SET text = excluded.text' : ''
       const script = `\\set id random(1, 10000)\n${STATEMENTS[work].replace('$1', ':id')}${conflict};\n`
-      const args = ['-M', 'prepared', '-c', '32', '-t', `${Math.ceil(ms / 6)}`]
+      const args = ['-M', 'prepared', '-c', '32', '-t', `${Math.ceil(ms / 15)}`]
       const server = { port, user: 'root', database: 'kvorum', cpuUs: () => cpuUs(target.pids) }
       return (await runPgbench(server, args, script)).serverCpuUs
     }
