@@ -31,11 +31,11 @@ export class ChunkSizer {
     // A short chunk (the end of a file, or a sender with a fixed size) says little about larger ones.
     if (bytes < this.#bytes && transferMs <= LONG_MS) return
     if (transferMs < SHORT_MS) this.#bytes = Math.min(this.#bytesMax, this.#bytes * 2)
-    else if (transferMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
+    else if (transferMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, Math.floor(this.#bytes / 2))
   }
 
   /** Shrinks the size after a request timed out. */
   stalled(): void {
-    this.#bytes = Math.max(BYTES_MIN, this.#bytes / 4)
+    this.#bytes = Math.max(BYTES_MIN, Math.floor(this.#bytes / 4))
   }
 }
