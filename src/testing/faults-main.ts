@@ -97,7 +97,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
       shardFaults({ accounts: 200, kills: Math.ceil(rounds / 2), outageMs: 6_000, seed: Date.now() % 1e6 }),
     ),
   'scale-out': () =>
-    withNamespaces(() => scaleOut({ intervalMs: 100, accounts: 60, rows: 3_000, seed: Date.now() % 1e6 })),
+    withNamespaces(() => scaleOut({ accounts: 12, rows: 4_000, intervalMs: 250, seed: Date.now() % 1e6 })),
   'redis-cluster': ({ rounds, clients }) =>
     withNamespaces(() => clusterHistories({ kills: Math.ceil(rounds / 2), clients, seed: Date.now() % 1e6 })),
   'redis-cluster-clients': ({ rounds }) => withNamespaces(() => clusterClientPauses(Math.ceil(rounds / 2))),

@@ -96,7 +96,11 @@ export class Membership {
     const isDone = this.#isDone(request, Number.NEGATIVE_INFINITY)
     // A new leader receives again all requests that its predecessor was working on.
     const isNew = !isDone && !this.#isDraining(request) && !isBegun(request, this.#options.configuration)
-    const isBusy = isNew && this.#operations.some((other) => this.#excludes(other, request))
+    const isBusy = this.#operations.some(({ learner, request: other }) => {
+      if (!this.#isDraining(other)) return isNew && learner === 0
+      // The removal goes by name, so it would drain the new member too.
+      return other.kind === 'removeNode' && isJoin(request) && request.name === other.name
+    })
     if (same !== undefined || isBusy || this.#operations.length >= OPERATIONS_MAX) return done(BUSY)
     // A replacement counts as done only once it is heard again, which the operation waits for.
     if (isDone && request.kind !== 'replaceNode') return done(null)
@@ -135,15 +139,7 @@ export class Membership {
     return null
   }
 
-  /**
-   * A drain may take hours, or need another node to be replaced or removed, so other changes do not wait for it. The
-   * exception is a new member of the same name, which it would remove too.
-   */
-  #excludes({ learner, request: running }: MembershipOperation, request: MemberChange): boolean {
-    if (running.kind === 'removeNode' && isJoin(request) && request.name === running.name) return true
-    return learner === 0 && !this.#isDraining(running)
-  }
-
+  /** A drain may take hours, or need another node to be replaced or removed, so other changes do not wait for it. */
   #isDraining(request: MemberChange): boolean {
     return request.kind === 'removeNode' && this.#isLeaving(request.name)
   }

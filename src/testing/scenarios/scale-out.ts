@@ -117,6 +117,7 @@ class ScaleOutRun {
       ({ options }) => options.flags['failure-domain'] === leader.options.flags['failure-domain'],
     )
     await this.#phase('lose a domain', () => Promise.all(lost.map((node) => node.kill())))
+    this.#entrances = cluster.running
     await this.#phase('recover', () => Promise.all(lost.map((node) => node.restart())))
     await this.#phase('shrink', async () => {
       for (const node of first) {
