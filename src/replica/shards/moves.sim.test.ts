@@ -106,6 +106,15 @@ test('M24: moves can be paused, are throttled, and show their progress', () => {
   assert.deepEqual(counts(cluster), [1, 2, 2, 1])
 })
 
+test('M24: a new replica starts from a fresh snapshot, even if the leader has its whole log', () => {
+  const cluster = new PlacedCluster(1, { names: ['a1'], params: { trailingLogBytes: 64 * 1024 * 1024 } })
+  for (let count = 0; count < 50; count++) cluster.runOnKey('incr', 'counter')
+  const b1 = cluster.add('b1')
+  cluster.settle()
+  const replayed = groupOn(b1, 1).replica.applier.commandsApplied
+  assert.ok(replayed < 20, `${replayed} commands were replayed`)
+})
+
 test('M24: a move without progress is reverted, and its node deletes the partial copy', () => {
   const cluster = new PlacedCluster(2)
   const a2 = cluster.add('a2', ({ deafGroups }) => deafGroups.add(1).add(2))

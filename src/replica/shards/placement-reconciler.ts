@@ -17,6 +17,8 @@ const INTERVAL_MS = 100
 const HEALTHY_MS = 10_000
 /** How long a demoted replica stays a member, while its node sends new requests elsewhere. */
 export const DEPARTURE_MS = 5_000
+/** A move waits at most this long for a flush, because the leader's disk may be full. */
+const FLUSH_MS = 5_000
 /** The pause between the preferred replica's first campaigns, which are lost while the other replicas are starting. */
 const CAMPAIGN_TICKS = 3
 
@@ -39,6 +41,8 @@ export class PlacementReconciler {
   #hasTransferred = false
   /** The demoted replica, and since when this node has known it as such. */
   #departing = { peer: 0, sinceMs: 0 }
+  /** The last new replica, and the flush that was begun for it. */
+  #flush = { peer: 0, index: 0, sinceMs: 0 }
 
   constructor(options: PlacementReconcilerOptions) {
     this.#options = options
@@ -118,9 +122,21 @@ export class PlacementReconciler {
       membership.propose([{ kind: 'addLearner', peer: from }], [])
     } else if (isPending && !learners.includes(to)) {
       const node = meta.configuration.member(move.to?.node ?? 0)
-      if (node !== undefined)
+      if (node !== undefined && this.#prepareSnapshot(to, nowMs))
         membership.propose([{ kind: 'addLearner', peer: to }], [{ ...node, peerId: to }])
     }
+  }
+
+  /**
+   * Flushes, and discards the first entry, so that the new replica gets a recent snapshot. Replaying the log instead
+   * would ignore the move rate, and stall that node's other groups. Returns false while the flush is awaited.
+   */
+  #prepareSnapshot(peer: PeerId, nowMs: number): boolean {
+    const { replica } = this.#options
+    if (this.#flush.peer !== peer) this.#flush = { peer, index: replica.applier.index, sinceMs: nowMs }
+    if (!replica.isPersisted(this.#flush.index) && nowMs - this.#flush.sinceMs < FLUSH_MS) return false
+    replica.discardLog(1)
+    return true
   }
 
   #hasDeparted(peer: PeerId, nowMs: number): boolean {
