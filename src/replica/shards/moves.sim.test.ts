@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { must } from '../../lib/assert.ts'
 import { MISSING_FILES_MS, ParquetExport } from '../../parquet/parquet-export.ts'
 import { collectGarbage } from '../../testing/garbage.ts'
@@ -11,6 +10,7 @@ import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
 import { administer, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
 import { intercept, patch } from '../../testing/patch.ts'
+import { until } from '../../testing/processes/wait.ts'
 import { RaftGroup } from '../raft-group.ts'
 import { MOVE_STALL_MS } from './move-watchdog.ts'
 import { DEPARTURE_MS } from './placement-reconciler.ts'
@@ -194,9 +194,12 @@ test('M25: nothing keeps a deleted replica in memory', async () => {
   const { node, move } = usedReplica()
   const refs = [node.stores, node.engines, node.exports].map((all) => new WeakRef(must(all[1], 'part')))
   move()
-  await setImmediate()
-  collectGarbage()
-  assert.deepEqual([refs.filter((ref) => ref.deref()).length, node.groups.shards], [0, []])
+  // The optimizing compiler may hold one of its functions for a while.
+  await until('its collection', () => {
+    collectGarbage()
+    return refs.every((ref) => ref.deref() === undefined)
+  })
+  assert.deepEqual(node.groups.shards, [])
 })
 
 test("M25: a node's counters keep the work of a deleted replica, and its gauges lose the data", () => {
