@@ -111,7 +111,7 @@ test('M24: a new replica starts from a fresh snapshot, even if the leader has it
   for (let count = 0; count < 50; count++) cluster.runOnKey('incr', 'counter')
   const b1 = cluster.add('b1')
   cluster.settle()
-  const replayed = groupOn(b1, 1).replica.applier.commandsApplied
+  const replayed = must(groupOn(b1, 1).replica, 'replica').applier.commandsApplied
   assert.ok(replayed < 20, `${replayed} commands were replayed`)
 })
 
