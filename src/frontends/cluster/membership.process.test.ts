@@ -12,7 +12,7 @@ test('M18: the ports of a node follow its replicas, and cluster clients lose no 
   const first = await freePorts(12)
   const at = (node: number, shard = 0) => ({ host: '127.0.0.1', port: first + 3 * node + shard })
   const flagsOf = (node: number) => ({ 'redis-cluster-port': at(node).port })
-  await withCluster({ flags: { shards: 3 }, nodeFlags: THREE.map(flagsOf) }, async (cluster) => {
+  await withCluster({ flags: { shards: 3, replicas: 4 }, nodeFlags: THREE.map(flagsOf) }, async (cluster) => {
     const client = new Cluster([at(0)]).on('error', () => {})
     t.after(() => client.disconnect())
     let isLoading = true

@@ -14,7 +14,9 @@ export const groupFamilies: readonly MetricFamily[] = [
         frontend.executor.shardMap.status()?.shards.map(({ id, leader }) => [id, leader !== '']),
       )
       for (const group of status.groups) known.set(group.id, isGroupAvailable(group))
-      return [...known].map(([id, isUp]) => [[groupName(id, groupCount(status))], flag(isUp)])
+      return [...known]
+        .sort(([a], [b]) => a - b)
+        .map(([id, isUp]) => [[groupName(id, groupCount(status))], flag(isUp)])
     },
   ),
   perGroup('kvorum_group_is_leader', '1 if this node leads the group.', ({ role }) =>
