@@ -21,6 +21,8 @@ const SLACK_FACTOR = 10
 const SLACK_NS = 200_000
 /** Compilation, garbage collection and other processes only add time, so the best of several timings counts. */
 const TIMINGS = 30
+/** The CPU time of shorter calls is too imprecise. */
+const LONG_CALL_NS = 10_000_000
 const CALL_LIMIT = 3_000_000
 const LONGER_CALLS = 24
 
@@ -71,6 +73,7 @@ function measure(path: readonly string[], args: readonly LuaValue[]) {
   const { meter } = context
   meter.begin(true)
   let results: LuaValue[] = []
+  const usage = process.cpuUsage()
   const sinceMs = performance.now()
   try {
     results = machine.call(callee, [...args])
@@ -78,7 +81,10 @@ function measure(path: readonly string[], args: readonly LuaValue[]) {
     if (error instanceof LuaError) results = [error.value]
     else if (!(error instanceof CostLimitExceeded)) throw error
   }
-  const ns = (performance.now() - sinceMs) * 1e6
+  const elapsedNs = (performance.now() - sinceMs) * 1e6
+  // On a busy machine, every timing of a long call includes the turns of other processes.
+  const { user, system } = process.cpuUsage(usage)
+  const ns = elapsedNs > LONG_CALL_NS ? Math.min(elapsedNs, (user + system) * 1e3) : elapsedNs
   return { ns, results, cost: meter.cost, heldBytes: meter.heldBytes }
 }
 

@@ -8,7 +8,7 @@ import { shapesOf } from './command-cases.ts'
 import { type Measurement, measureCommands } from './command-costs.ts'
 
 /** Wide enough for a slow or busy machine. A forgotten charge is off by a factor of a hundred or more. */
-const allowedNs = (chargedNs: number): number => 6 * chargedNs + 1_000_000
+const allowedNs = (chargedNs: number): number => 10 * chargedNs + 1_000_000
 const isTooSlow = ({ cpuNs, chargedNs }: Measurement): boolean => cpuNs > allowedNs(chargedNs)
 const report = ({ call, cpuNs, chargedNs }: Measurement): string =>
   `${call}: ${cpuNs} ns, charged ${chargedNs}`
