@@ -35,12 +35,27 @@ export interface AcceptedTunnel {
 
 export type TunnelError = StatementError & { readonly kind: 'cluster' }
 
+/** The first message of a service, and the tunnel through which it may send more. */
+export interface TunnelAnswer {
+  readonly message: Buffer
+  readonly tunnel: Tunnel
+}
+
 export interface ShardTunnels {
   /**
    * Tries the other nodes that serve the shard until one accepts. `done` is called once, asynchronously, and must set
    * the tunnel's handlers at once. After any error but UNKNOWN_OUTCOME, no service has acted on the payload.
    */
   open(request: TunnelRequest, options: ExecuteOptions, done: (opened: Tunnel | TunnelError) => void): void
+  /**
+   * Opens a tunnel, and waits for the service's answer until the deadline. A repeatable request is sent once more if
+   * its target is lost or falls silent.
+   */
+  call(
+    request: TunnelRequest,
+    options: ExecuteOptions,
+    done: (answer: TunnelAnswer | TunnelError) => void,
+  ): void
   /** While `isFull`, the node refuses with OVERLOADED, and the sender tries another. */
   serve(service: string, accept: (accepted: AcceptedTunnel) => void, isFull?: () => boolean): void
   /** The tunnels that are open to and from this node. */

@@ -25,8 +25,6 @@ import type { WriteDone } from './upload.ts'
 
 const SERVICE = 'files'
 const ATTEMPTS = 3
-/** The target answers by the deadline, unless it has stalled. */
-const GRACE_MS = 1_000
 /** A target holds a chunk for each call. Beyond this number, calls wait for their turn. */
 const READS_MAX = 64
 const EMPTY = Buffer.alloc(0)
@@ -135,24 +133,14 @@ export class FileHomes {
     const writer = new ByteWriter()
     writer.text(JSON.stringify(call))
     writer.list(args, (arg) => writer.bytes(arg))
-    const isRepeatable = !('code' in call)
-    const mayAbandon = (): boolean => isRepeatable && attempt === 1
-    const request = { shard, service: SERVICE, payload: [writer.finish()], isRepeatable, mayAbandon }
-    tunnels.open(request, options, (tunnel) => {
-      if ('kind' in tunnel) return done({ ...tunnel, effect: 'none' })
-      let answer: Buffer | StatementError = refusal(isRepeatable ? 'NOT_READY' : 'UNKNOWN_OUTCOME')
-      const timer = clock.setTimer(Math.max(0, options.deadlineMs - clock.monotonicMs()) + GRACE_MS, () =>
-        tunnel.destroy(),
-      )
-      tunnel.onMessage((message) => {
-        const reader = new ByteReader(message)
-        answer = reader.u8() === 1 ? reader.rest() : readStatementError(reader)
-      })
-      tunnel.onClose(() => {
-        timer.cancel()
-        if (Buffer.isBuffer(answer) || !isUnavailable(answer) || attempt === ATTEMPTS) done(answer)
-        else this.#call(shard, call, args, done, attempt + 1)
-      })
+    const request = { shard, service: SERVICE, payload: [writer.finish()], isRepeatable: !('code' in call) }
+    tunnels.call(request, options, (answer) => {
+      if ('kind' in answer) return done({ ...answer, effect: 'none' })
+      const reader = new ByteReader(answer.message)
+      if (reader.u8() === 1) return done(reader.rest())
+      const error = readStatementError(reader)
+      if (!isUnavailable(error) || attempt === ATTEMPTS) done(error)
+      else this.#call(shard, call, args, done, attempt + 1)
     })
   }
 

@@ -26,8 +26,6 @@ import { remoteListing, serveListing } from './listing-tunnel.ts'
 const SERVICE = 'keys'
 /** Takes the place of a command's code. */
 const LISTING = 0xffff_ffff
-/** The target answers by the deadline, unless it has stalled. */
-const GRACE_MS = 1_000
 /** The charge for the objects of a command, which also bounds the number of small ones. */
 const COMMAND_BYTES = 1024
 const NO_NOTE = Buffer.alloc(0)
@@ -151,42 +149,22 @@ export class ShardKeys {
     isRepeatable: boolean,
     options: ExecuteOptions,
     done: (result: ExecuteResult, tunnel?: Tunnel) => void,
-    mayRepeat = isRepeatable,
   ): void {
-    const { tunnels, clock } = this.#options
     const writer = new ByteWriter()
     writer.u64(revisionOf(options))
     writer.u32(code)
     writer.list(args, (arg) => writer.bytes(arg))
     writer.bytes(options.note ?? NO_NOTE)
-    let isAnswered = false
     const request = {
       shard: shardOf(options.session),
       service: SERVICE,
       payload: [writer.finish()],
       isRepeatable,
-      mayAbandon: () => mayRepeat && !isAnswered,
     }
-    tunnels.open(request, options, (tunnel) => {
-      if ('kind' in tunnel) return done(refusal(tunnel.code, tunnel.detail))
-      const timer = clock.setTimer(Math.max(0, options.deadlineMs - clock.monotonicMs()) + GRACE_MS, () =>
-        tunnel.destroy(),
-      )
-      tunnel.onMessage((message) => {
-        const reader = new ByteReader(message)
-        isAnswered = true
-        timer.cancel()
-        done({ error: (reader.text() as ErrorCode) || null, reply: reader.rest() }, tunnel)
-      })
-      tunnel.onClose(() => {
-        timer.cancel()
-        if (isAnswered) return
-        if (mayRepeat) this.#call(code, args, true, options, done, false)
-        else
-          done(
-            refusal(isRepeatable ? 'NOT_READY' : 'UNKNOWN_OUTCOME', 'the connection to the shard was lost'),
-          )
-      })
+    this.#options.tunnels.call(request, options, (answer) => {
+      if ('kind' in answer) return done(refusal(answer.code, answer.detail))
+      const reader = new ByteReader(answer.message)
+      done({ error: (reader.text() as ErrorCode) || null, reply: reader.rest() }, answer.tunnel)
     })
   }
 

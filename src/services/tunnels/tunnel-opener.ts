@@ -22,7 +22,7 @@ export interface TunnelOpenerHost {
 const RETRY_MS = 50
 const RETRY_FOR_MS = 1_000
 /** The target answers by the deadline. Its answer may take this long to arrive. */
-const GRACE_MS = 1_000
+export const GRACE_MS = 1_000
 /** The longest wait for a target that neither accepts nor refuses. */
 const ANSWER_MS_MAX = 60_000
 

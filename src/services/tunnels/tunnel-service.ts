@@ -1,12 +1,18 @@
 /** The ShardTunnels of a node (M26). It admits the tunnels of other nodes, and hands each to the service it names. */
 import { type Accounts, throughVerifier } from '../../api/accounts.ts'
 import { type ExecuteOptions, type Executor, type Principal, ROOT } from '../../api/execute.ts'
-import type { AcceptedTunnel, ShardTunnels, TunnelError, TunnelRequest } from '../../api/shard-tunnels.ts'
+import type {
+  AcceptedTunnel,
+  ShardTunnels,
+  TunnelAnswer,
+  TunnelError,
+  TunnelRequest,
+} from '../../api/shard-tunnels.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
 import { decodePreamble, type TunnelPreamble } from './preamble.ts'
-import { TunnelOpener, type TunnelOpenerHost } from './tunnel-opener.ts'
+import { GRACE_MS, TunnelOpener, type TunnelOpenerHost } from './tunnel-opener.ts'
 
 export interface TunnelServiceOptions extends TunnelOpenerHost {
   readonly accounts: Accounts
@@ -15,6 +21,9 @@ export interface TunnelServiceOptions extends TunnelOpenerHost {
 
 /** A node that lags for longer refuses, so that the sender tries another. */
 const CATALOG_WAIT_MS = 500
+
+/** A closure would let the account's set of holders retain the request until a full GC. */
+const ignoreChange = (): void => {}
 
 export class TunnelService implements ShardTunnels {
   /** R17: the node is shutting down, and takes no new work. */
@@ -33,6 +42,33 @@ export class TunnelService implements ShardTunnels {
 
   open(request: TunnelRequest, options: ExecuteOptions, done: (opened: Tunnel | TunnelError) => void): void {
     new TunnelOpener(this.#options, request, options, done).tryNext()
+  }
+
+  call(
+    request: TunnelRequest,
+    options: ExecuteOptions,
+    done: (answer: TunnelAnswer | TunnelError) => void,
+    mayRepeat = request.isRepeatable,
+  ): void {
+    const { clock } = this.#options
+    let isAnswered = false
+    this.open({ ...request, mayAbandon: () => mayRepeat && !isAnswered }, options, (tunnel) => {
+      if ('kind' in tunnel) return done(tunnel)
+      const leftMs = Math.max(0, options.deadlineMs - clock.monotonicMs())
+      const timer = clock.setTimer(leftMs + GRACE_MS, () => tunnel.destroy())
+      tunnel.onMessage((message) => {
+        isAnswered = true
+        timer.cancel()
+        done({ message, tunnel })
+      })
+      tunnel.onClose(() => {
+        timer.cancel()
+        if (isAnswered) return
+        if (mayRepeat) return this.call(request, options, done, false)
+        const code = request.isRepeatable ? 'NOT_READY' : 'UNKNOWN_OUTCOME'
+        done({ kind: 'cluster', code, detail: 'the connection to the shard was lost' })
+      })
+    })
   }
 
   serve(service: string, accept: (accepted: AcceptedTunnel) => void, isFull = () => false): void {
@@ -60,7 +96,7 @@ export class TunnelService implements ShardTunnels {
         if (typeof principal === 'string') return refuse(principal)
         if (session.closed || !this.#serves(preamble)) return refuse('NOT_READY')
         if (service.isFull()) return refuse('OVERLOADED')
-        if (principal.account !== null) tunnel.onClose(principal.account.hold(() => {}))
+        if (principal.account !== null) tunnel.onClose(principal.account.hold(ignoreChange))
         tunnel.send([])
         service.accept({
           tunnel,
