@@ -60,9 +60,11 @@ const FRAGMENT_BYTES = 64 * 1024
 /** The charge for a fragment's objects, which also bounds the number of small messages in a window. */
 const FRAGMENT_OVERHEAD = 128
 
+const ignore = (): void => {}
+
 export class TunnelStream implements Tunnel {
   readonly id: number
-  reportSilence: () => void = () => {}
+  reportSilence: () => void = ignore
   readonly #carrier: TunnelCarrier
   #state: 'open' | 'ending' | 'closed' = 'open'
   #outgoing: Fragment[] = []
@@ -77,8 +79,8 @@ export class TunnelStream implements Tunnel {
   #owed = 0
   #isPaused = false
   #needsDrain = false
-  #onMessage: (message: Buffer) => void = () => {}
-  #onDrain: () => void = () => {}
+  #onMessage: (message: Buffer) => void = ignore
+  #onDrain: () => void = ignore
   readonly #onClose: ((end: TunnelEnd) => void)[] = []
 
   constructor(id: number, carrier: TunnelCarrier) {
@@ -201,6 +203,9 @@ export class TunnelStream implements Tunnel {
     this.#carrier.forget(this)
     this.#carrier.defer(() => {
       for (const handler of this.#onClose) handler(end)
+      // V8 keeps the former entries of a long-lived Map until a full GC, so they must not retain their requests.
+      this.#onClose.length = 0
+      this.#onMessage = this.#onDrain = this.reportSilence = ignore
     })
   }
 

@@ -74,6 +74,7 @@ export class RemoteRun {
   readonly #done: RemoteDone
   #tunnel: Tunnel | null = null
   #sinks: (OpenedSink & { bytes: number })[] = []
+  #endReviews: (() => void) | null = null
   #retries = 0
   #isSignaled = false
   #hasLostTarget = false
@@ -110,7 +111,7 @@ export class RemoteRun {
     if ('kind' in opened)
       return opened.code === 'UNKNOWN_OUTCOME' ? this.#lose() : this.#fail(opened, 'refused')
     this.#tunnel = opened
-    this.#deps.reviews.add(this)
+    this.#endReviews = this.#deps.reviews.add(this)
     opened.onMessage((message) => this.#read(new ByteReader(message)))
     opened.onClose(() => {
       if (this.#tunnel === opened) this.#lose()
@@ -222,7 +223,7 @@ export class RemoteRun {
   #detach(): void {
     const { control } = this.#work
     this.#tunnel = null
-    this.#deps.reviews.delete(this)
+    this.#endReviews?.()
     if (control === undefined) return
     control.wake = null
     control.isWriting = false

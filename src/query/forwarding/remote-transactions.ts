@@ -65,10 +65,10 @@ export class RemoteTransactions {
       },
     }
     this.#open.set(key, tunnel)
-    reviews.add(watch)
+    const endReviews = reviews.add(watch)
     tunnel.onClose(() => {
       if (this.#open.get(key) === tunnel) this.#open.delete(key)
-      reviews.delete(watch)
+      endReviews()
       release?.()
     })
   }

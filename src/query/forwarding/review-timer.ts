@@ -10,20 +10,23 @@ interface Reviewed {
 
 export class ReviewTimer {
   readonly #clock: Clock
-  readonly #all = new Set<Reviewed>()
+  /** Entries are emptied when they leave, because V8 keeps those of a long-lived Set until a full GC. */
+  readonly #all = new Set<{ work: Reviewed | null }>()
   #isSet = false
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  add(work: Reviewed): void {
-    this.#all.add(work)
+  /** Returns a function that ends the reviews. */
+  add(work: Reviewed): () => void {
+    const entry: { work: Reviewed | null } = { work }
+    this.#all.add(entry)
     this.#schedule()
-  }
-
-  delete(work: Reviewed): void {
-    this.#all.delete(work)
+    return () => {
+      this.#all.delete(entry)
+      entry.work = null
+    }
   }
 
   #schedule(): void {
@@ -32,7 +35,7 @@ export class ReviewTimer {
     this.#clock.setTimer(REVIEW_MS, () => {
       this.#isSet = false
       const nowMs = this.#clock.monotonicMs()
-      for (const work of this.#all) work.review(nowMs)
+      for (const { work } of this.#all) work?.review(nowMs)
       this.#schedule()
     })
   }
