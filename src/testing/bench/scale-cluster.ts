@@ -75,19 +75,19 @@ export class ScaleCluster {
     work: keyof typeof STATEMENTS,
     entrance: ClientEntrance,
     limit: Partial<Pick<HttpLoadOptions, 'requests' | 'ms' | 'perSecond'>>,
+    rows = 1,
   ): Promise<LoopStats> {
+    const sql = STATEMENTS[work].replace(/\(\$1(.*)/, (_, rest) =>
+      Array.from({ length: rows }, (_, at) => `($${at + 1}${rest}`).join(),
+    )
     const port = Array.from({ length: CONNECTIONS }, (_, connection) => {
       const nodes = this.nodesFor(connection % SHARDS, entrance)
       return must(nodes[Math.floor(connection / SHARDS) % nodes.length], 'node').options.httpPort
     })
     // The first request of each connection has written the row with the connection's number.
     const request = (_: number, connection: number): Buffer => {
-      const params = [work === 'INSERT' ? this.written++ : connection]
-      return encodeJsonPost(
-        '/v1/api/sql',
-        { sql: STATEMENTS[work], params },
-        this.#tokens[connection % SHARDS],
-      )
+      const params = work === 'INSERT' ? Array.from({ length: rows }, () => this.written++) : [connection]
+      return encodeJsonPost('/v1/api/sql', { sql, params }, this.#tokens[connection % SHARDS])
     }
     return httpLoad({ port, connections: CONNECTIONS, requests: Number.POSITIVE_INFINITY, ...limit, request })
   }

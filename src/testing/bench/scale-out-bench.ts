@@ -14,8 +14,11 @@ import { STATEMENTS } from './shards-bench.ts'
 
 /** For each node, whose code takes this long to be optimized. */
 const WARM_UP_REQUESTS = 8_000
-/** Inserts per second. Two cores must be enough for six nodes at this rate. */
-const EQUAL_LOAD = 300
+/** Inserts per second, and the rows of each. Two cores must be enough for six nodes at these rates. */
+const EQUAL_LOADS = [
+  [300, 1],
+  [60, 100],
+] as const
 const CPU_SHARE = 0.2
 const ENTRANCES = ['any node', 'leader'] as const
 
@@ -38,10 +41,11 @@ export async function scaleOutBench(rounds: number, share: number, print: Print)
       const requests = share * WARM_UP_REQUESTS * target.pids.length
       for (const work of ['INSERT', 'SELECT'] as const) await target.sql(work, 'any node', { requests })
     }
-    show(
-      [`Busiest node at ${EQUAL_LOAD} inserts per second`, '3 nodes', '6 nodes'],
-      await equalLoad(targets, rounds, ms),
-    )
+    for (const load of EQUAL_LOADS)
+      show(
+        [`Busiest node at ${load.join(' × ')} inserted rows per second`, '3 nodes', '6 nodes'],
+        await equalLoad(targets, load, rounds, ms),
+      )
     show(
       ['CPU time of all nodes per statement, µs', 'Local', 'Tunneled'],
       await tunnels(targets[1] as ScaleCluster, rounds, ms),
@@ -73,15 +77,16 @@ async function compare<Side>(
 
 async function equalLoad(
   targets: readonly ScaleCluster[],
+  [perSecond, rowsEach]: readonly [number, number],
   rounds: number,
   ms: number,
 ): Promise<Comparison[]> {
-  const load = { perSecond: EQUAL_LOAD, requests: (EQUAL_LOAD * ms) / 1_000 }
+  const load = { perSecond, requests: (perSecond * ms) / 1_000 }
   const rows: Comparison[] = []
   for (const entrance of ENTRANCES) {
     const busiest = async (target: ScaleCluster): Promise<number> => {
       const before = target.pids.map((pid) => cpuUs([pid]))
-      await target.sql('INSERT', entrance, load)
+      await target.sql('INSERT', entrance, load, rowsEach)
       return Math.max(...target.pids.map((pid, at) => cpuUs([pid]) - (before[at] ?? 0))) / ms
     }
     rows.push(await compare(`CPU ms per second, clients at ${entrance}`, rounds, targets, busiest))
