@@ -105,6 +105,11 @@ export class PoolClaim {
     return this.#amount
   }
 
+  /** How much more it may take. */
+  get room(): number {
+    return this.#pool.roomFor(this.principal)
+  }
+
   /** What its account holds in all; null while the claim is empty. */
   get share(): Readonly<Usage> | null {
     return this.#share

@@ -215,8 +215,16 @@ export interface NodeMetrics extends GroupMetrics {
   readonly logSync: Histogram
   readonly peers: readonly PeerMetrics[]
   readonly watches: WatchMetrics
+  readonly spills: SpillMetrics
   /** Scheduled backups. */
   readonly backups: BackupMetrics
+}
+
+/** The temporary files of queries. `files` and `writtenBytes` count since this process started. */
+export interface SpillMetrics {
+  readonly files: number
+  readonly writtenBytes: number
+  readonly heldBytes: number
 }
 
 export interface GroupMetrics {

@@ -20,6 +20,7 @@ import { LiveService } from '../query/live/live-service.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import { QueryService } from '../query/query-service.ts'
 import { NodeCrypto } from '../query/runtime/node-crypto.ts'
+import { TemporaryFiles, type TemporaryFilesOptions } from '../query/runtime/temporary-files.ts'
 import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
 import { serveShardCalls } from '../query/statements/shard-calls.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
@@ -52,6 +53,7 @@ export interface NodeServicesOptions extends Pick<TunnelServiceOptions, 'shardMa
   readonly cryptJobs: Jobs
   readonly watchHistoryBytes: number
   readonly clientBytes?: number | undefined
+  readonly temporaryFiles: TemporaryFilesOptions
   readonly backends: Backends
   readonly status: () => NodeStatus
   /** A group's Parquet export; null until the cluster is bootstrapped. */
@@ -96,6 +98,7 @@ export class NodeServices {
       holders: new HolderRegistry(meta, clock),
       clientBytes: options.clientBytes ?? limits.clientBytes,
       transactionMemory: transactionMemoryPool(options.clientBytes),
+      temporaryFiles: new TemporaryFiles(options.temporaryFiles),
       checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,

@@ -170,6 +170,12 @@ export class Node implements Executor {
       cryptJobs: seams.cryptJobs ?? seams.jobs,
       watchHistoryBytes: settings.watchHistoryBytes,
       clientBytes: settings.clientBytes,
+      // R6: queries stop well before the node would report low space, which refuses writes.
+      temporaryFiles: {
+        disk: seams.disk,
+        folder: settings.folder,
+        reserveBytes: 2 * lowSpaceBytes(settings),
+      },
       backends: this.backends,
       shardMap: this.shardMap,
       peers: this.#transport.tunnels,
@@ -363,6 +369,7 @@ export class Node implements Executor {
           return { name: info.name, rttMs, connections, framesDropped, bytesIn, bytesOut }
         }),
       watches: { open: size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
+      spills: this.#services.hosts.meta.temporaryFiles.metrics,
       backups: this.#schedule?.metrics ?? NO_BACKUPS,
     }
   }

@@ -171,10 +171,14 @@ export const limits = {
   sqlBytes: 1 * MiB,
   /** Parameters in one SQL request. */
   sqlParameters: 65_535,
-  /** Memory for the sorting, grouping and results of one query. */
+  /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
   queryBytes: 64 * MiB,
   /** Memory for the plans, values, sorts and results of all statements on one node. A small --memory lowers it. */
   queriesBytes: 256 * MiB,
+  /** Temporary files of the queries on one node. Accounts with the role `user` share half of it. */
+  sqlTemporaryBytes: 32 * 1024 * MiB,
+  /** Temporary files of one account with the role `user`, on one node. */
+  sqlUserTemporaryBytes: 2 * 1024 * MiB,
   /** Nodes that rewriting may duplicate in a SQL expression. For example, x BETWEEN 1 AND 2 duplicates x. */
   sqlExpressionCopies: 10_000,
   /** Characters in a string that a SQL expression produces. */

@@ -24,6 +24,7 @@ import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { NodeCrypto } from './runtime/node-crypto.ts'
 import { absentShard } from './runtime/outcome.ts'
 import type { SqlMemoryPool } from './runtime/query-memory.ts'
+import type { TemporaryFiles } from './runtime/temporary-files.ts'
 import { StatisticsCache } from './statistics/statistics-cache.ts'
 
 export interface QueryHost extends TopicHost {
@@ -37,6 +38,7 @@ export interface QueryHost extends TopicHost {
   /** The node's budget for clients, which the memory pools of SQL follow. */
   readonly clientBytes: number
   readonly transactionMemory: SqlMemoryPool
+  readonly temporaryFiles: TemporaryFiles
   readonly backends: Backends
   readonly shardMap: ShardMap
   readonly tunnels: ShardTunnels

@@ -69,7 +69,7 @@ const cursorOf = (bytes: number, name = 'c'): string =>
   `BEGIN; DECLARE ${name} CURSOR FOR SELECT g FROM generate_series(1, 9999) g
   WHERE g::text <> upper(repeat('€', ${bytes / 2})); FETCH ${name}`
 
-test('R20: root can sort while the DO blocks of a user fill the memory of queries', async (t) => {
+test('R20: root can aggregate while the DO blocks of a user fill the memory of queries', async (t) => {
   lower(t, { queriesBytes: 10 * MB })
   const { ann, root } = await setUp(t)
   const paused = t.mock.method(PausedQueries.prototype, 'add')
@@ -79,10 +79,10 @@ test('R20: root can sort while the DO blocks of a user fill the memory of querie
   const sleeper = await ann()
   sleeper.socket.write(query(`DO $$ DECLARE ${copies} BEGIN PERFORM pg_sleep(600); END $$`))
   await eventually(() => paused.mock.callCount() > 0)
-  const sort = `SELECT count(*) FROM (SELECT repeat('x', 400) || g FROM
-    generate_series(1, 2000) g ORDER BY 1 OFFSET 1) s`
-  assert.equal(await ask(await root(), sort), '1999')
-  assert.equal(await ask(await ann(), sort), 'ERROR 53200')
+  // The state of one group cannot spill.
+  const count = `SELECT count(DISTINCT repeat('x', 400) || g) FROM generate_series(1, 2000) g`
+  assert.equal(await ask(await root(), count), '2000')
+  assert.equal(await ask(await ann(), count), 'ERROR 53200')
   sleeper.socket.resetAndDestroy()
 })
 

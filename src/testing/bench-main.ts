@@ -19,6 +19,7 @@
  *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
+ *   npm run bench -- --spill            a sort, a grouping and a join of 1 GB, or --megabytes N (spill-bench.ts)
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --app              the statements of ORMs and queues, compared with PostgreSQL (app/app-bench.ts)
  *   npm run bench -- --vectors          exact vector search, compared with pgvector (vector-bench.ts)
@@ -69,6 +70,7 @@ import { routinesBench } from './bench/routines-bench.ts'
 import { scaleOutBench } from './bench/scale-out-bench.ts'
 import { searchBench } from './bench/search/search-bench.ts'
 import { shardsBench } from './bench/shards-bench.ts'
+import { spillBench } from './bench/spill-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
 import { tpcbBench } from './bench/tpcb-bench.ts'
 import { tpchBench } from './bench/tpch/tpch-bench.ts'
@@ -106,6 +108,8 @@ const { values } = parseArgs({
     tpcb: { type: 'boolean', default: false },
     protocol: { type: 'string', default: 'simple' },
     scans: { type: 'boolean', default: false },
+    spill: { type: 'boolean', default: false },
+    megabytes: { type: 'string' },
     tpch: { type: 'boolean', default: false },
     app: { type: 'boolean', default: false },
     schema: { type: 'string' },
@@ -121,7 +125,7 @@ const { values } = parseArgs({
   },
 })
 
-function positive(name: 'rounds' | 'minutes' | 'seconds', fallback = 1): number {
+function positive(name: 'rounds' | 'minutes' | 'seconds' | 'megabytes', fallback = 1): number {
   const number = Number(values[name] ?? fallback)
   assert.ok(number > 0, `--${name} requires a number above 0`)
   return number
@@ -167,6 +171,7 @@ function bench(): Promise<readonly object[]> {
   if (values.vectors) return vectorBench({ rounds, rows: 100_000 * share }, print)
   if (values.search) return searchBench({ rounds, rows: quick ? 10_000 : 200_000, folder }, print)
   if (values.scans) return scanBench(sqlOptions, print)
+  if (values.spill) return spillBench(positive('megabytes', quick ? 50 : 1_000), print)
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)
     return tpchBench({ scales, queries: values.queries?.split(',').map(Number), rounds, folder }, print)

@@ -68,7 +68,8 @@ test('Q11: the long values of MIN and MAX count for the query', async () => {
   const node = await withRows(40, 1)
   // Grouping by the key itself would stop after the first group.
   const text = 'SELECT COUNT(*), MAX(REPEAT(big, 1000000)) FROM t GROUP BY k + 1 LIMIT 1'
-  await assert.rejects(node.rows(text), { code: 'QUERY_TOO_LARGE' })
+  const peak = /peak memory (\d+)/.exec(`${await node.rows(`EXPLAIN ANALYZE ${text}`)}`)
+  assert.ok(Number(peak?.[1]) > 40_000_000)
 })
 
 test('Q11: a short text cannot make a huge plan', async () => {

@@ -3,7 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { ExplainOptions } from '../../sql/parser/syntax.ts'
-import { explainSelect, rowsText, withoutEstimate } from '../../sql/planner/explain.ts'
+import { explainSelect, rowsText, spilledText, withoutEstimate } from '../../sql/planner/explain.ts'
 import { explainAsJson } from '../../sql/planner/explain-json.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import type { PrintedValue } from '../../sql/printer/expression.ts'
@@ -66,16 +66,19 @@ export function analyze(
     const { plan, frame, counts, peakBytes } = must(last, 'run of the explained statement')
     const { kind, count } = outcome.result
     const verb = kind === 'changed' ? 'Changed' : 'Returned'
-    const read = [...(counts?.values() ?? [])].reduce((sum, each) => sum + each.read, 0)
+    const nodes = [...(counts?.values() ?? [])]
+    const read = nodes.reduce((sum, each) => sum + each.read, 0)
+    const spilled = nodes.reduce((sum, { spilledBytes = 0 }) => sum + spilledBytes, 0)
     const time = (clock.monotonicMs() - beganMs).toFixed(3)
     const lockMs = Number((waits.lockMs - earlierLockMs).toFixed(3))
     const waited = lockMs > 0 ? `, including ${lockMs} ms of lock waits` : ''
     const rows = `${verb} ${rowsText(count)}, read ${rowsText(read)}`
-    const line = `${rows}, peak memory ${peakBytes} bytes, execution time ${time} ms${waited}`
+    const line = `${rows}, peak memory ${peakBytes} bytes${spilledText(spilled)}, execution time ${time} ms${waited}`
     const properties = {
       [`Rows ${verb}`]: count,
       'Rows Read': read,
       'Peak Memory Bytes': peakBytes,
+      ...(spilled > 0 && { 'Spilled Bytes': spilled }),
       'Lock Wait Time': lockMs,
       'Execution Time': Number(time),
     }

@@ -53,7 +53,7 @@ test('Q11: a query that fails or stops early releases everything', async (t) => 
     [`WITH c AS (SELECT b.k ${join}) SELECT * FROM c, c d LIMIT 1`, /^rows$/],
     [`SELECT EXISTS (SELECT DISTINCT b.k ${join})`, /^rows$/],
     [`EXPLAIN ANALYZE SELECT 1 ${join} LIMIT 1`, /^rows$/],
-    [OVERSIZED['long values in a hash table'] as string, /limit queryBytes/],
+    [OVERSIZED['long values in one group'] as string, /limit queryBytes/],
   ] as const) {
     assert.match(await node.message(text), outcome, text)
     assert.deepEqual(held(), [0, 0], text)

@@ -23,6 +23,7 @@ import { bytesOfConstants, bytesOfParameters, SMALL_VALUES_BYTES } from '../runt
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory, SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { WaitingQuery } from '../runtime/query-requests.ts'
+import { QuerySpillSpace, type TemporaryFiles } from '../runtime/temporary-files.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import type { SqlReadOutcome } from '../scans/reads.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
@@ -48,6 +49,8 @@ export class SelectRun {
    * search path does. The query is then planned again if the read barrier has brought a newer schema.
    */
   schema: { readonly definitions: Definitions } | null = null
+  /** Set it before the run starts, to let its operators spill. */
+  temporaryFiles: TemporaryFiles | undefined
   openWriter: OpenWriter | undefined
   /** Set if it uses sequences or advisory locks. It is called before each attempt, and may throw SqlFailure. */
   onAttempt: ((query: WaitingQuery) => void) | undefined
@@ -62,6 +65,7 @@ export class SelectRun {
   #valueBytes: number | null = null
   /** Any plan must fit on an idle node, together with the rows of its query. */
   readonly #maxPlanBytes: number
+  #spill: QuerySpillSpace | undefined
   #sink: RowSink | null = null
   /** The slice of the current step. */
   #slice: Slice | null = null
@@ -123,23 +127,26 @@ export class SelectRun {
 
   /** Runs the plan on the rows of `sources`. */
   over(sources: RowSources, ready: () => void, writer?: RowWriter): QueryExecution {
-    const { counts } = this
+    const { call, counts, temporaryFiles } = this
     const frame = this.frame as Execution['frame']
     const scanMemory =
       this.plan.tableQuery === null
         ? this.#scanMemory
         : { take: (bytes: number) => (this.storedBytes += bytes) }
+    const result = this.#begin()
+    this.#spill =
+      temporaryFiles && new QuerySpillSpace(temporaryFiles, call.options.principal, this.#memory, ready)
     const options = {
       frame,
       memory: this.#memory,
       batchMemory: this.#batchMemory,
       scanMemory,
+      spill: this.#spill,
       sources,
       writer,
       counts,
       ready,
     }
-    const result = this.#begin()
     const work = this.#compiled.start(options, {
       add: (row) => {
         // Operators repeat a column without evaluating it, so this is the first place that sees a row's full size.
@@ -217,6 +224,7 @@ export class SelectRun {
   }
 
   #release(): void {
+    this.#spill?.close()
     this.#memory.release()
     this.#batchMemory.release()
     this.#scanMemory.release()

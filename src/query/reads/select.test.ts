@@ -221,9 +221,11 @@ test('a query ends when its client is gone, and at its deadline', async () => {
 })
 
 test('Q11: an operator that keeps too much is refused by its name, and gives everything back', async () => {
-  const wide = 'SELECT REPEAT(kind::TEXT, 20000) FROM growing ORDER BY 1'
-  await assert.rejects(node.rows(wide), { code: 'QUERY_TOO_LARGE', message: /^ORDER BY needs more than/ })
-  assert.equal((await node.rows(`${wide} LIMIT 3`)).length, 3)
+  const wide = 'SELECT MAX(REPEAT(kind::TEXT, 20000)) OVER () FROM growing'
+  await assert.rejects(node.rows(wide), {
+    code: 'QUERY_TOO_LARGE',
+    message: /^A window function needs more than/,
+  })
   for (let i = 0; i < 5; i++) await assert.rejects(node.rows(wide), { code: 'QUERY_TOO_LARGE' })
 })
 

@@ -42,8 +42,6 @@ import {
 } from './table-sources.ts'
 
 const FETCHED_ROW_BYTES = 192
-/** A query on rows that were fetched for it has no call that waits. */
-const NEVER_WAITS = (): void => {}
 
 export type SelectPlans = PlanCache<CompiledPlan>
 
@@ -116,6 +114,7 @@ export function runSelect(
 ): void {
   const run = (onAttempt: SelectRun['onAttempt'], end: typeof done): void => {
     const select = new SelectRun(call, prepared, frame, reads.memory)
+    select.temporaryFiles = host.temporaryFiles
     select.openWriter = openWriter
     select.onAttempt = onAttempt
     call.onRun?.(select)
@@ -333,8 +332,9 @@ function readOneTable(
   const { table } = query
   const { tables, transaction } = call
   if (transaction?.allowsFastPath(table.id) === false) return readTables(host, reads, run, end)
-  const answer = (source: RowSource): void =>
-    reads.runAtOnce(call, () => run.over(() => source, NEVER_WAITS), end)
+  // The query gets a task only if it pauses.
+  const ready = (): void => call.control.ready?.()
+  const answer = (source: RowSource): void => reads.runAtOnce(call, () => run.over(() => source, ready), end)
   const options = call.control.outer === null ? call.options : reads.optionsOf(call, [table])
   if (query.isCounted) {
     return reads.confirm(options, (error) => {

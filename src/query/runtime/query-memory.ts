@@ -8,6 +8,9 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { PausedQueries } from './paused-queries.ts'
 
+/** With less memory than this, spilling would write tiny runs and free next to nothing. */
+const MIN_WORK_BYTES = 512 * 1024
+
 /** Called when `bytes` do not fit. It either frees some memory or throws SqlFailure. */
 type OnFull = (principal: Principal, bytes: number) => void
 
@@ -78,6 +81,12 @@ export class QueryMemory implements MemoryAccount {
     while (!claim.tryAdd(bytes)) this.#onFull(claim.principal, bytes)
     if (claim.amount > this.peakBytes) this.peakBytes = claim.amount
     assert(claim.amount >= 0, 'A query released more memory than it reserved')
+  }
+
+  /** O13: what an operator that holds `heldBytes` could have in all. It leaves half of the pool's room to others. */
+  availableTo(heldBytes: number): number {
+    const inQuery = heldBytes + this.#maxBytes - this.bytes
+    return Math.max(MIN_WORK_BYTES, Math.min(inQuery, (heldBytes + this.#claim.room) / 2))
   }
 
   /** Like take(), for the new total. */

@@ -53,12 +53,16 @@ export function explainAsJson(
 }
 
 /** PostgreSQL reports the averages of a node's runs. */
-function actualRows(node: PlanNode, { runs = 0, rows = 0, read = 0 }: Partial<NodeCounts> = {}): Properties {
+function actualRows(
+  node: PlanNode,
+  { runs = 0, rows = 0, read = 0, spilledBytes = 0 }: Partial<NodeCounts> = {},
+): Properties {
   const average = (total: number): number => Math.round(total / Math.max(1, runs))
   const isFiltered = node.kind === 'scan' && node.filter !== null
   return {
     'Actual Rows': average(rows),
     'Actual Loops': runs,
+    ...(spilledBytes > 0 && { 'Spilled Bytes': spilledBytes }),
     ...(isFiltered && { 'Rows Removed by Filter': average(read - rows) }),
   }
 }

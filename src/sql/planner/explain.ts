@@ -74,6 +74,10 @@ export function withoutEstimate(line: string): string {
   return line.replace(/, about \S+ rows?(?=[^'"]*$)/, '')
 }
 
+export function spilledText(bytes = 0): string {
+  return bytes === 0 ? '' : `, spilled ${bytes} bytes`
+}
+
 /** A long expression is cut, so that a plan that repeats it stays small. */
 const MAX_TEXT = 2_000
 /** A long value is cut first, because escaping thousands of them would take minutes and gigabytes. */
@@ -162,8 +166,9 @@ class Explainer {
     }
     const texts = this.#texts(node)
     if (texts.length > 0) this.#reach(node, depth, texts.join(', '))
+    const spilled = spilledText(this.#counts?.get(node)?.spilledBytes)
     texts.forEach((text, i) => {
-      this.#line(`${text}, ${this.#rows(node, node.rows, 'rows')}`, depth + i)
+      this.#line(`${text}, ${this.#rows(node, node.rows, 'rows')}${i === 0 ? spilled : ''}`, depth + i)
     })
     const below = depth + texts.length
     if (node.kind === 'join' && node.lookups !== null) this.#addLookups(node, below)

@@ -161,6 +161,8 @@ export interface JoinNode extends Estimate {
   readonly condition: Expression | null
   /** The side that is held in memory. Rows come in the order of the other side. */
   readonly builds: 'left' | 'right'
+  /** The plan relies on that order, so a join that spills must restore it. */
+  readonly keepsOrder: boolean
   /** The hash table serves all runs of the node, because its side does not depend on outer columns. */
   readonly isReused: boolean
   /** A hash table that gets too large may be joined in chunks, each of which reads the other side again. */

@@ -58,7 +58,7 @@ export async function withServerPair<T>(
   if (!isLoaded) for (const path of [ours, theirs]) await rm(path, { recursive: true, force: true })
   await mkdir(directory, { recursive: true })
   const nodePort = await freePorts(1)
-  const flags = { 'block-cache-bytes': CACHE_BYTES, 'postgres-port': nodePort }
+  const flags = { 'block-cache-bytes': CACHE_BYTES, 'postgres-port': nodePort, 'sql-timeout': '3600000ms' }
   return withCluster({ size: 1, flags, dataFolders: [ours] }, async (cluster) => {
     const postgres = await startPostgres(POSTGRES_SETTINGS, theirs)
     if (postgres === null) throw new Error('This benchmark requires PostgreSQL, which is not installed')

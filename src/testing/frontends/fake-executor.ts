@@ -51,6 +51,7 @@ import type { Listings } from '../../services/listings.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import { TunnelLinks } from '../../transport/tunnel-links.ts'
+import { SpillDisk } from '../queries/spill-disk.ts'
 import { inlineCryptJobs, quickPasswords } from '../sim/password-work.ts'
 import { MapStore } from '../storage/map-store.ts'
 import { realClock } from './real-clock.ts'
@@ -101,6 +102,7 @@ export class FakeExecutor implements Executor {
   isRecording = false
   isHolding: boolean
   /** Overrides of status(). */
+  readonly spillDisk = new SpillDisk(setImmediate)
   overrides: Partial<NodeStatus> = {}
   /** What position() reports while this node is not the leader. */
   sinceLedMs = Infinity
@@ -143,6 +145,7 @@ export class FakeExecutor implements Executor {
       cryptJobs: inlineCryptJobs(clock),
       passwordRules: options.passwordRules,
       watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
+      temporaryFiles: this.spillDisk.options,
       backends: this.backends,
       shardMap: this.shardMap,
       peers: new TunnelLinks(realClock, (_, done) => realClock.defer(() => done(null))),
@@ -341,6 +344,7 @@ export class FakeExecutor implements Executor {
     const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
     return {
       stages,
+      spills: this.hosts.meta.temporaryFiles.metrics,
       logSync: new Histogram(),
       peers: [],
       clockSkewMs: this.clockSkewMs,

@@ -46,6 +46,7 @@ export function startSelect(
   sources: RowSources,
   environment = CLASSIC,
   counts: SelectRun['counts'] = null,
+  temporaryFiles?: SelectRun['temporaryFiles'],
 ): StartedSelect {
   const [parsed] = parse(text, environment.dialect)
   assert(parsed?.statement.kind === 'select', 'Expected a SELECT')
@@ -63,6 +64,7 @@ export function startSelect(
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, queryMemoryPool())
   run.counts = counts
+  run.temporaryFiles = temporaryFiles
   return { plan, values, rows: result.rows, work: run.over(sources, () => {}) }
 }
 

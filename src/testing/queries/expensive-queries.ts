@@ -110,15 +110,12 @@ export const ENDLESS: Readonly<Record<string, string>> = {
 /** Queries that need more memory than a query may have. */
 export const OVERSIZED: Readonly<Record<string, string>> = {
   'the rows of a cross join': `SELECT *, REPEAT('x', 1000) FROM many a, many b`,
-  'a sorted cross join': `SELECT a.k FROM many a, many b ORDER BY a.k + b.k, REPEAT('x', 1000 + a.n)`,
   'an endless recursion': `${FOREVER} SELECT n, REPEAT('x', 1000) FROM r`,
   'a recursion that doubles its rows':
     'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n FROM r, (VALUES (1), (2)) v) SELECT COUNT(*) FROM r',
   'a recursion that doubles a value':
     "WITH RECURSIVE r (t) AS (SELECT 'x' UNION ALL SELECT t || t FROM r) SELECT COUNT(*) FROM r",
-  'long values in a hash table': `WITH a AS NOT MATERIALIZED (SELECT k || ${MEGABYTE} AS t FROM many)
-    SELECT COUNT(*) FROM a FULL JOIN a b USING (t)`,
-  'long values in a set operation': `SELECT k || ${MEGABYTE} FROM many INTERSECT SELECT k || ${MEGABYTE} FROM many`,
+  'long values in one group': `SELECT COUNT(DISTINCT k || ${MEGABYTE}) FROM many`,
   'long values in a WITH query': `WITH a AS MATERIALIZED (SELECT k || ${MEGABYTE} AS t FROM many)
     SELECT MAX(a.t), MAX(b.t) FROM a, a b`,
   'long values in a window': `SELECT MAX(k || ${MEGABYTE}) OVER () FROM many`,

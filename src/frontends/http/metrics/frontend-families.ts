@@ -102,6 +102,21 @@ export const frontendFamilies: readonly MetricFamily[] = [
     return [[['channel'], channel.size] as const, [['pattern'], pattern.size] as const]
   }),
   gauge('kvorum_subscribers', 'Redis clients with subscriptions.', ({ frontend }) => subscribers(frontend)),
+  counter(
+    'kvorum_sql_temporary_files_total',
+    'Temporary files created, one for each query that spilled to disk.',
+    ({ measured }) => measured.spills.files,
+  ),
+  counter(
+    'kvorum_sql_spilled_bytes_total',
+    'Bytes that queries have written to temporary files.',
+    ({ measured }) => measured.spills.writtenBytes,
+  ),
+  gauge(
+    'kvorum_sql_temporary_bytes',
+    'Size of the temporary files of running queries.',
+    ({ measured }) => measured.spills.heldBytes,
+  ),
   gauge('kvorum_watchers', 'Open watches over HTTP.', ({ measured }) => measured.watches.open),
   gauge(
     'kvorum_watch_history_bytes',

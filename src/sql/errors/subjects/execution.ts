@@ -25,6 +25,24 @@ export const executionErrors = {
     text: 'the queries running on this node need more than {0} bytes of memory in total (limit queriesBytes)',
     hint: 'try again later',
   },
+  TEMPORARY_DISK_FULL: {
+    number: 4100,
+    state: '53100',
+    text: 'could not write to a temporary file: the disk of this node has too little free space',
+    hint: 'sort, group or join fewer rows or columns, or free some disk space',
+  },
+  TEMPORARY_FILES_TOO_LARGE: {
+    number: 4101,
+    state: '53400',
+    text: 'the temporary files of {0} would exceed {1} bytes (limit {2})',
+    hint: 'sort, group or join fewer rows or columns, or run fewer such queries at once',
+  },
+  TEMPORARY_FILE_FAILED: {
+    number: 4102,
+    state: '58030',
+    text: 'could not use a temporary file: {0}',
+    hint: 'check the disk of this node, or use another node',
+  },
   STATE_GONE: {
     number: 519,
     state: '53000',

@@ -1,22 +1,27 @@
 /**
  * Grouping and sorting, which need their whole input, or a segment of a sorted one, before they can yield a row. They
- * feed it to the row operators that write plans use too, so that a query gives the same result inside a transaction.
+ * share their hash tables and comparisons with write plans, so that a query gives the same result inside a transaction.
  */
 
+import { aggregateArguments } from '../../binder/bound-query.ts'
 import { columnNumber } from '../../binder/column-numbers.ts'
 import { type Evaluate, nodesOf } from '../../expression/expression.ts'
+import { Suspension } from '../../expression/suspension.ts'
 import { type AggregateNode, expressionsOf, type SortNode } from '../../planner/plan.ts'
-import type { Tuple, Value } from '../../types/value.ts'
-import { compileGrouping, HashAggregate, isPlainAggregate } from '../pipeline/hash-aggregate.ts'
-import type { ComputedRow, Operator } from '../pipeline/operator.ts'
+import type { Tuple } from '../../types/value.ts'
+import { compileGrouping, isPlainAggregate } from '../pipeline/hash-aggregate.ts'
 import { rowOrder } from '../pipeline/row-order.ts'
-import { FullSort } from '../pipeline/sort.ts'
+import type { SortSpec } from '../pipeline/sort.ts'
 import { TopN } from '../pipeline/top-n.ts'
-import { type Batch, BatchBuilder, type Column } from './batch.ts'
+import { ExternalSort, NO_VALUES, positionsFrom, sortedBatches, sortRowOf } from '../spill/external-sort.ts'
+import { SHARES, WorkMemory } from '../spill/work-memory.ts'
+import type { Batch, Column } from './batch.ts'
+import { BatchSink } from './batch-sink.ts'
 import { DistanceFilter, distanceKeyOf } from './distance-filter.ts'
-import { GroupingSetsRun } from './grouping-sets.ts'
+import { type GroupingSpec, GroupTables } from './group-tables.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
+  type BatchRow,
   type CompiledNode,
   eachRow,
   type Input,
@@ -24,9 +29,8 @@ import {
   type Pauses,
   type Steps,
 } from './operator-run.ts'
-import { batchesOf } from './scan.ts'
 import { inSegments } from './sorted-inputs.ts'
-import { compileCounts } from './streaming.ts'
+import { compileCounts, picked, rowsBetween } from './streaming.ts'
 import { compileVector, type EvaluateBatch } from './vectors.ts'
 
 export function compileAggregate(node: AggregateNode, compile: CompileNode): CompiledNode {
@@ -43,26 +47,21 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
     ...keys.map(({ column }) => column),
     ...aggregates.map((_one, i) => columnNumber(node.relation, i)),
   ]
-  const { sets } = node
-  if (sets !== null) {
-    const run = (operator: OperatorRun): Steps => {
-      const state = new GroupingSetsRun(grouped, sets, operator)
-      return throughSink(operator, state.repeated(operator.open(input)), columns.length, (next) =>
-        state.sink(next),
-      )
-    }
-    return { node, columns, run }
+  const read = withColumnsOf(aggregates.flatMap(aggregateArguments))
+  const spec: GroupingSpec = {
+    node,
+    grouped,
+    isArgument: input.columns.map((column) => read.has(column)),
+    presorted: node.presorted.map(({ expression }) => layout.positionOf(expression.column)),
   }
   const wanted = isFirst ? 1 : Number.POSITIVE_INFINITY
-  const vectors = isFirst ? null : compileVectors(node, layout)
-  const group = (operator: OperatorRun, all: Input): Steps =>
-    throughSink(
-      operator,
-      all,
-      columns.length,
-      (next) => new HashAggregate(grouped, operator, next),
-      vectors === null ? addRows : (_operator, sink, rows) => addBatches(operator, sink, rows, vectors),
-    )
+  const vectors = isFirst || node.sets !== null ? null : compileVectors(node, layout)
+  function* group(operator: OperatorRun, rows: Input): Steps {
+    const groups = new GroupTables(operator, spec)
+    if (vectors !== null) yield* addBatches(operator, groups, rows, vectors)
+    else yield* addRows(operator, groups, node.sets === null ? rows : groups.forEachSet(rows))
+    yield* groups.rows()
+  }
   if (node.presorted.length > 0) return { node, columns, run: inSegments(input, node.presorted, group) }
   return { node, columns, run: (operator) => group(operator, operator.open(input, wanted)) }
 }
@@ -88,22 +87,27 @@ function compileVectors(node: AggregateNode, layout: Layout): GroupingVectors | 
   return { keys: keys as EvaluateBatch[], args: args.map((arg) => arg ?? null) }
 }
 
+function addRows(operator: OperatorRun, groups: GroupTables, input: Input): Pauses {
+  return eachRow(operator, input, null, (row) => groups.add(row))
+}
+
 function* addBatches(
   operator: OperatorRun,
-  sink: HashAggregate,
+  groups: GroupTables,
   input: Input,
   vectors: GroupingVectors,
 ): Pauses {
   for (const batch of input) {
     if (typeof batch === 'string') yield batch
-    else yield* addBatch(operator, sink, batch, vectors)
+    else if (groups.isFull) yield* addRows(operator, groups, [batch])
+    else yield* addBatch(operator, groups, batch, vectors)
   }
 }
 
 /** A function of its own, so that the columns are unreachable while the next batch is made. */
 function* addBatch(
   operator: OperatorRun,
-  sink: HashAggregate,
+  groups: GroupTables,
   batch: Batch,
   vectors: GroupingVectors,
 ): Pauses {
@@ -116,14 +120,15 @@ function* addBatch(
     args = vectors.args.map((arg) => arg?.(batch, frame) ?? null)
   } catch {
     // The closures decide whether this is an error, and where.
-    return yield* addRows(operator, sink, [batch])
+    return yield* addRows(operator, groups, [batch])
   }
   let at = 0
   yield* operator.drive(null, () => {
     execution.slice.weigh?.(STEP_BYTES)
-    at = sink.addColumns(keys, args, at, Math.min(batch.count, at + stepRows))
-    return at < batch.count
+    at = groups.table.addColumns(keys, args, at, Math.min(batch.count, at + stepRows))
+    return at < batch.count && !groups.isFull
   })
+  if (at < batch.count) yield* addRows(operator, groups, [rowsBetween(batch, at, batch.count)])
 }
 
 export function compileSort(node: SortNode, needed: Needed, compile: CompileNode): CompiledNode {
@@ -131,14 +136,26 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
   const input = compile(node.input, withColumnsOf(keys, needed))
   const layout = new Layout(input.columns)
   const { columns, positions } = layout.keep(needed)
-  const values = positions.map(
+  // A sorted row has the keys, and then the other columns.
+  const sortedBy = keys.map(({ column }) => layout.positionOf(column))
+  const isKey = new Set(sortedBy)
+  const stored = [...sortedBy, ...positions.filter((position) => !isKey.has(position))]
+  const shown = positions.map(new Layout(stored).positionOf)
+  const values = stored.map(
     (position): Evaluate =>
       (row) =>
         row.at(position),
   )
-  const spec = { keys: keys.map(layout.compile), directions: node.keys, order: rowOrder(node.keys), values }
+  const spec: SortedColumns = {
+    node,
+    stored,
+    shown,
+    keys: keys.map(layout.compile),
+    directions: node.keys,
+    order: rowOrder(node.keys),
+    values,
+  }
   const counts = node.top && compileCounts(node.top)
-  const [first] = node.keys
   const distance = node.top === null || node.presorted.length > 0 ? null : distanceKeyOf(node)
   const query = distance && layout.compile(distance.query)
   const minuend = distance?.minuend && layout.compile(distance.minuend)
@@ -156,64 +173,72 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
         nearest.start(query(row, operator.frame) as Float32Array, minuend?.(row, operator.frame) ?? null)
       nearest.bound = bound
     }
-    const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending, onBound)
     yield* limit === Number.POSITIVE_INFINITY
-      ? throughSink(operator, rows, columns.length, (next) => new FullSort(spec, operator, next))
-      : throughSink(
-          operator,
-          rows,
-          columns.length,
-          (next) => new TopN(offset + limit, spec, operator, next),
-          addTop,
-        )
+      ? allRows(operator, spec, rows)
+      : topRows(operator, spec, rows, offset + limit, onBound)
   }
   return { node, columns, run: node.presorted.length > 0 ? inSegments(input, node.presorted, sort) : sort }
 }
 
 type OnBound = (bound: number, row: Tuple) => void
 
-/** Feeds a top-N sort, but skips the rows whose first key is a number beyond its bound. */
-function topRows(position: number, isDescending: boolean, onBound: OnBound): Feed<TopN> {
-  return (operator, sink, input) =>
-    eachRow(operator, input, null, (row) => {
-      const { bound } = sink
-      if (typeof bound === 'number') {
-        onBound(bound, row)
-        const values = row.columns[position] as Column
-        let { index } = row
-        for (; index < row.count - 1; index++) {
-          const value = values[index]
-          if (typeof value !== 'number' || !(isDescending ? value < bound : value > bound)) break
-        }
-        row.index = index
-      }
-      return sink.add(row)
-    })
+interface SortedColumns extends SortSpec {
+  readonly node: SortNode
+  /** The input positions of the values of a sorted row, and the positions of the result's columns among those. */
+  readonly stored: readonly number[]
+  readonly shown: readonly number[]
 }
 
-/** Passes all of an input to a row operator. */
-type Feed<Sink> = (operator: OperatorRun, sink: Sink, input: Input) => Pauses
+function* allRows(operator: OperatorRun, { node, stored, shown }: SortedColumns, input: Input): Steps {
+  const sort = new ExternalSort({ operator, node, name: 'ORDER BY' }, node.keys, SHARES.whole)
+  yield* sort.addAll(input, stored)
+  yield* sortedBatches(operator, yield* sort.finish(), shown)
+}
 
-const addRows: Feed<Operator> = (operator, sink, input) =>
-  eachRow(operator, input, null, (row) => sink.add(row))
-
-/** Feeds `input` to the row operator that `open` creates, and yields what that emits at the end. */
-function* throughSink<Sink extends Operator>(
+/** Keeps the first `count` rows in a heap. If they do not fit, it sorts all rows, and the limit drops the rest. */
+function* topRows(
   operator: OperatorRun,
+  spec: SortedColumns,
   input: Input,
-  width: number,
-  open: (next: Operator<ComputedRow>) => Sink,
-  feed: Feed<Sink> = addRows,
+  count: number,
+  onBound: OnBound,
 ): Steps {
-  const out = new BatchBuilder(width, operator.wanted)
-  const sink = open({
-    add: ({ values }) => {
-      for (let i = 0; i < width; i++) out.set(i, values[i] as Value)
-      out.endRow()
+  const { node, stored, shown } = spec
+  const memory = new WorkMemory(operator, SHARES.whole)
+  const sink = new BatchSink(operator, stored.length)
+  const top = new TopN(count, spec, { frame: operator.frame, memory }, sink)
+  const drainHeap = (): Steps => sink.batches((slice) => top.finish(slice))
+  let sort = null as ExternalSort | null
+  function* overflow(): Pauses {
+    sort = new ExternalSort({ operator, node, name: 'ORDER BY' }, node.keys)
+    yield* sort.addAll(drainHeap(), positionsFrom(0, stored.length))
+    memory.release()
+  }
+  yield* eachRow(operator, input, null, (row) => {
+    if (memory.isFull) throw new Suspension(overflow())
+    if (sort !== null) {
+      sort.makeRoom()
+      sort.add(sortRowOf(NO_VALUES, row, stored))
       return true
-    },
-    finish: () => true,
+    }
+    const { bound } = top
+    if (typeof bound === 'number') {
+      onBound(bound, row)
+      skipBeyond(bound, row, spec)
+    }
+    return top.add(row)
   })
-  yield* feed(operator, sink, input)
-  yield* batchesOf(operator, out, { step: (slice) => (sink.finish(slice) ? 'done' : 'again') })
+  yield* sort === null ? picked(drainHeap(), shown) : sortedBatches(operator, yield* sort.finish(), shown)
+}
+
+/** Moves past the rows whose first key is a number beyond `bound`, but not past the last row of the batch. */
+function skipBeyond(bound: number, row: BatchRow, { stored, directions }: SortedColumns): void {
+  const values = row.columns[stored[0] as number] as Column
+  const isDescending = directions[0]?.isDescending
+  let { index } = row
+  for (; index < row.count - 1; index++) {
+    const value = values[index]
+    if (typeof value !== 'number' || !(isDescending ? value < bound : value > bound)) break
+  }
+  row.index = index
 }

@@ -73,13 +73,14 @@ export class CompiledPlan {
     options: ExecutionOptions,
     output: Operator<ComputedRow>,
   ): { step(slice: Slice): PauseReason | 'done' } {
-    const { frame, memory, batchMemory, scanMemory, sources, writer, counts, ready } = options
+    const { frame, memory, batchMemory, scanMemory, spill, sources, writer, counts, ready } = options
     const subqueries = this.#subqueries
     const execution: Execution = {
       frame,
       memory,
       batchMemory,
       scanMemory,
+      spill,
       sources,
       writer,
       counts,

@@ -39,6 +39,8 @@ export class HashTable {
   readonly next: number[] = []
   /** For the first row of a chain: its last row. */
   readonly #last: number[] = []
+  /** The rows of a chain share one instance of their key. */
+  readonly #keys: HashKey[] = []
   readonly #first = new GrowingMap<HashKey, number>()
   readonly #memory: MemoryAccount
   readonly #operator: string
@@ -62,6 +64,7 @@ export class HashTable {
     this.next.push(NO_ROW)
     this.#last.push(row)
     const first = this.find(key)
+    this.#keys.push(first === NO_ROW ? key : this.keyAt(first))
     if (first !== NO_ROW) {
       this.next[this.#last[first] as number] = row
       this.#last[first] = row
@@ -71,6 +74,10 @@ export class HashTable {
     }
     this.#memory.take(bytes, this.#operator)
     this.#bytes += bytes
+  }
+
+  keyAt(row: number): HashKey {
+    return this.#keys[row] as HashKey
   }
 
   get keyCount(): number {

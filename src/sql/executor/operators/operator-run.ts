@@ -1,6 +1,6 @@
 /**
  * Running operators (P8). An operator is a generator that pulls batches from its inputs and yields its own. It can
- * pause anywhere by yielding 'again', when the time slice is over, or 'waiting', when a row source waits for the disk.
+ * pause anywhere by yielding 'again', when the time slice is over, or 'waiting', when it waits for the disk.
  *
  * Invariants:
  * - A pause is passed on at once, before any other work. A wake-up could otherwise come before the query waits for it.
@@ -25,6 +25,7 @@ import type { IndexDefinition } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../pipeline/operator.ts'
+import type { SpillSpace } from '../spill/spill-space.ts'
 import { type Batch, type BatchBuilder, type Column, emptyBatch, ROW_BY_ROW } from './batch.ts'
 import type { DistanceFilter } from './distance-filter.ts'
 import { filtersBelow, type KeyFilter } from './key-filter.ts'
@@ -79,6 +80,8 @@ export interface NodeCounts {
   read: number
   /** The entries of GIN indexes that a scan has read or searched for. */
   entries?: number
+  /** What it has written to the temporary file. */
+  spilledBytes?: number
   /** The index on which a scan has continued, or null for the primary key. */
   switchedTo?: IndexDefinition | null
 }
@@ -93,6 +96,8 @@ export interface Execution extends Waiter {
   readonly batchMemory: MemoryAccount
   /** For the stored data that open scans keep reachable. */
   readonly scanMemory?: MemoryAccount | undefined
+  /** Without it, whatever does not fit in memory fails. */
+  readonly spill?: SpillSpace | undefined
   readonly sources: RowSources
   /** For a plan that locks or writes rows. */
   readonly writer?: RowWriter | undefined
@@ -143,6 +148,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   #batchBytes = 0
   #inputBytes = 0
   #calls: RowCalls | null = null
+  #cleanups: (() => void)[] | null = null
 
   constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: InputOptions) {
     this.execution = execution
@@ -175,6 +181,12 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   take(bytes: number, operator: string): void {
     this.execution.memory.take(bytes, operator)
     this.#bytes += bytes
+  }
+
+  /** Registers what to call when the operator ends, fails or is closed. */
+  onEnd(cleanup: () => void): void {
+    this.#cleanups ??= []
+    this.#cleanups.push(cleanup)
   }
 
   spend(cost: number): void {
@@ -234,6 +246,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.take(-this.#bytes, '')
     this.execution.scanMemory?.take(-this.#inputBytes, '')
     this.#inputBytes = 0
+    if (this.#cleanups !== null) for (const cleanup of this.#cleanups.splice(0)) cleanup()
   }
 
   #holdBatch(batch: Batch | null): void {
@@ -298,6 +311,13 @@ export class BatchRow implements Tuple {
     this.#operator = operator
   }
 
+  /** Moves to the first row of a batch. */
+  begin({ columns, count }: Batch): void {
+    this.columns = columns
+    this.index = 0
+    this.count = count
+  }
+
   at(position: number): Value {
     return (this.columns[position] as Column)[this.index] as Value
   }
@@ -337,9 +357,7 @@ export function* eachRow(
       yield batch
       continue
     }
-    row.columns = batch.columns
-    row.index = 0
-    row.count = batch.count
+    row.begin(batch)
     yield* operator.drive(out, step)
     if (!goesOn) return
   }

@@ -15,6 +15,7 @@ const LAST_ASCII = 127
 export class AbbreviatedKeys {
   readonly #directions: readonly SortDirection[]
   readonly #order: CompareRows
+  readonly #keyCount: number
   readonly #keys: (readonly Value[])[] = []
   /** A lower number means an earlier row. An equal number, or NaN, says nothing unless the key is exact. */
   readonly #numbers: number[] = []
@@ -24,10 +25,11 @@ export class AbbreviatedKeys {
   constructor(directions: readonly SortDirection[], order: CompareRows) {
     this.#directions = directions.slice(0, MAX_ABBREVIATED)
     this.#order = order
+    this.#keyCount = directions.length
     this.#exact = this.#directions.length
   }
 
-  /** Rows are numbered from 0. */
+  /** Rows are numbered from 0. Other values may follow the keys. */
   add(keys: readonly Value[]): void {
     this.#keys.push(keys)
     for (let i = 0; i < this.#directions.length; i++) {
@@ -48,7 +50,7 @@ export class AbbreviatedKeys {
       if (left > right) return 1
     }
     const keys = this.#keys
-    if (this.#exact === keys[0]?.length) return 0
+    if (this.#exact === this.#keyCount) return 0
     return this.#order(keys[a] as readonly Value[], keys[b] as readonly Value[])
   }
 }

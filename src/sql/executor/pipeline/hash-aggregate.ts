@@ -42,6 +42,8 @@ export function compileGrouping(
 }
 
 interface Group {
+  /** Its position in the order of first appearance. */
+  readonly number: number
   readonly keys: readonly Value[]
   /** Emptied once the group's row is emitted. */
   accumulators: readonly Accumulator[]
@@ -99,13 +101,34 @@ export class HashAggregate implements Operator {
   }
 
   add(row: Tuple): boolean {
+    this.keysOf(row)
+    this.#accumulate(this.#findGroup(), row)
+    const { first } = this.#grouped
+    return first === null || first(row, this.#context.frame) === null
+  }
+
+  /** Computes the keys of a row. The array is reused. */
+  keysOf(row: Tuple): Values {
     const { frame } = this.#context
-    const group = this.#groupOf(row)
-    const { accumulators: all } = group
-    for (let i = 0; i < all.length; i++) (all[i] as Accumulator).add(row, frame)
-    const { first, grows } = this.#grouped
-    if (grows) this.#accountMemory(group)
-    return first === null || first(row, frame) === null
+    const values = this.#values
+    const { keys } = this.#grouped
+    for (let i = 0; i < keys.length; i++) values[i] = (keys[i] as Evaluate)(row, frame)
+    return values
+  }
+
+  /** The number of the group with this key, if there is one. */
+  numberOf(key: HashKey): number | undefined {
+    return this.#groups.get(key)?.number
+  }
+
+  /** Finds or creates the group with these keys, and returns its number. */
+  openGroup(keys: Values): number {
+    for (let i = 0; i < keys.length; i++) this.#values[i] = keys[i] as Value
+    return this.#findGroup().number
+  }
+
+  addToGroup(number: number, row: Tuple): void {
+    this.#accumulate(this.#inOrder[number] as Group, row)
   }
 
   /**
@@ -162,17 +185,16 @@ export class HashAggregate implements Operator {
   }
 
   finish(slice: Slice): boolean {
-    if (!this.#isEmitted && !this.#emit(slice)) return false
+    if (!this.#isEmitted && !this.emit(slice)) return false
     this.#isEmitted = true
     return this.#next.finish(slice)
   }
 
-  #groupOf(row: Tuple): Group {
+  #accumulate(group: Group, row: Tuple): void {
     const { frame } = this.#context
-    const values = this.#values
-    const { keys } = this.#grouped
-    for (let i = 0; i < keys.length; i++) values[i] = (keys[i] as Evaluate)(row, frame)
-    return this.#findGroup()
+    const { accumulators: all } = group
+    for (let i = 0; i < all.length; i++) (all[i] as Accumulator).add(row, frame)
+    if (this.#grouped.grows) this.#accountMemory(group)
   }
 
   /** The group of the keys that were just computed. */
@@ -189,7 +211,12 @@ export class HashAggregate implements Operator {
   #newGroup(): Group {
     const keys = this.#values.map(retainValue)
     this.#context.memory.take(GROUP_BYTES + sizeOfValues(keys), 'GROUP BY')
-    const group = { keys, accumulators: this.#grouped.factories.map((make) => make()), bytes: 0 }
+    const group = {
+      number: this.#inOrder.length,
+      keys,
+      accumulators: this.#grouped.factories.map((make) => make()),
+      bytes: 0,
+    }
     this.#accountMemory(group)
     this.#inOrder.push(group)
     return group
@@ -203,12 +230,13 @@ export class HashAggregate implements Operator {
     group.bytes = bytes
   }
 
-  #emit(slice: Slice): boolean {
+  /** Emits the remaining groups whose numbers are below `end`. Returns false if the time slice ran out. */
+  emit(slice: Slice, end = Number.POSITIVE_INFINITY): boolean {
     const row = new ComputedRow()
     for (;;) {
       if (!slice.shouldContinue()) return false
       const group = this.#inOrder[this.#at]
-      if (group === undefined) return true
+      if (group === undefined || this.#at >= end) return true
       const { keys, accumulators: all } = group
       let isFinished = true
       for (let i = 0; isFinished && i < all.length; i++) isFinished = (all[i] as Accumulator).finish(slice)

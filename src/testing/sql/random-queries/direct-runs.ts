@@ -6,6 +6,7 @@
 import { ENGINE_LEVEL } from '../../../engine/level.ts'
 import { assert, must } from '../../../lib/assert.ts'
 import { storedSource } from '../../../query/reads/table-sources.ts'
+import { TemporaryFiles } from '../../../query/runtime/temporary-files.ts'
 import type { Rewrite } from '../../../sql/binder/rewrites.ts'
 import { type Dialect, requestEnvironment } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
@@ -18,6 +19,7 @@ import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { PinnedState } from '../../../storage/lsm/types.ts'
 import { CountedSlice } from '../../counted-slice.ts'
 import { startSelect } from '../../queries/direct-select.ts'
+import { SpillDisk } from '../../queries/spill-disk.ts'
 import type { SqlNode } from '../../queries/sql-node.ts'
 import { SeededChoices } from '../../random-choice.ts'
 import { type OracleResult, resultOfOurs } from '../oracle.ts'
@@ -42,6 +44,15 @@ export const RUN_EVENTS: Readonly<
   'switch to another index': (_node, { switchedTo }) => switchedTo !== undefined && switchedTo !== null,
   'switch to the table': (_node, { switchedTo }) => switchedTo === null,
   restart: (node, _own, all) => node.kind === 'restart' && all.has(node.inputs[1]),
+  'spilled sort': hasSpilled('sort'),
+  'spilled grouping': hasSpilled('aggregate'),
+  'spilled DISTINCT': hasSpilled('distinct'),
+  'spilled set operation': hasSpilled('set'),
+  'spilled join': hasSpilled('join'),
+}
+
+function hasSpilled(kind: PlanNode['kind']): (node: PlanNode, own: NodeCounts) => boolean {
+  return (node, { spilledBytes }) => node.kind === kind && spilledBytes !== undefined
 }
 
 export interface DirectRun {
@@ -50,6 +61,8 @@ export interface DirectRun {
   readonly plan: string
   /** Names in RUN_EVENTS. */
   readonly events: readonly string[]
+  /** The most rows that one node has produced. */
+  readonly mostRows: number
 }
 
 export class DirectRuns {
@@ -106,24 +119,43 @@ export class DirectRuns {
     }
     const context = { definitions: tables.definitions, namespace: 'o', rowsOf, statisticsOf, allows }
     const counts = new Map<PlanNode, NodeCounts>()
+    const pending: (() => void)[] = []
+    const disk = new SpillDisk((complete) => {
+      if (choices.below(2 + pauses) > 0) return complete()
+      isWaiting = true
+      pending.push(complete)
+    })
     try {
       const environment = requestEnvironment({ dialect }, 'o', ENGINE_LEVEL)
-      const started = startSelect(text, context, sourceOf, environment, counts)
+      const started = startSelect(
+        text,
+        context,
+        sourceOf,
+        environment,
+        counts,
+        new TemporaryFiles(disk.options),
+      )
       plan = explainSelect(started.plan, started.values).join('\n')
       // Slices grow, so that long queries do not spend their time on pauses.
       for (; pauses < MAX_PAUSES; pauses++) {
         const outcome = started.work.step(new CountedSlice(1 + choices.below(steps + (pauses >> 1))))
         if (outcome instanceof Error) throw outcome
-        assert(isWaiting === (outcome === 'waiting'), 'The query must wait exactly when a table does')
+        assert(isWaiting === (outcome === 'waiting'), 'The query must wait exactly when a table or file does')
         if (outcome === 'done')
-          return { result: resultOfOurs(started.plan.columns, started.rows), plan, events: eventsOf(counts) }
+          return {
+            result: resultOfOurs(started.plan.columns, started.rows),
+            plan,
+            events: eventsOf(counts),
+            mostRows: Math.max(0, ...[...counts.values()].map(({ rows }) => rows)),
+          }
+        while (pending.length > 0) pending.shift()?.()
         isWaiting = false
       }
       throw new Error('The query does not end')
     } catch (error) {
       const [state, message] =
         error instanceof SqlFailure ? [error.form.state, error.message] : ['', `${(error as Error).stack}`]
-      return { result: { kind: 'error', state, message }, plan, events: [] }
+      return { result: { kind: 'error', state, message }, plan, events: [], mostRows: 0 }
     }
   }
 }

@@ -1,11 +1,13 @@
 /**
  * Comparison of generated queries with PostgreSQL. Kvorum runs each query with all rewrites, without each one that the
- * planner considers for it, and with none (P9). A difference is reduced to a short script.
+ * planner considers for it, with none (P9), and with so little memory that it spills (O13). A difference is reduced to
+ * a short script.
  */
 
 import { must } from '../../../lib/assert.ts'
 import type { Rewrite } from '../../../sql/binder/rewrites.ts'
 import type { Dialect } from '../../../sql/environment.ts'
+import { forceSpilling } from '../../queries/spill-disk.ts'
 import { SeededChoices } from '../../random-choice.ts'
 import { disagreement, type OracleResult, type PostgresOracle } from '../oracle.ts'
 import { type DirectRun, DirectRuns } from './direct-runs.ts'
@@ -23,6 +25,8 @@ const QUERIES_PER_MESSAGE = 25
 const PAIR_INTERVAL = 20
 /** Of this many queries, one may have parameters. It runs as a prepared statement of a PostgreSQL connection. */
 const PARAMETER_INTERVAL = 5
+/** The memory in which a query is made to spill, for each row of its largest node. This bounds the number of runs. */
+const SPILLING_BYTES = [20, 60, 120]
 /** The differences of one seed that are reduced and reported. */
 const MAX_REPORTS = 3
 
@@ -176,6 +180,13 @@ export class QueryComparison {
       return true
     })
     const runs = new Map([['with all rewrites', first]])
+    const bytes = (1 + first.mostRows) * (SPILLING_BYTES[seed % SPILLING_BYTES.length] as number)
+    const restore = forceSpilling(bytes)
+    runs.set(
+      `spilling beyond ${bytes} bytes`,
+      run(() => true),
+    )
+    restore()
     const timesOf = (name: string): number => totals.turnedOff.get(name) ?? 0
     // A query that is being reduced has totals of its own, and must repeat whichever run has failed.
     const most = totals === this.totals ? this.#variants : considered.size

@@ -1,0 +1,172 @@
+/** Sorted runs (O13): sequences of rows in a temporary file, and their merge. A run is read once, which frees it. */
+
+import { must } from '../../../lib/assert.ts'
+import { ByteReader } from '../../../lib/byte-reader.ts'
+import { ByteWriter } from '../../../lib/byte-writer.ts'
+import { Suspension } from '../../expression/suspension.ts'
+import type { Value } from '../../types/value.ts'
+import type { OperatorRun, Pauses } from '../operators/operator-run.ts'
+import { sizeOfValues } from '../pipeline/retained-values.ts'
+import type { CompareRows } from '../pipeline/row-order.ts'
+import { readSpilled, writeSpilled } from './spill-codec.ts'
+import type { SpilledBlock, SpillSpace } from './spill-space.ts'
+
+/** Its sort keys come first. */
+export type SortRow = readonly Value[]
+
+/** A cursor for the steps of OperatorRun.drive(). */
+export interface SortedRows {
+  /** The current row, or null at the end. It throws Suspension to wait for the disk, so a step must call it first. */
+  peek(): SortRow | null
+  /** Consumes the row that peek() has returned. */
+  advance(): void
+}
+
+/** A block ends with the row that fills it. Its buffer has this much room for that row, and grows for a longer one. */
+const SLACK_BYTES = 4 * 1024
+
+export class SpilledRun implements SortedRows {
+  fileBytes = 0
+  readonly #operator: OperatorRun
+  readonly #space: SpillSpace
+  /** Those that have not been read. */
+  readonly #blocks: { readonly block: SpilledBlock; readonly rows: number }[] = []
+  #largestBlock = 0
+  #largestRow = 0
+  #reader: ByteReader | null = null
+  #rowsInReader = 0
+  #row: SortRow | null = null
+
+  constructor(operator: OperatorRun) {
+    this.#operator = operator
+    this.#space = must(operator.execution.spill, 'space to spill to')
+    operator.onEnd(() => {
+      for (const { block } of this.#blocks.splice(0)) this.#space.free(block)
+    })
+  }
+
+  /** The memory that reading it needs. */
+  get bufferBytes(): number {
+    return this.#largestBlock + this.#largestRow
+  }
+
+  *write(source: SortedRows, blockBytes: number): Pauses {
+    const { execution } = this.#operator
+    const buffer = Buffer.allocUnsafe(blockBytes + SLACK_BYTES)
+    for (;;) {
+      const writer = new ByteWriter(buffer)
+      let rows = 0
+      yield* this.#operator.drive(null, () => {
+        const row = source.peek()
+        if (row === null) return false
+        const bytes = sizeOfValues(row)
+        execution.slice.weigh?.(bytes)
+        this.#largestRow = Math.max(this.#largestRow, bytes)
+        writeSpilled(writer, row)
+        rows++
+        source.advance()
+        return writer.size < blockBytes
+      })
+      if (rows === 0) return
+      this.#blocks.push({ block: yield* this.#space.write(writer.finish()), rows })
+      this.#largestBlock = Math.max(this.#largestBlock, writer.size)
+      this.fileBytes += writer.size
+    }
+  }
+
+  peek(): SortRow | null {
+    if (this.#row !== null) return this.#row
+    if (this.#reader === null) {
+      if (this.#blocks.length === 0) return null
+      throw new Suspension(this.#readBlock())
+    }
+    this.#row = readSpilled(this.#reader)
+    this.#operator.execution.slice.weigh?.(sizeOfValues(this.#row))
+    if (--this.#rowsInReader === 0) this.#reader = null
+    return this.#row
+  }
+
+  advance(): void {
+    this.#row = null
+  }
+
+  *#readBlock(): Pauses {
+    const { block, rows } = must(this.#blocks.shift(), 'block of a run')
+    this.#reader = new ByteReader(yield* this.#space.read(block))
+    this.#rowsInReader = rows
+    this.#space.free(block)
+  }
+}
+
+interface RunHead {
+  row: SortRow
+  readonly run: number
+}
+
+/** A merge through a binary heap. It is stable, because the earlier run wins a tie. */
+export class MergedRuns implements SortedRows {
+  readonly #runs: readonly SpilledRun[]
+  readonly #order: CompareRows
+  readonly #onEnd: () => void
+  readonly #heap: RunHead[] = []
+  /** The heap is built from its end, and still lacks the first rows of this many runs. */
+  #unopened: number
+  #isRootConsumed = false
+
+  /** No run may be empty. `onEnd` is called once all rows have been consumed. */
+  constructor(runs: readonly SpilledRun[], order: CompareRows, onEnd: () => void) {
+    this.#runs = runs
+    this.#order = order
+    this.#onEnd = onEnd
+    this.#heap.length = runs.length
+    this.#unopened = runs.length
+  }
+
+  peek(): SortRow | null {
+    for (; this.#unopened > 0; this.#unopened--) {
+      const run = this.#unopened - 1
+      this.#siftDown(run, { row: this.#take(run) as SortRow, run })
+    }
+    if (this.#isRootConsumed) this.#replaceRoot()
+    return this.#heap[0]?.row ?? null
+  }
+
+  advance(): void {
+    this.#isRootConsumed = true
+  }
+
+  #take(index: number): SortRow | null {
+    const run = this.#runs[index] as SpilledRun
+    const row = run.peek()
+    run.advance()
+    return row
+  }
+
+  #replaceRoot(): void {
+    const heap = this.#heap
+    let head = heap[0] as RunHead
+    const row = this.#take(head.run)
+    this.#isRootConsumed = false
+    if (row === null) head = heap.pop() as RunHead
+    else head.row = row
+    if (heap.length > 0) this.#siftDown(0, head)
+    else this.#onEnd()
+  }
+
+  #siftDown(from: number, head: RunHead): void {
+    const heap = this.#heap
+    let at = from
+    for (let child = 2 * at + 1; child < heap.length; child = 2 * at + 1) {
+      if (child + 1 < heap.length && this.#precedes(heap[child + 1] as RunHead, heap[child] as RunHead))
+        child++
+      if (this.#precedes(head, heap[child] as RunHead)) break
+      heap[at] = heap[child] as RunHead
+      at = child
+    }
+    heap[at] = head
+  }
+
+  #precedes(a: RunHead, b: RunHead): boolean {
+    return (this.#order(a.row, b.row) || a.run - b.run) < 0
+  }
+}
