@@ -38,6 +38,8 @@
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
+ * With --queries transaction, it runs only an ORM's transaction on three nodes (app/transaction-bench.ts). That part
+ * and --bullmq take --turns OTHER to add another build.
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
@@ -48,6 +50,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { appBench } from './bench/app/app-bench.ts'
+import { transactionBench } from './bench/app/transaction-bench.ts'
 import { backupBench } from './bench/backup-bench.ts'
 import { blockingBench } from './bench/blocking-bench.ts'
 import { bullmqBench } from './bench/bullmq-bench.ts'
@@ -131,6 +134,19 @@ function positive(name: 'rounds' | 'minutes' | 'seconds' | 'megabytes', fallback
   return number
 }
 
+async function appBenches(rounds: number, share: number): Promise<readonly object[]> {
+  const { schema, statements, folder, quick, turns } = values
+  const named = values.queries?.split(',')
+  const queries = named?.filter((name) => name !== 'transaction')
+  const ms = 1_000 * positive('seconds', 0.25) * share
+  const rows: object[] = []
+  if (queries?.length !== 0)
+    rows.push(...(await appBench({ schema, statements, queries, rounds, ms, folder }, console.log)))
+  if (named?.includes('transaction') ?? statements === undefined)
+    rows.push(...(await transactionBench({ rounds, seconds: quick ? 1 : 2, other: turns[0] }, console.log)))
+  return rows
+}
+
 function bench(): Promise<readonly object[]> {
   const { quick, turns, growth, folder, caches, collections, waiting, http, sql, live, backup, restore } =
     values
@@ -143,6 +159,8 @@ function bench(): Promise<readonly object[]> {
   if (values['scale-out']) return scaleOutBench(rounds, share, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
+  if (values.app) return appBenches(rounds, share)
+  if (values.bullmq) return bullmqBench({ rounds, jobs: 5_000 * share, other: turns[0] }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)
@@ -155,7 +173,6 @@ function bench(): Promise<readonly object[]> {
     return collectionsBench({ sizes, types, ms: 1_000 * positive('seconds') * share }, print)
   }
   if (waiting) return blockingBench(1_000, 15_000 * share, print)
-  if (values.bullmq) return bullmqBench(rounds, 10_000 * share, print)
   if (http) return httpBench(rounds, 15_000 * share, print)
   if (values.client) return clientBench(1_000 * share, print)
   if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)
@@ -175,11 +192,6 @@ function bench(): Promise<readonly object[]> {
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)
     return tpchBench({ scales, queries: values.queries?.split(',').map(Number), rounds, folder }, print)
-  }
-  if (values.app) {
-    const { schema, statements } = values
-    const ms = 1_000 * positive('seconds', 0.25) * share
-    return appBench({ schema, statements, queries: values.queries?.split(','), rounds, ms, folder }, print)
   }
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)

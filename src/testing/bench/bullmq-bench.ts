@@ -9,15 +9,16 @@ import { withCluster } from '../processes/cluster.ts'
 import { cpuUs } from '../processes/statistics.ts'
 import { PACKAGES } from '../programs/applications.ts'
 import { interleave } from './interleave.ts'
+import { entryOf } from './interleaved-bench.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
 import { openRedisReplicas, withDurableRedis } from './redis-replicas.ts'
 
 const CONCURRENCY = 50
-const BATCH = 200
+const BATCH = 100
 /** The producer waits while this many of its jobs have not run, so that it does not starve the worker. */
 const BACKLOG = 1_000
 /** The first run is this much longer, so that V8 has optimized the servers and the client. */
-const WARM_UP_FACTOR = 4
+const WARM_UP_FACTOR = 2
 
 interface QueueTarget {
   readonly name: string
@@ -32,8 +33,15 @@ export interface QueueRates {
   readonly clientCpuUs: number
 }
 
-export function bullmqBench(rounds: number, jobs: number, print: Print): Promise<object[]> {
-  return withTargets(async (targets) => {
+export interface QueueBenchOptions {
+  readonly rounds: number
+  readonly jobs: number
+  /** Another built checkout, whose three nodes take the place of the single node. */
+  readonly other: string | undefined
+}
+
+export function bullmqBench({ rounds, jobs, other }: QueueBenchOptions, print: Print): Promise<object[]> {
+  return withTargets(other, async (targets) => {
     for (const target of targets) await runJobs(target, WARM_UP_FACTOR * jobs)
     const measured = await interleave(rounds, targets, (target) => runJobs(target, jobs))
     const redisRates = measured.slice(0, 2).map(([, { perSecond }]) => perSecond)
@@ -51,19 +59,19 @@ export function bullmqBench(rounds: number, jobs: number, print: Print): Promise
   })
 }
 
-async function withTargets<T>(use: (targets: readonly QueueTarget[]) => Promise<T>): Promise<T> {
+async function withTargets<T>(other: string | undefined, use: (targets: readonly QueueTarget[]) => Promise<T>): Promise<T> {
   const { servers, close } = await openRedisReplicas()
   const pids = servers.map(({ pid }) => pid)
   const replicated = { name: 'Redis with two replicas', port: servers[0]?.port ?? 0, pids }
   return withDurableRedis((alone) =>
-    withNodes('One node', 1, (one) =>
-      withNodes('Three nodes', 3, (three) => use([{ name: 'Redis', ...alone }, replicated, one, three])),
+    withNodes(other ?? 'One node', other === undefined ? { size: 1 } : { size: 3, entry: entryOf(other) }, (first) =>
+      withNodes('Three nodes', { size: 3 }, (three) => use([{ name: 'Redis', ...alone }, replicated, first, three])),
     ),
   ).finally(close)
 }
 
-function withNodes<T>(name: string, size: number, use: (target: QueueTarget) => Promise<T>): Promise<T> {
-  return withCluster({ size }, async (cluster) => {
+function withNodes<T>(name: string, setup: { size: number; entry?: string }, use: (target: QueueTarget) => Promise<T>): Promise<T> {
+  return withCluster(setup, async (cluster) => {
     const { options } = await cluster.leader()
     return use({ name, port: options.redisPort, pids: cluster.nodes.map(({ pid }) => pid) })
   })
@@ -71,12 +79,12 @@ function withNodes<T>(name: string, size: number, use: (target: QueueTarget) => 
 
 let queues = 0
 
-/** Runs `jobs` jobs through a new queue with BullMQ's default options, and checks that each one has completed. */
+/** Runs `jobs` jobs through a new queue and checks that each one has completed and is removed. */
 export async function runJobs({ port, pids }: Omit<QueueTarget, 'name'>, jobs: number): Promise<QueueRates> {
   const { Queue, Worker } = createRequire(PACKAGES)('bullmq')
   const name = `bench-${process.pid}-${queues++}`
   const connection = { host: '127.0.0.1', port }
-  const queue = new Queue(name, { connection })
+  const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } })
   const worker = new Worker(name, async () => {}, { connection, concurrency: CONCURRENCY })
   try {
     await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
@@ -104,7 +112,7 @@ export async function runJobs({ port, pids }: Omit<QueueTarget, 'name'>, jobs: n
       serverCpuUs: (cpuUs(pids) - serverUs) / jobs,
       clientCpuUs: (cpuUs([process.pid]) - clientUs) / jobs,
     }
-    assert.equal(await queue.getCompletedCount(), jobs)
+    assert.equal(await queue.getJobCountByTypes(), 0)
     return rates
   } finally {
     await worker.close()
