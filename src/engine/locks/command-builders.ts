@@ -14,8 +14,9 @@ import {
 type NodeCommand = { readonly code: number; readonly args: readonly Buffer[] }
 
 /** Replies OK, HOLDER_ENDED or NO_ROOM_FOR_HOLDER. After OK, the result is in the holder's record. */
-export function lockCommand(order: LockOrder): Command {
-  return { spec: lockCommands.takeLocks, database: 0, args: [encodeLockOrder(order)] }
+export function lockCommand(order: LockOrder, draws?: Buffer): Command {
+  const bytes = encodeLockOrder(order)
+  return { spec: lockCommands.takeLocks, database: 0, args: draws === undefined ? [bytes] : [bytes, draws] }
 }
 
 /** Renews the lease of the node's holders, as any other command of the node does. */

@@ -3,6 +3,8 @@
 import { limits } from '../../protocol/limits.ts'
 import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { decodeDraws, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import { applyDraws, areAsExpected } from '../write-plans/draw.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { BUSY_PERIOD_LEVEL } from '../level.ts'
@@ -12,6 +14,7 @@ import {
   decodeLockOrder,
   decodeReleaseOrder,
   HOLDER_ENDED,
+  type LockOrder,
   NO_ROOM_FOR_HOLDER,
 } from './lock-codec.ts'
 import type { StoredHolder } from './lock-store.ts'
@@ -22,11 +25,11 @@ const SCHEMA_CHANGED = integerReply(1)
 
 /** Without an argument it does nothing but renew the lease, as every command of a node does. */
 const takeLocks = internalCommand(62, 'internal|lock', {
-  syntax: '[order:string]',
+  syntax: '[order:string] [draws:string]',
   does: 'write',
   level: TRANSACTIONS_LEVEL,
   summary: 'Takes SQL locks, or queues for one.',
-  execute: (context, [bytes]) => {
+  execute: (context, [bytes, draws]) => {
     if (bytes === undefined) return OK_REPLY
     context.meter.charge(bytes.length * ORDER_BYTE_COST)
     const { lockTable, sender } = context
@@ -37,10 +40,26 @@ const takeLocks = internalCommand(62, 'internal|lock', {
       holder = lockTable.create({ session: sender.id, number: order.holder }, sender.peerId, order.client)
       if (holder === null) return NO_ROOM_FOR_HOLDER
     }
+    if (draws !== undefined) return lockAndDraw(context, holder, order, decodeDraws(draws))
     lockTable.lock(holder, order, context.stampMs)
     return OK_REPLY
   },
 })
+
+/**
+ * O15: the order begins with the shared locks of tables and sequences, and values are drawn only under those. The other
+ * names may consist of the expected values, so they are locked only if the holder gets exactly these. The reply is that
+ * of `draw`, or OK if nothing was drawn.
+ */
+function lockAndDraw(context: CommandContext, holder: StoredHolder, order: Required<LockOrder>, draws: readonly SequenceDraw[]): Buffer {
+  const objects = order.requests.filter(({ mode }) => mode === 'shared').length
+  const wanted = areAsExpected(context, draws) ? order.wanted : objects
+  context.lockTable.lock(holder, { ...order, wanted }, context.stampMs)
+  if (holder.result.index < objects) return OK_REPLY
+  context.locks.holder = holder
+  const reply = applyDraws(context, draws.map((draw) => ({ ...draw, expected: null })), false)
+  return isErrorReply(reply) ? OK_REPLY : reply
+}
 
 const releaseLocks = internalCommand(63, 'internal|release', {
   syntax: 'order:string',

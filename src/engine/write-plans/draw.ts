@@ -13,7 +13,7 @@ import {
 } from '../../sql/schema/sequence-counter.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import { changesCounter, decodeDraws, encodeDrawReply } from '../../sql/write-format/draw-request.ts'
+import { changesCounter, decodeDraws, encodeDrawReply, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { SEQUENCE_GENERATIONS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../level.ts'
@@ -49,15 +49,27 @@ export class WritePlanSequences implements SequenceAccess {
 
 /** With `drafted`, the sender's transaction has altered a sequence, and its own definitions count (P21). */
 export function drawValues(context: CommandContext, [request, drafted]: readonly Buffer[]): Buffer {
+  return applyDraws(context, decodeDraws(request as Buffer), drafted !== undefined)
+}
+
+/** Whether each sequence has the definition and the counter that its draw expects. */
+export function areAsExpected({ tables }: CommandContext, draws: readonly SequenceDraw[]): boolean {
+  return draws.every(({ oid, definition, expected }) => {
+    const sequence = tables.definitions.objectByOid(oid)
+    if (sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(definition)) return false
+    return expected !== null && isSameCounter(expected, tables.sequences.counterOf(sequence))
+  })
+}
+
+export function applyDraws(context: CommandContext, draws: readonly SequenceDraw[], isDrafted: boolean): Buffer {
   const { definitions, sequences } = context.tables
   checkMetaGroup(context.sharding, 'sequences')
-  const draws = decodeDraws(request as Buffer)
   for (const { oid } of draws.filter(changesCounter)) requireLock(context, oid)
   const drawnFrom: SequenceDefinition[] = []
   for (const { oid, definition, count } of draws) {
     context.meter.charge(SEQUENCE_COST + VALUE_COST * count)
     const stored = definitions.objectByOid(oid)
-    const sequence = drafted === undefined ? stored : decodeObject(definition)
+    const sequence = isDrafted ? decodeObject(definition) : stored
     if (stored?.kind !== 'sequence' || sequence?.kind !== 'sequence') return PLAN_AGAIN
     if (stored.restarts !== sequence.restarts || !encodeObject(sequence).equals(definition)) return PLAN_AGAIN
     drawnFrom.push(sequence)

@@ -71,6 +71,8 @@ export class PrivateContext implements WriteContext {
   readonly #engineLevel: number
   readonly #committedDefinitions: Definitions
   #tokens: Map<ByteString, ChangedTokens> | null = null
+  /** The run has used a row count or the expiry of rows. */
+  #isVolatile = false
 
   constructor(
     base: CommandContext,
@@ -102,10 +104,14 @@ export class PrivateContext implements WriteContext {
     this.stampMs = base.stampMs
     this.tables = {
       definitions,
-      rowsOf: (id) => base.tables.rowsOf(id) + writeSet.addedRows(id),
+      rowsOf: (id) => {
+this.#isVolatile = true
+return base.tables.rowsOf(id) + writeSet.addedRows(id)},
       changesOf: (id) => base.tables.changesOf(id),
       count: () => {},
-      expiredSeq: (table, ms) => base.tables.expiredSeq(table, ms),
+      expiredSeq: (table, ms) => {
+this.#isVolatile ||= table.kind === 'stream'
+return base.tables.expiredSeq(table, ms)},
       takeSeq: takeNumber,
       takeIds: takeNumber,
     }
@@ -114,6 +120,17 @@ export class PrivateContext implements WriteContext {
   /** The keys that were read from the applied state; null if a range was. */
   get storedReads(): Iterable<ByteString> | null {
     return this.#store.hasReadRange ? null : this.#store.stored.keys()
+  }
+
+  /** O15: whether the run would read the same from the applied state again. It can miss. */
+  hasCurrentReads({ rows, tables, engineLevel }: CommandContext): boolean {
+    if (this.#isVolatile || this.#store.hasReadRange) return false
+    if (tables.definitions !== this.#committedDefinitions || engineLevel !== this.#engineLevel) return false
+    for (const [key, before] of this.#store.stored) {
+      const now = rows.get(key)
+      if (now !== before && (now === null || before === null || !now.equals(before))) return false
+    }
+    return true
   }
 
   /** Whether the run has read this record from the applied state. */

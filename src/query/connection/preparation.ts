@@ -43,7 +43,7 @@ export function prepare(
     statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
   const { group } = state.host
   // The description of a follower that lags behind a schema change would make the first execution fail.
-  if (group.leaderTimeMs() !== null || (state.session.consistency ?? 'linearizable') !== 'linearizable')
+  if (!dependsOnSchema(parsed) || group.leaderTimeMs() !== null || (state.session.consistency ?? 'linearizable') !== 'linearizable')
     return describe(state, text, parsed, oids, keep, done)
   group.readBarrier(state.options, (code) => {
     if (code === null) describe(state, text, parsed, oids, keep, done)
@@ -66,6 +66,12 @@ export function validate(state: ConnectionState, statement: Prepared, done: Repo
     statement.description = description
   }
   describe(state, statement.text, statement.parsed, parameters.map(oidOfType), replace, done)
+}
+
+function dependsOnSchema(parsed: ParsedStatement | undefined): boolean {
+  if (parsed === undefined) return false
+  const { statement } = parsed
+  return statement.kind !== 'begin' && statement.kind !== 'use namespace' && !endsTransaction(statement)
 }
 
 /** FETCH and EXECUTE have the columns of whatever their name stands for at the time. */
@@ -110,17 +116,11 @@ function describe(
     }
     done(null)
   }
-  const kind = statement?.kind
-  if (
-    parsed === undefined ||
-    kind === 'begin' ||
-    kind === 'use namespace' ||
-    endsTransaction(parsed.statement)
-  )
+  if (parsed === undefined || !dependsOnSchema(parsed))
     return finish()
   const keep = (description: Description): void => {
     found = description
   }
   const work: RunStatement = (call, onOutcome) => state.describer.describe(call, oids, keep, onOutcome)
-  state.executor(new RunControl()).withCall({ ...parsed, values: [] }, work, finish)
+  state.executor(new RunControl()).withCall({ values: [], ...parsed }, work, finish)
 }

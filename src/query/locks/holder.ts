@@ -47,6 +47,8 @@ export interface LockCaller {
   readonly options: ExecuteOptions
   readonly control: RunControl
   readonly actor: Actor
+  /** A request has to wait for another holder. */
+  readonly onQueued?: () => void
 }
 
 /** `nowait` fails with 55P03 instead of waiting. With `skip`, the first so many free requests are granted. */
@@ -54,6 +56,9 @@ export type LockWait = 'wait' | 'nowait' | { readonly skip: number }
 export type LockDone = (error: StatementError | null) => void
 /** An error means that the write had no effect, because it did not get or keep its locks. */
 export type HeldWriteDone = (result: ExecuteResult | StatementError) => void
+
+/** Encoded draws, and the reply of the `lock` command that has carried them. */
+export type LockDraws = { readonly request: Buffer; reply: Buffer | null }
 
 /** The client that a holder stands for. */
 export interface HolderOwner {
@@ -159,6 +164,14 @@ export class Holder implements RegisteredHolder {
         this.#take(call, requests, wait, scope, finish)
       }),
     )
+  }
+
+  /** O15: like lock() with `nowait`, in a command that also draws. It may succeed without granting all requests. */
+  lockAndDraw(call: LockCaller, requests: readonly LockRequest[], draws: LockDraws, done: LockDone): void {
+    this.#enqueue(done, (finish) => {
+      this.#isOnlyForWrite = false
+      this.#take(call, requests, 'nowait', 'transaction', finish, draws)
+    })
   }
 
   /**
@@ -318,6 +331,7 @@ export class Holder implements RegisteredHolder {
     wait: LockWait,
     scope: LockScope,
     done: LockDone,
+    draws?: LockDraws,
   ): void {
     const interruption = this.#interruption(call)
     if (interruption !== null || requests.length === 0) return done(interruption)
@@ -334,7 +348,7 @@ export class Holder implements RegisteredHolder {
     this.#number ||= this.#registry.add(this)
     this.#client = call.options
     const command = ++this.#lastCommand
-    const order = lockCommand({ holder: this.#number, command, client, scope, policy, wanted, requests })
+    const order = lockCommand({ holder: this.#number, command, client, scope, policy, wanted, requests }, draws?.request)
     // The audit note belongs to the statement's change.
     const { session, consistency, deadlineMs, principal } = call.options
     const options = { session, consistency, deadlineMs, principal, awaitsOutcome: true }
@@ -348,6 +362,7 @@ export class Holder implements RegisteredHolder {
       if (record === null) this.#forget()
       if (record === null || error !== null) return done(error)
       this.#isCreated = true
+      if (draws !== undefined) draws.reply = result.reply
       const { status, index } = record.result
       if (status === 'done') return done(null)
       const request = requests[index] as LockRequest
@@ -409,6 +424,7 @@ export class Holder implements RegisteredHolder {
     }
     this.#wake = check
     control.onCancel = () => clock.defer(() => this.review())
+    call.onQueued?.()
     this.#owner.onLockWait()
     check()
   }

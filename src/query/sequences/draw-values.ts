@@ -1,10 +1,12 @@
 /** The gateway's side of the `draw` command (P6), with the locks that it needs. */
 
 import { errorOfResult } from '../../api/command-error.ts'
-import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
+import { LOCK_DRAWS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Command } from '../../protocol/commands.ts'
+import type { StatementError } from '../../api/sql.ts'
+import { OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
@@ -16,9 +18,9 @@ import {
   type SequenceDraw,
 } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
-import type { StatementCall } from '../call.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import type { HeldWriteDone, LockDone } from '../locks/holder.ts'
+import type { HeldWriteDone, LockDone, LockDraws } from '../locks/holder.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf, newHolder, sendWrite } from '../session/session-holder.ts'
 import type { Reservation } from './tentative-sequences.ts'
@@ -82,14 +84,41 @@ function sendDraws(
     }
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    const { isApplied, counters } = decodeDrawReply(result.reply)
+    done(outcomeOfReply(draws, result.reply))
+  })
+}
+
+function outcomeOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawOutcome & { kind: 'drawn' } {
+    const { isApplied, counters } = decodeDrawReply(reply)
     const reserved = new Map(
       draws.map(({ oid, count }, at) => [
         oid,
         { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
       ]),
     )
-    done({ kind: 'drawn', isApplied, reserved })
+  return { kind: 'drawn', isApplied, reserved }
+}
+
+/** O15: the counters must be those of the log, and in the group that has the transaction's locks. */
+export function mayDrawWithLocks(call: TransactionCall): boolean {
+  const { host, state } = call.transaction
+  return host.group.state.engineLevel >= LOCK_DRAWS_LEVEL && state.draft.isEmpty && call.session.returnUnusedValues === null && keepsSequenceLocks(call)
+}
+
+/** Takes the locks that are free and draws, in one command. Nothing is reserved if a table or sequence is locked. */
+export function drawWithLocks(
+  call: TransactionCall,
+  draws: readonly SequenceDraw[],
+  requests: readonly LockRequest[],
+  done: (error: StatementError | null, reserved: ReadonlyMap<number, Reservation>) => void,
+): void {
+  const { host } = call.transaction
+  const sent: LockDraws = { request: encodeDraws(draws), reply: null }
+  host.holders.draws.count(draws, 1)
+  holderOf(host, call.session).lockAndDraw(call, requests, sent, (error) => {
+    host.holders.draws.count(draws, -1)
+    const { reply } = sent
+    done(error, reply === null || reply.equals(OK_REPLY) ? new Map() : outcomeOfReply(draws, reply).reserved)
   })
 }
 

@@ -67,6 +67,11 @@ export class TentativeSequences implements SequenceAccess {
     }))
   }
 
+  /** The same, with the counters that the attempt has assumed. */
+  get predictedDraws(): readonly SequenceDraw[] {
+    return this.draws.map((draw) => ({ ...draw, expected: this.#uses.get(draw.oid)?.start ?? null }))
+  }
+
   /** Whether the attempt saw the granted counters, and drew no more than was granted. */
   isCoveredBy(granted: ReadonlyMap<number, Reservation>): boolean {
     return [...this.#uses].every(([oid, { start, count }]) => {

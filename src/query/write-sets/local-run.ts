@@ -1,7 +1,8 @@
 /**
  * LocalRun (P11, P15): runs one piece of a transaction's work at the gateway node, through the code that applies write
  * plans. An attempt only reveals which sequence values and locks the work needs. It is repeated until it has all of
- * them, and only that last attempt counts, whether it succeeds or fails.
+ * them, and only that last attempt counts, whether it succeeds or fails. A small attempt whose inputs have not
+ * changed meanwhile stands for its own repetition (O15).
  */
 
 import { errorOf, errorOfResult } from '../../api/command-error.ts'
@@ -12,6 +13,9 @@ import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
 import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import type { WriteContext } from '../../engine/write-plans/write-context.ts'
+import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import type { TransactionState } from '../transactions/transaction.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
@@ -26,10 +30,15 @@ import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { drawValues, keepsSequenceLocks, sequenceLocks } from '../sequences/draw-values.ts'
+import { drawValues, drawWithLocks, mayDrawWithLocks, keepsSequenceLocks, sequenceLocks } from '../sequences/draw-values.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { NeededLocks } from './needed-locks.ts'
+
+/** O15: the memory of an attempt that is kept, which is too little to be counted. */
+const KEPT_BYTES = 32 * 1024
+/** A transaction with more locks draws separately, and leaves it to its holder how they are taken. */
+const DRAWING_LOCKS_MAX = 256
 
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
 export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
@@ -46,6 +55,8 @@ interface LocalRunOptions<T> extends ReadDeps {
   readonly done: (outcome: LocalOutcome<T>) => void
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
+  /** The work depends on nothing that can change, except for the schema and the records that it reads. */
+  readonly isReusable: boolean
 }
 
 interface LocalAttempt<T> {
@@ -53,6 +64,10 @@ interface LocalAttempt<T> {
   readonly context: PrivateContext
   readonly locks: NeededLocks
   readonly sequences: TentativeSequences
+  readonly state: TransactionState
+  readonly catalog: Definitions
+  /** Its changes, if it may be reused. */
+  readonly records: WrittenRecords | null
 }
 
 /** Runs `work`, and adds its changes to the write set of the call's transaction. */
@@ -61,6 +76,7 @@ export function runLocally<T>(
   work: LocalWork<T>,
   end: (outcome: LocalOutcome<T>) => void,
   isFresh = false,
+  isReusable = false,
 ): void {
   const { transaction } = call
   const { host, reads } = transaction
@@ -71,7 +87,7 @@ export function runLocally<T>(
     const isOutdated = outcome.kind === 'again' && transaction.snapshot !== null
     end(isOutdated ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
   }
-  new LocalRun({ host, reads, call, work, done, isFresh }).begin()
+  new LocalRun({ host, reads, call, work, done, isFresh, isReusable }).begin()
 }
 
 export class LocalRun<T> {
@@ -83,6 +99,8 @@ export class LocalRun<T> {
   #taken: readonly LockRequest[] = []
   #reserved: ReadonlyMap<number, Reservation> = new Map()
   #draws: readonly SequenceDraw[] = []
+  #hasPredicted = false
+  #kept: LocalAttempt<T> | null = null
   /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
   readonly #ids: number[] = []
   readonly #uniqueBytes: Buffer[] = []
@@ -107,7 +125,7 @@ export class LocalRun<T> {
     if (call.control.failure !== null) return this.#done(failed(call.control.failure))
     let attempt: LocalAttempt<T> | null = null
     const command = localRead(LOCAL_RUN, (base) => {
-      attempt = this.#attempt(base)
+      attempt = this.#reuse(base) ?? this.#attempt(base)
     })
     const consistency = needsBarrier ? 'linearizable' : 'stale'
     host.group.execute(command, { ...call.options, consistency }, (result) => {
@@ -118,15 +136,25 @@ export class LocalRun<T> {
     })
   }
 
+  #reuse(base: CommandContext): LocalAttempt<T> | null {
+    const { host, call } = this.options
+    const kept = this.#kept
+    this.#kept = null
+    if (kept?.state !== call.transaction.state || kept.catalog !== host.hosts.tables.definitions) return null
+    if (!kept.sequences.isCoveredBy(this.#reserved) || !kept.context.hasCurrentReads(base)) return null
+    kept.locks.removeGranted()
+    return kept
+  }
+
   #attempt(base: CommandContext): LocalAttempt<T> {
-    const { host, call, work } = this.options
+    const { host, call, work, isReusable } = this.options
     const state = call.transaction.privateState(({ oid }) => call.control.isOuterTarget(oid))
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(
       call.transaction.schema.newest,
-      (sequence) => this.#reserved.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
+      (sequence) => this.#reserved.get(sequence.oid)?.start ?? host.holders.draws.predict(sequence, call.tables.sequences.counterOf(sequence)),
     )
     let outcome: LocalOutcome<T>
     try {
@@ -138,7 +166,10 @@ export class LocalRun<T> {
           ? { kind: 'again' }
           : { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
     }
-    return { outcome, context, locks, sequences }
+    const isKept = isReusable && outcome.kind === 'done' && !locks.hasAffectedAttempt && state.snapshot === null && base.meter.heldBytes <= KEPT_BYTES
+    const records = isKept ? context.finish() : null
+    const catalog = host.hosts.tables.definitions
+    return { outcome, context, locks, sequences, state: call.transaction.state, catalog, records }
   }
 
   #statementContext({ meter }: WriteContext, sequences: TentativeSequences): StatementContext {
@@ -156,9 +187,11 @@ export class LocalRun<T> {
     }
   }
 
-  #continueAfter({ outcome, context, locks, sequences }: LocalAttempt<T>): void {
+  #continueAfter(attempt: LocalAttempt<T>): void {
+    const { outcome, context, locks, sequences, records } = attempt
     const { call } = this.options
     if (outcome.kind === 'again') return this.#done(outcome)
+    if (records !== null) this.#kept = attempt
     const { draws } = sequences
     const drawLocks = keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
     for (const lock of drawLocks) locks.require(lock)
@@ -167,15 +200,19 @@ export class LocalRun<T> {
     if (!sequences.isCoveredBy(this.#reserved)) {
       // Whoever has locked a table or sequence may be about to set the counter.
       this.#reserved = new Map()
-      return objects.some((lock) => this.#holder.isBlocked(lock)) ? this.#lock(objects) : this.#draw(draws)
+      if (objects.some((lock) => this.#holder.isBlocked(lock))) return this.#lock(objects)
+      const hasFewLocks = missing.length > 0 && this.#holder.lockCount + missing.length <= DRAWING_LOCKS_MAX
+      if (this.#hasPredicted || !hasFewLocks || !mayDrawWithLocks(call)) return this.#draw(draws)
+      return this.#drawWithLocks(sequences.predictedDraws, [...new Set([...objects, ...missing])])
     }
     if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
     if (missing.length > 0) return this.#lock(missing)
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
+    this.#kept = null
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
       if (outcome.kind === 'done')
-        call.transaction.keep(context.finish(), context.tables.definitions, context.entries, context.meter)
+        call.transaction.keep(records ?? context.finish(), context.tables.definitions, context.entries, context.meter)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))
@@ -189,6 +226,7 @@ export class LocalRun<T> {
 
   #draw(draws: readonly SequenceDraw[]): void {
     this.#draws = draws
+    this.#kept = null
     drawValues(this.options.host, this.options.call, draws, (drawn) => {
       if (drawn.kind !== 'drawn') return this.#done(drawn)
       this.#reserved = drawn.reserved
@@ -196,11 +234,26 @@ export class LocalRun<T> {
     })
   }
 
+  #drawWithLocks(draws: readonly SequenceDraw[], requests: readonly LockRequest[]): void {
+    this.#draws = draws
+    this.#hasPredicted = true
+    this.#isFresh = true
+    this.#taken = this.#taken.concat(requests)
+    drawWithLocks(this.options.call, draws, requests, (error, reserved) => {
+      this.#reserved = reserved
+      this.#next(isLockBusy(error) ? null : error, false)
+    })
+  }
+
   /** A callback that was made next to the attempt would keep its rows in memory throughout the wait. */
   #lock(requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.options.call, requests, 'wait', (error) => this.#next(error, false))
+    const { options, control, actor } = this.options.call
+    const onQueued = (): void => {
+this.#kept = null
+}
+    this.#holder.lock({ options, control, actor, onQueued }, requests, 'wait', (error) => this.#next(error, false))
   }
 
   /**
@@ -211,7 +264,7 @@ export class LocalRun<T> {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
     this.#holder.lock(this.options.call, [...new Set([...objects, ...requests])], 'nowait', (error) => {
-      const isBusy = error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY'
+      const isBusy = isLockBusy(error)
       const mustWait = isBusy && !objects.every((lock) => this.#holder.holds(lock))
       if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
       if (mustWait) this.#lock(objects)
@@ -230,6 +283,10 @@ export class LocalRun<T> {
     const lead = (value - afterDraw(sequence, start, draw).value) * sequence.increment
     return sequence.isCyclic || lead > 0n || (lead === 0n && isCalled)
   }
+}
+
+function isLockBusy(error: StatementError | null): boolean {
+  return error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY'
 }
 
 /** Returns the values of `tape` from its start, and then new ones, which it adds. */

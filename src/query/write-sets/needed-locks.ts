@@ -22,6 +22,7 @@ export class NeededLocks implements LockCheck {
   readonly #momentary = new Set<ByteString>()
   readonly #holder: Holder
   readonly #definitions: Definitions
+  #hasSkippedWork = false
 
   constructor(holder: Holder, definitions: Definitions) {
     this.#holder = holder
@@ -29,7 +30,17 @@ export class NeededLocks implements LockCheck {
   }
 
   get isMissingSome(): boolean {
+    this.#hasSkippedWork ||= this.missing.size > 0
     return this.missing.size > 0
+  }
+
+  /** O15: whether the attempt could have gone differently with other grants. */
+  get hasAffectedAttempt(): boolean {
+    return this.#hasSkippedWork || this.#momentary.size > 0
+  }
+
+  removeGranted(): void {
+    for (const [name, request] of this.missing) if (this.#holder.holds(request)) this.missing.delete(name)
   }
 
   require(request: LockRequest, isMomentary = false): void {

@@ -64,6 +64,7 @@ export function runWritePlanLocally(
       done({ kind: 'again' })
     },
     isFresh,
+    true,
   )
 }
 

@@ -14,6 +14,8 @@ export interface PortTarget {
   readonly name: string
   readonly port: number
   readonly user: string
+  /** The port of the current leader. An overloaded machine can cause an election. */
+  readonly leaderPort?: () => Promise<number>
   cpuUs(): number
   /** The most memory that one of its nodes has had. Null for PostgreSQL, whose processes share theirs. */
   readonly peakBytes: (() => number) | null
@@ -75,11 +77,12 @@ export async function withKvorum<T>(
   const first = await freePorts(size)
   const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
   return withCluster({ size, flags, nodeFlags, ...(entry && { entry }) }, async (cluster) => {
-    const port = first + cluster.nodes.indexOf(await cluster.leader())
+    const leaderPort = async (): Promise<number> => first + cluster.nodes.indexOf(await cluster.leader())
     const pids = cluster.nodes.map(({ pid }) => pid)
     return use({
       name: size === 1 ? 'One node' : 'Three nodes',
-      port,
+      port: await leaderPort(),
+      leaderPort,
       user: 'root',
       cpuUs: () => cpuUs(pids),
       peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
