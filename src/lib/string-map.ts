@@ -48,7 +48,8 @@ export class StringMap<V> {
   }
 
   clear(): void {
-    this.#short?.clear()
+    // V8 would allocate all further tables of a long-lived Map in the old generation.
+    this.#short = null
     this.#long = null
   }
 

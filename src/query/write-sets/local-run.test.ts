@@ -13,7 +13,7 @@ const UPDATE = 'UPDATE parent SET n = n + 1 WHERE id = 1 RETURNING n'
 
 /** The first session is in a transaction block. */
 async function sessions(engineLevel = LOCK_DRAWS_LEVEL): Promise<[CountingSession, CountingSession]> {
-  const node = new SqlNode({ engineLevel })
+  const node = new SqlNode({ engineLevel }).withBackfill()
   const first = new CountingSession(node)
   await first.run(
     'CREATE TABLE parent (id int PRIMARY KEY, n int)',
@@ -37,12 +37,16 @@ function roundTrips({ node }: CountingSession): string[] {
 }
 
 /** Starts a statement, and holds its `lock` command back until the executor releases it. */
-async function untilLock({ node: { executor }, query }: CountingSession, text: string): Promise<() => Promise<string>> {
+async function untilLock(
+  { node: { executor }, query }: CountingSession,
+  text: string,
+): Promise<() => Promise<string>> {
   executor.isHolding = true
   const { held } = executor
   const answered = query(text)
   while (executor.held === held) await setImmediate()
-  while (executor.held > held && executor.seen.at(-1)?.command.spec.name !== 'internal|lock') executor.releaseLast()
+  while (executor.held > held && executor.seen.at(-1)?.command.spec.name !== 'internal|lock')
+    executor.releaseLast()
   executor.isHolding = false
   return async () => {
     const answer = await answered
@@ -77,7 +81,7 @@ for (const [statement, overtaker, expected] of [
   [UPDATE, UPDATE, '2'],
   [UPDATE, 'DELETE FROM parent', ''],
   [UPDATE, 'TRUNCATE parent CASCADE', ''],
-  [UPDATE, 'BEGIN; ALTER TABLE parent ADD CHECK (n = 0); COMMIT', '23514'],
+  [UPDATE, 'ALTER TABLE parent ADD CHECK (n = 0)', '23514'],
   [INSERT, INSERT, '2'],
   [INSERT, 'INSERT INTO child VALUES (1, 1)', '23505'],
   [INSERT, 'DELETE FROM parent', '23503'],
