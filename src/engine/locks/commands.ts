@@ -4,11 +4,11 @@ import { limits } from '../../protocol/limits.ts'
 import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { decodeDraws, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
-import { applyDraws, areAsExpected } from '../write-plans/draw.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { BUSY_PERIOD_LEVEL } from '../level.ts'
 import { schemaCommands } from '../tables/commands.ts'
+import { applyDraws, areAsExpected } from '../write-plans/draw.ts'
 import {
   decodeHeld,
   decodeLockOrder,
@@ -51,13 +51,22 @@ const takeLocks = internalCommand(62, 'internal|lock', {
  * names may consist of the expected values, so they are locked only if the holder gets exactly these. The reply is that
  * of `draw`, or OK if nothing was drawn.
  */
-function lockAndDraw(context: CommandContext, holder: StoredHolder, order: Required<LockOrder>, draws: readonly SequenceDraw[]): Buffer {
+function lockAndDraw(
+  context: CommandContext,
+  holder: StoredHolder,
+  order: Required<LockOrder>,
+  draws: readonly SequenceDraw[],
+): Buffer {
   const objects = order.requests.filter(({ mode }) => mode === 'shared').length
   const wanted = areAsExpected(context, draws) ? order.wanted : objects
   context.lockTable.lock(holder, { ...order, wanted }, context.stampMs)
   if (holder.result.index < objects) return OK_REPLY
   context.locks.holder = holder
-  const reply = applyDraws(context, draws.map((draw) => ({ ...draw, expected: null })), false)
+  const reply = applyDraws(
+    context,
+    draws.map((draw) => ({ ...draw, expected: null })),
+    false,
+  )
   return isErrorReply(reply) ? OK_REPLY : reply
 }
 

@@ -13,7 +13,12 @@ import {
 } from '../../sql/schema/sequence-counter.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import { changesCounter, decodeDraws, encodeDrawReply, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import {
+  changesCounter,
+  decodeDraws,
+  encodeDrawReply,
+  type SequenceDraw,
+} from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { SEQUENCE_GENERATIONS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../level.ts'
@@ -61,7 +66,11 @@ export function areAsExpected({ tables }: CommandContext, draws: readonly Sequen
   })
 }
 
-export function applyDraws(context: CommandContext, draws: readonly SequenceDraw[], isDrafted: boolean): Buffer {
+export function applyDraws(
+  context: CommandContext,
+  draws: readonly SequenceDraw[],
+  isDrafted: boolean,
+): Buffer {
   const { definitions, sequences } = context.tables
   checkMetaGroup(context.sharding, 'sequences')
   for (const { oid } of draws.filter(changesCounter)) requireLock(context, oid)

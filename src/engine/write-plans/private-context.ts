@@ -105,13 +105,15 @@ export class PrivateContext implements WriteContext {
     this.tables = {
       definitions,
       rowsOf: (id) => {
-this.#isVolatile = true
-return base.tables.rowsOf(id) + writeSet.addedRows(id)},
+        this.#isVolatile = true
+        return base.tables.rowsOf(id) + writeSet.addedRows(id)
+      },
       changesOf: (id) => base.tables.changesOf(id),
       count: () => {},
       expiredSeq: (table, ms) => {
-this.#isVolatile ||= table.kind === 'stream'
-return base.tables.expiredSeq(table, ms)},
+        this.#isVolatile ||= table.kind === 'stream'
+        return base.tables.expiredSeq(table, ms)
+      },
       takeSeq: takeNumber,
       takeIds: takeNumber,
     }

@@ -43,7 +43,11 @@ export function prepare(
     statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
   const { group } = state.host
   // The description of a follower that lags behind a schema change would make the first execution fail.
-  if (!dependsOnSchema(parsed) || group.leaderTimeMs() !== null || (state.session.consistency ?? 'linearizable') !== 'linearizable')
+  if (
+    !dependsOnSchema(parsed) ||
+    group.leaderTimeMs() !== null ||
+    (state.session.consistency ?? 'linearizable') !== 'linearizable'
+  )
     return describe(state, text, parsed, oids, keep, done)
   group.readBarrier(state.options, (code) => {
     if (code === null) describe(state, text, parsed, oids, keep, done)
@@ -116,8 +120,7 @@ function describe(
     }
     done(null)
   }
-  if (parsed === undefined || !dependsOnSchema(parsed))
-    return finish()
+  if (parsed === undefined || !dependsOnSchema(parsed)) return finish()
   const keep = (description: Description): void => {
     found = description
   }

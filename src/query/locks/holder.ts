@@ -348,7 +348,10 @@ export class Holder implements RegisteredHolder {
     this.#number ||= this.#registry.add(this)
     this.#client = call.options
     const command = ++this.#lastCommand
-    const order = lockCommand({ holder: this.#number, command, client, scope, policy, wanted, requests }, draws?.request)
+    const order = lockCommand(
+      { holder: this.#number, command, client, scope, policy, wanted, requests },
+      draws?.request,
+    )
     // The audit note belongs to the statement's change.
     const { session, consistency, deadlineMs, principal } = call.options
     const options = { session, consistency, deadlineMs, principal, awaitsOutcome: true }

@@ -128,7 +128,7 @@ ROLLBACK
 BEGIN; UPDATE t SET n = 3 WHERE id = 2; SELECT count(*) FROM t, u; COMMIT
 --> classic 16    | 0,1,1,0 | reserveids lock held b9c473b0
 --> postgres 16   | 0,1,1,0 | reserveids lock held 244fa412
---> connection 16 | BEGIN,UPDATE 1,SELECT 1,COMMIT | lock held a6492d3f
+--> connection 16 | BEGIN,UPDATE 1,SELECT 1,COMMIT | lock held 76fa9782
 --> classic 12    | NOT_SUPPORTED | nothing
 --> postgres 12   | NOT_SUPPORTED | nothing
 --> connection 12 | 0A000 | nothing
@@ -142,7 +142,7 @@ ROLLBACK
 BEGIN; INSERT INTO u VALUES (9); INSERT INTO t (id) SELECT max(id) FROM u; COMMIT
 --> classic 16    | 0,1,1,0 | lock lock held 1e36d514
 --> postgres 16   | 0,1,1,0 | lock lock held c9b96e2e
---> connection 16 | BEGIN,INSERT 0 1,INSERT 0 1,COMMIT | lock lock held 0653fcae
+--> connection 16 | BEGIN,INSERT 0 1,INSERT 0 1,COMMIT | lock lock held 8838933e
 --> classic 12    | NOT_IN_TRANSACTION | nothing
 --> postgres 12   | NOT_IN_TRANSACTION | nothing
 --> connection 12 | 0A000 | nothing
@@ -251,7 +251,7 @@ UPDATE u SET id = id + 1000
 COPY t (id) FROM STDIN -- 30 31
 --> classic 16    | NOT_SUPPORTED | nothing
 --> postgres 16   | NOT_SUPPORTED | nothing
---> connection 16 | COPY 2 | lock held dcee05e4
+--> connection 16 | COPY 2 | lock held 803c8ce7
 --> classic 12    | NOT_SUPPORTED | nothing
 --> postgres 12   | NOT_SUPPORTED | nothing
 --> connection 12 | 57P03 | nothing

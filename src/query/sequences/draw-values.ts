@@ -1,11 +1,11 @@
 /** The gateway's side of the `draw` command (P6), with the locks that it needs. */
 
 import { errorOfResult } from '../../api/command-error.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { LOCK_DRAWS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Command } from '../../protocol/commands.ts'
-import type { StatementError } from '../../api/sql.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -89,20 +89,25 @@ function sendDraws(
 }
 
 function outcomeOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawOutcome & { kind: 'drawn' } {
-    const { isApplied, counters } = decodeDrawReply(reply)
-    const reserved = new Map(
-      draws.map(({ oid, count }, at) => [
-        oid,
-        { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
-      ]),
-    )
+  const { isApplied, counters } = decodeDrawReply(reply)
+  const reserved = new Map(
+    draws.map(({ oid, count }, at) => [
+      oid,
+      { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
+    ]),
+  )
   return { kind: 'drawn', isApplied, reserved }
 }
 
 /** O15: the counters must be those of the log, and in the group that has the transaction's locks. */
 export function mayDrawWithLocks(call: TransactionCall): boolean {
   const { host, state } = call.transaction
-  return host.group.state.engineLevel >= LOCK_DRAWS_LEVEL && state.draft.isEmpty && call.session.returnUnusedValues === null && keepsSequenceLocks(call)
+  return (
+    host.group.state.engineLevel >= LOCK_DRAWS_LEVEL &&
+    state.draft.isEmpty &&
+    call.session.returnUnusedValues === null &&
+    keepsSequenceLocks(call)
+  )
 }
 
 /** Takes the locks that are free and draws, in one command. Nothing is reserved if a table or sequence is locked. */

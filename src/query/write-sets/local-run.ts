@@ -14,14 +14,13 @@ import { CommandAborted } from '../../engine/state/abort.ts'
 import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import type { WriteContext } from '../../engine/write-plans/write-context.ts'
 import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
-import type { TransactionState } from '../transactions/transaction.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
@@ -30,9 +29,16 @@ import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { drawValues, drawWithLocks, mayDrawWithLocks, keepsSequenceLocks, sequenceLocks } from '../sequences/draw-values.ts'
+import {
+  drawValues,
+  drawWithLocks,
+  keepsSequenceLocks,
+  mayDrawWithLocks,
+  sequenceLocks,
+} from '../sequences/draw-values.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
+import type { TransactionState } from '../transactions/transaction.ts'
 import { NeededLocks } from './needed-locks.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
@@ -154,7 +160,9 @@ export class LocalRun<T> {
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(
       call.transaction.schema.newest,
-      (sequence) => this.#reserved.get(sequence.oid)?.start ?? host.holders.draws.predict(sequence, call.tables.sequences.counterOf(sequence)),
+      (sequence) =>
+        this.#reserved.get(sequence.oid)?.start ??
+        host.holders.draws.predict(sequence, call.tables.sequences.counterOf(sequence)),
     )
     let outcome: LocalOutcome<T>
     try {
@@ -166,7 +174,12 @@ export class LocalRun<T> {
           ? { kind: 'again' }
           : { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
     }
-    const isKept = isReusable && outcome.kind === 'done' && !locks.hasAffectedAttempt && state.snapshot === null && base.meter.heldBytes <= KEPT_BYTES
+    const isKept =
+      isReusable &&
+      outcome.kind === 'done' &&
+      !locks.hasAffectedAttempt &&
+      state.snapshot === null &&
+      base.meter.heldBytes <= KEPT_BYTES
     const records = isKept ? context.finish() : null
     const catalog = host.hosts.tables.definitions
     return { outcome, context, locks, sequences, state: call.transaction.state, catalog, records }
@@ -212,7 +225,12 @@ export class LocalRun<T> {
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
       if (outcome.kind === 'done')
-        call.transaction.keep(records ?? context.finish(), context.tables.definitions, context.entries, context.meter)
+        call.transaction.keep(
+          records ?? context.finish(),
+          context.tables.definitions,
+          context.entries,
+          context.meter,
+        )
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))
@@ -251,9 +269,11 @@ export class LocalRun<T> {
     this.#taken = this.#taken.concat(requests)
     const { options, control, actor } = this.options.call
     const onQueued = (): void => {
-this.#kept = null
-}
-    this.#holder.lock({ options, control, actor, onQueued }, requests, 'wait', (error) => this.#next(error, false))
+      this.#kept = null
+    }
+    this.#holder.lock({ options, control, actor, onQueued }, requests, 'wait', (error) =>
+      this.#next(error, false),
+    )
   }
 
   /**

@@ -59,18 +59,30 @@ export function bullmqBench({ rounds, jobs, other }: QueueBenchOptions, print: P
   })
 }
 
-async function withTargets<T>(other: string | undefined, use: (targets: readonly QueueTarget[]) => Promise<T>): Promise<T> {
+async function withTargets<T>(
+  other: string | undefined,
+  use: (targets: readonly QueueTarget[]) => Promise<T>,
+): Promise<T> {
   const { servers, close } = await openRedisReplicas()
   const pids = servers.map(({ pid }) => pid)
   const replicated = { name: 'Redis with two replicas', port: servers[0]?.port ?? 0, pids }
   return withDurableRedis((alone) =>
-    withNodes(other ?? 'One node', other === undefined ? { size: 1 } : { size: 3, entry: entryOf(other) }, (first) =>
-      withNodes('Three nodes', { size: 3 }, (three) => use([{ name: 'Redis', ...alone }, replicated, first, three])),
+    withNodes(
+      other ?? 'One node',
+      other === undefined ? { size: 1 } : { size: 3, entry: entryOf(other) },
+      (first) =>
+        withNodes('Three nodes', { size: 3 }, (three) =>
+          use([{ name: 'Redis', ...alone }, replicated, first, three]),
+        ),
     ),
   ).finally(close)
 }
 
-function withNodes<T>(name: string, setup: { size: number; entry?: string }, use: (target: QueueTarget) => Promise<T>): Promise<T> {
+function withNodes<T>(
+  name: string,
+  setup: { size: number; entry?: string },
+  use: (target: QueueTarget) => Promise<T>,
+): Promise<T> {
   return withCluster(setup, async (cluster) => {
     const { options } = await cluster.leader()
     return use({ name, port: options.redisPort, pids: cluster.nodes.map(({ pid }) => pid) })

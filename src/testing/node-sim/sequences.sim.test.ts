@@ -52,6 +52,17 @@ test('P6: no value is handed out twice or skipped, whichever nodes draw and cras
   )
 })
 
+test('O15: transactions on all nodes get consecutive values, although they predict the same ones', () => {
+  const cluster = withSchema()
+  valuesOf(cluster, [cluster.leader], 'CREATE TABLE t (id serial PRIMARY KEY)')
+  const insert = 'BEGIN; INSERT INTO t DEFAULT VALUES; NOTIFY added; COMMIT'
+  valuesOf(cluster, cluster.machines, ...Array(5).fill(insert))
+  assert.deepEqual(
+    valuesOf(cluster, [cluster.follower], 'SELECT count(*), max(id) FROM t').map(Number),
+    [15, 15],
+  )
+})
+
 test('P6: a query that sets a value which it has computed from the counter is atomic', () => {
   const cluster = withSchema()
   valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s')

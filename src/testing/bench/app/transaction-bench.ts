@@ -67,7 +67,11 @@ async function compare(
   const committed = new Map<PortTarget, number>()
   const run = async (target: PortTarget, clients: number, ...length: string[]): Promise<PgbenchReport> => {
     const port = (await target.leaderPort?.()) ?? target.port
-    const report = await runPgbench({ ...target, port }, ['-M', 'extended', '-c', `${clients}`, ...length], TRANSACTION_SCRIPT)
+    const report = await runPgbench(
+      { ...target, port },
+      ['-M', 'extended', '-c', `${clients}`, ...length],
+      TRANSACTION_SCRIPT,
+    )
     assert.equal(report.failed, 0, `${target.name}: failed transactions`)
     committed.set(target, (committed.get(target) ?? 0) + report.committed)
     return report
