@@ -1,0 +1,85 @@
+/**
+ * Commit forecast (O16): what the rows of a local run will cost when replicas store them. Both run the same code, so the
+ * run's own charges are the basis. To these it adds the work that only the commit does. It errs on the high side.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { Tables } from '../tables/tables.ts'
+import type { IndexEntry } from './index-entries.ts'
+import { hasLinks, linksOf } from './key-link.ts'
+import type { RowChange } from './returned-rows.ts'
+
+interface Charges {
+  cost: number
+  bytes: number
+}
+
+interface IndexedChange extends RowChange {
+  readonly key: ByteString
+  readonly left: readonly IndexEntry[]
+  readonly entered: readonly IndexEntry[]
+}
+
+type KnownTables = Pick<Tables, 'definitions' | 'rowsOf'>
+
+/** Decoding a row, and writing its change log entries and its tombstone. */
+const ROW: Charges = { cost: 20_000, bytes: 1_400 }
+/** Checking one foreign key of one row, in either direction. */
+const KEY_CHECK: Charges = { cost: 16_000, bytes: 800 }
+/** Attaching or releasing one uploaded file. */
+const FILE_LINK: Charges = { cost: 30_000, bytes: 2_500 }
+
+export class CommitForecast {
+  readonly #meter: CostMeter
+  readonly #tables: KnownTables
+  readonly #added: Charges = { cost: 0, bytes: 0 }
+  #rows = 0
+  #share = 0
+
+  constructor(meter: CostMeter, tables: KnownTables) {
+    this.#meter = meter
+    this.#tables = tables
+  }
+
+  /** The fraction of a command's CPU time or memory, whichever is greater, that the average row takes. */
+  get sharePerRow(): number {
+    return this.#rows === 0 ? 0 : this.#share / this.#rows
+  }
+
+  addFileLinks(count: number): void {
+    this.#charge(FILE_LINK, count)
+  }
+
+  /** Must follow the changes, so that the meter includes them. */
+  add(table: TableDefinition, changes: readonly IndexedChange[]): void {
+    this.#rows += changes.length
+    this.#charge(ROW, changes.length)
+    if (hasLinks(this.#tables.definitions, table)) this.#charge(KEY_CHECK, this.#keyChecks(table, changes))
+    this.#share = Math.max(
+      (this.#meter.cost + this.#added.cost) / limits.commandCost,
+      (this.#meter.heldBytes + this.#added.bytes) / limits.commandMemoryBytes,
+    )
+  }
+
+  /** Both ends of a foreign key are indexed, so an update that keeps its keys and entries needs no check. */
+  #keyChecks(table: TableDefinition, changes: readonly IndexedChange[]): number {
+    const { outgoing, incoming } = linksOf(this.#tables.definitions, table)
+    let checks = 0
+    let lostKeys = 0
+    for (const { before, after, key, left, entered } of changes) {
+      const stays = before?.key === key
+      if (after !== null) checks += stays ? Math.min(outgoing.length, entered.length) : outgoing.length
+      if (before !== null && (!stays || left.some(({ holder }) => holder !== null))) lostKeys++
+    }
+    if (lostKeys === 0) return checks
+    return checks + lostKeys * incoming.filter((link) => this.#tables.rowsOf(link.table.id) > 0).length
+  }
+
+  #charge({ cost, bytes }: Charges, times: number): void {
+    this.#added.cost += cost * times
+    this.#added.bytes += bytes * times
+  }
+}
