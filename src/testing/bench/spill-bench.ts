@@ -41,6 +41,7 @@ export async function spillBench(megabytes: number, print: Print): Promise<strin
     for (const [table, rows] of tables) await load(node, table, rows)
     await waitForCompaction(cluster)
     // The peak memory must not be that of the load.
+    await node.kill()
     await node.restart()
     const lines: string[][] = []
     for (const [name, textOf] of Object.entries(QUERIES)) {

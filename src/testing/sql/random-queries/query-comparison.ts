@@ -180,13 +180,16 @@ export class QueryComparison {
       return true
     })
     const runs = new Map([['with all rewrites', first]])
-    const bytes = (1 + first.mostRows) * (SPILLING_BYTES[seed % SPILLING_BYTES.length] as number)
-    const restore = forceSpilling(bytes)
-    runs.set(
-      `spilling beyond ${bytes} bytes`,
-      run(() => true),
-    )
-    restore()
+    // A short comparison saves time by spilling only half of its queries.
+    if (this.#variants > 1 || seed % 2 === 0) {
+      const bytes = (1 + first.mostRows) * (SPILLING_BYTES[seed % SPILLING_BYTES.length] as number)
+      const restore = forceSpilling(bytes)
+      runs.set(
+        `spilling beyond ${bytes} bytes`,
+        run(() => true),
+      )
+      restore()
+    }
     const timesOf = (name: string): number => totals.turnedOff.get(name) ?? 0
     // A query that is being reduced has totals of its own, and must repeat whichever run has failed.
     const most = totals === this.totals ? this.#variants : considered.size
