@@ -33,7 +33,7 @@ export const PROGRESS_TOKENS = 8_192
 const PROGRESS_COST = 10_000_000
 
 export class CostMeter {
-  /** F19, O16: called in the middle of a long write, so that the node can send heartbeats. It must not use the engine. */
+  /** F19, O16: called during a long write, so that the node can send heartbeats. It must not use the engine. */
   onProgress: (() => void) | null = null
   /** The limit that has ended the command, if any. */
   exceeded: Resource | null = null

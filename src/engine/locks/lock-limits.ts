@@ -17,7 +17,7 @@ const LIMITED_SHARE = 0.75
 const WITH_RESERVE = 1.5
 /** A holder is small while it has at most this share of the table, which is about a hundred locks. */
 const SMALL_SHARE = 1 / 1024
-/** A holder escalates at its limits. It may exceed them by this factor, for table locks and the rows of other tables. */
+/** A holder escalates at its limits. It may exceed them by this factor, for table locks and rows of other tables. */
 export const HOLDER_HEADROOM = 1.25
 
 export class LockLimits {

@@ -6,7 +6,12 @@
 import { CostLimitExceeded, type CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isLargeCommit, type RowLimit, tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
+import {
+  isLargeCommit,
+  type RowLimitName,
+  tooExpensive,
+  tooManyRows,
+} from '../../sql/write-format/row-limit.ts'
 
 /** Charges to the cost meter, on top of those for stored rows, column reads and functions. */
 export const COST = {
@@ -45,14 +50,14 @@ export function chargeStatement(meter: CostMeter, template: Buffer, inputs: Buff
 }
 
 export class WriteBudget {
-  readonly rowLimit: RowLimit
+  readonly rowLimit: RowLimitName
   #rows = 0
   #bytes = 0
   #found = 0
   #steps = 0
   #tokens = 0
 
-  constructor(rowLimit: RowLimit = 'sqlChangedRows') {
+  constructor(rowLimit: RowLimitName = 'sqlChangedRows') {
     this.rowLimit = rowLimit
   }
 

@@ -1,5 +1,5 @@
 /**
- * Cascade limits (O17): the errors of a cascade that is too large. A large statement can split its own rows into batches,
+ * Cascade limits (O17): the errors of a cascade that is too large. A large statement can split its rows into batches,
  * but not the cascade of one row. That case has a final error, so that no table is copied in vain.
  */
 

@@ -1,6 +1,6 @@
 /**
- * Commit forecast (O16): what the rows of a local run will cost when replicas store them. Both run the same code, so the
- * run's own charges are the basis. To these it adds the work that only the commit does. It errs on the high side.
+ * Commit forecast (O16): what the rows of a local run will cost when replicas store them. Both use one code path, so
+ * the run's own charges are the basis. It adds the work that only the commit does, and errs on the high side.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'

@@ -20,7 +20,7 @@ import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { type RowLimit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
+import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeNamedUse } from '../authorization.ts'
@@ -59,7 +59,7 @@ export interface LoadedTable extends CopyTarget {
   /** As of the lookup of the table. */
   readonly routing: RoutingState
   /** For input that is one INSERT. */
-  readonly rowLimit: RowLimit
+  readonly rowLimit: RowLimitName
 }
 
 type StepDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
@@ -306,7 +306,7 @@ export class CopyLoad {
 }
 
 /** O17: appending is faster than a large commit if there is nothing to copy, as in a restore. Batches stay small. */
-export function copyRowLimit(call: StatementCall, table: TableDefinition): RowLimit {
+export function copyRowLimit(call: StatementCall, table: TableDefinition): RowLimitName {
   const { transaction, environment } = call
   if (transaction === null) return 'sqlChangedRows'
   const run = workOf({ ...call, transaction })

@@ -3,13 +3,13 @@
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isLargeCommit, type RowLimit, tooExpensive } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
 
 /** A large commit leaves the rest of its transaction's memory for the batches of a copy. */
 const MEMORY_SHARE = 0.85
 
 /** Why the tables that are not private do not fit into one commit; null if they do. */
-export function excessOf(writeSet: WriteSet, rowLimit: RowLimit): SqlFailure | null {
+export function excessOf(writeSet: WriteSet, rowLimit: RowLimitName): SqlFailure | null {
   const rows = writeSet.total('changedRows', false)
   if (rows > limits[rowLimit]) return exceeded(rowLimit, 'rows')
   if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)

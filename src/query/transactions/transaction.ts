@@ -17,7 +17,7 @@ import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
-import { isLargeCommit, type RowLimit, tooExpensive } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
@@ -89,7 +89,7 @@ export class Transaction implements ReadingTransaction {
   /** All its rows are staged, and are those of one snapshot, so its commit has no deferred keys to check. */
   isExactCopy = false
   /** The highest of its statements. */
-  rowLimit: RowLimit = 'sqlChangedRows'
+  rowLimit: RowLimitName = 'sqlChangedRows'
   /** F7: a large statement is writing this table, and could not tell the rows of a nested write from its own. */
   batchedTable: TableDefinition | null = null
   /** F16: the tables whose rewrites are calling a routine. They have only some of their rows. */

@@ -67,8 +67,8 @@ function runWithinLimits(call: TransactionCall, run: Run, done: Done): void {
 }
 
 /**
- * O16: two statements that escalate on one table wait for each other's shared locks. The second gives up the locks that it
- * has taken, and starts again with the table lock. The deadlock remains only if earlier statements are part of it.
+ * O16: two statements that escalate on one table wait for each other's shared locks. The second gives up its own
+ * locks, and starts again with the table lock. The deadlock remains only if earlier statements are part of it.
  */
 function retryingEscalation(call: TransactionCall, run: Run, done: Done): void {
   const { transaction, session, executor } = call

@@ -89,8 +89,13 @@ function needsConsent({ host, call }: TransactionWork, { id, oid }: TableDefinit
 /** Q20: replicas do not evaluate staged rows, so they could not publish them. */
 function sourceRefusal({ call }: TransactionWork, table: TableDefinition): SqlFailure | null {
   const rows = limits[rowLimitOf(call.environment)]
-  const hint = `change at most ${rows} rows and ${limits.sqlChangedBytes} bytes in one transaction, as SET wide_statements = 'batches' does`
-  return topicRefusal(call.transaction.schema.newest, table, 'a large transaction', hint)
+  const hint = `change at most ${rows} rows and ${limits.sqlChangedBytes} bytes in one transaction`
+  return topicRefusal(
+    call.transaction.schema.newest,
+    table,
+    'a large transaction',
+    `${hint}, as SET wide_statements = 'batches' does`,
+  )
 }
 
 /**

@@ -12,7 +12,7 @@ import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
-import { isLargeCommit, type RowLimit, tooManyRows } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, type RowLimitName, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
@@ -86,13 +86,13 @@ export class InsertSelectFinder implements InputFinder {
 class InsertRowSink implements RowSink {
   readonly #columns: readonly Evaluate[]
   readonly #context: StatementContext
-  readonly #limit: RowLimit
+  readonly #limit: RowLimitName
   readonly #counted: number
   rows: InsertedRow[] = []
   count = 0
   bytes = 0
 
-  constructor({ columns }: ComputedRows, context: StatementContext, limit: RowLimit, counted: number) {
+  constructor({ columns }: ComputedRows, context: StatementContext, limit: RowLimitName, counted: number) {
     this.#limit = limit
     this.#counted = counted
     this.#columns = columns

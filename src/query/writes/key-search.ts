@@ -14,7 +14,7 @@ import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
-import { type RowLimit, tooManyRows } from '../../sql/write-format/row-limit.ts'
+import { type RowLimitName, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { SearchSnapshot } from '../../sql/write-format/write-plan.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
@@ -41,7 +41,7 @@ export class TargetKeySearch implements InputFinder {
   #found: SearchSnapshot = { seq: 0, changes: 0 }
   #rounds = 0
   readonly #isRead: boolean
-  readonly #limit: RowLimit
+  readonly #limit: RowLimitName
 
   /** `frame` has the values of the plan. */
   constructor(deps: WriteDeps, call: StatementCall, access: TargetAccess, frame: EvalFrame, isRead = false) {

@@ -51,8 +51,8 @@ export function cascadesOf(
 
 /**
  * Afterward the table has a new id, unless it was private already, and all its rows are staged. The tables in
- * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`. `cause` is the size
- * error of the statement. O17: what is certain to fail is refused before the first copy.
+ * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`. `cause` is
+ * the size error of the statement. O17: what is certain to fail is refused before the first copy.
  */
 export function beginLargeWrite(
   run: TransactionWork,

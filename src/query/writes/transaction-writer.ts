@@ -368,7 +368,7 @@ export class TransactionWriter {
     return id === this.#largeTable && seq > this.#lastSeq
   }
 
-  /** O16: reports a lack of CPU time or memory as a size error, if the statement has so many rows that batches may help. */
+  /** O16: reports a lack of CPU time or memory as a size error, if there are so many rows that batches may help. */
   blameSize(error: StatementError): StatementError {
     const rows = [...this.#counts.values()].reduce((most, count) => Math.max(most, count), this.#offeredRows)
     const isToBlame =

@@ -4,17 +4,17 @@ import { limits } from '../../protocol/limits.ts'
 import { LARGE_COMMITS_LEVEL, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
-export type RowLimit = 'sqlChangedRows' | 'sqlCommitRows'
+export type RowLimitName = 'sqlChangedRows' | 'sqlCommitRows'
 
 export function rowLimitOf({
   dialect,
   clusterVersion,
-}: Pick<SqlEnvironment, 'dialect' | 'clusterVersion'>): RowLimit {
+}: Pick<SqlEnvironment, 'dialect' | 'clusterVersion'>): RowLimitName {
   return dialect === 'postgres' && clusterVersion >= LARGE_COMMITS_LEVEL ? 'sqlCommitRows' : 'sqlChangedRows'
 }
 
 export function tooManyRows(
-  limit: RowLimit,
+  limit: RowLimitName,
   count: number | string = `more than ${limits[limit]}`,
 ): SqlFailure {
   const code = limit === 'sqlCommitRows' ? 'TOO_MANY_COMMIT_ROWS' : 'TOO_MANY_ROWS'
@@ -22,7 +22,7 @@ export function tooManyRows(
 }
 
 /** Whether only the higher limit admits so many rows. If they prove too expensive, a copy can take them in batches. */
-export function isLargeCommit(limit: RowLimit, rows: number): boolean {
+export function isLargeCommit(limit: RowLimitName, rows: number): boolean {
   return limit === 'sqlCommitRows' && rows > limits.sqlChangedRows
 }
 
