@@ -24,6 +24,7 @@ test('Q11: one row cannot take the memory of the node, in any operator', async (
     `SELECT k FROM t ORDER BY ${copies}`,
     `SELECT COUNT(*) FROM (SELECT ${list(30, () => 'big')} FROM t LIMIT 1) s (${names}) GROUP BY ${names}`,
     `SELECT ${copies} FROM t GROUP BY big`,
+    `SELECT DISTINCT ${copies} FROM t`,
     `SELECT ${list(900, (at) => `MAX(big) FILTER (WHERE k < ${at + 1})`)} FROM t`,
     `SELECT ${list(900, () => "REPEAT('x', 15000000)")}`,
     `DELETE FROM t WHERE CONCAT(${copies}) = ''`,

@@ -13,7 +13,7 @@ import { compileGrouping, isPlainAggregate } from '../pipeline/hash-aggregate.ts
 import { rowOrder } from '../pipeline/row-order.ts'
 import type { SortSpec } from '../pipeline/sort.ts'
 import { TopN } from '../pipeline/top-n.ts'
-import { ExternalSort, NO_VALUES, positionsFrom, sortedBatches, sortRowOf } from '../spill/external-sort.ts'
+import { ExternalSort, NO_VALUES, positionsFrom, sortedBatches } from '../spill/external-sort.ts'
 import { SHARES, WorkMemory } from '../spill/work-memory.ts'
 import type { Batch, Column } from './batch.ts'
 import { BatchSink } from './batch-sink.ts'
@@ -218,7 +218,7 @@ function* topRows(
     if (memory.isFull) throw new Suspension(overflow())
     if (sort !== null) {
       sort.makeRoom()
-      sort.add(sortRowOf(NO_VALUES, row, stored))
+      sort.addColumns(NO_VALUES, row, stored)
       return true
     }
     const { bound } = top

@@ -15,7 +15,7 @@ import { type CompiledGrouping, HashAggregate } from '../pipeline/hash-aggregate
 import { hashKeyOfRow } from '../pipeline/hash-key.ts'
 import { ComputedRow } from '../pipeline/operator.ts'
 import { retainValue } from '../pipeline/retained-values.ts'
-import { ASCENDING, ExternalSort, type SortOwner } from '../spill/external-sort.ts'
+import { ASCENDING, ExternalSort, retainMetered, type SortOwner } from '../spill/external-sort.ts'
 import { hashOfKey } from '../spill/key-hash.ts'
 import type { SortedRows } from '../spill/sorted-runs.ts'
 import { SHARES, WorkMemory } from '../spill/work-memory.ts'
@@ -149,7 +149,9 @@ export class GroupTables {
   }
 
   #argumentsOf(row: Tuple): readonly Value[] {
-    return this.#spec.isArgument.map((isRead, position) => (isRead ? retainValue(row.at(position)) : null))
+    return this.#spec.isArgument.map((isRead, position) =>
+      isRead ? retainMetered(this.#owner.operator, row.at(position)) : null,
+    )
   }
 
   #openTable(): HashAggregate {

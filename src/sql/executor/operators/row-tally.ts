@@ -7,19 +7,13 @@
  */
 
 import { GrowingMap } from '../../../lib/growing-map.ts'
+import type { Evaluate } from '../../expression/expression.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { Tuple } from '../../types/value.ts'
 import { sizeOfKey } from '../pipeline/distinct.ts'
 import { type HashKey, hashKeyOfRow } from '../pipeline/hash-key.ts'
 import { ComputedRow } from '../pipeline/operator.ts'
-import {
-  ASCENDING,
-  ExternalSort,
-  inRowOrder,
-  positionsFrom,
-  type SortOwner,
-  sortRowOf,
-} from '../spill/external-sort.ts'
+import { ASCENDING, ExternalSort, inRowOrder, positionsFrom, type SortOwner } from '../spill/external-sort.ts'
 import { hashOfKey } from '../spill/key-hash.ts'
 import { SHARES, WorkMemory } from '../spill/work-memory.ts'
 import { BatchBuilder } from './batch.ts'
@@ -36,6 +30,8 @@ export interface TallySpec {
   /** The positions of the columns that are compared, and of those that are passed on. */
   readonly keys: readonly number[]
   readonly shown: readonly number[]
+  /** They read the compared columns, and charge the cost meter for them. */
+  readonly readers: readonly Evaluate[]
 }
 
 /** The values that precede the columns of a sorted row. A row of the right side has no number. */
@@ -79,8 +75,7 @@ export class RowTally {
   /** Returns true if the row is to be passed on now. */
   #add(row: Tuple, isLeft: boolean): boolean {
     this.#overflow?.sort.makeRoom()
-    const key = hashKeyOfRow(this.#spec.keys.map((position) => row.at(position)))
-    if (typeof key === 'string') this.#owner.operator.execution.slice.weigh?.(key.length)
+    const key = hashKeyOfRow(this.#spec.readers.map((read) => read(row, this.#owner.operator.frame)))
     if (!this.#memory.isFull || this.#slots.get(key) !== undefined) return this.#decide(key, isLeft)
     this.#overflow ??= {
       sort: new ExternalSort(this.#owner, [ASCENDING]),
@@ -88,7 +83,7 @@ export class RowTally {
       rows: 0,
     }
     const { sort, positions } = this.#overflow
-    sort.add(sortRowOf([hashOfKey(key), isLeft ? this.#overflow.rows++ : null], row, positions))
+    sort.addColumns([hashOfKey(key), isLeft ? this.#overflow.rows++ : null], row, positions)
     return false
   }
 

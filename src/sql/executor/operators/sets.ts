@@ -37,7 +37,16 @@ export function compileDistinct(
   const layout = new Layout(input.columns)
   const keys = node.keys.map(({ column }) => layout.positionOf(column))
   const { columns, positions: shown } = layout.keep(needed)
-  return tallied(columns, { node, name: 'DISTINCT', isAll: false, left: input, right: null, keys, shown })
+  return tallied(columns, {
+    node,
+    name: 'DISTINCT',
+    isAll: false,
+    left: input,
+    right: null,
+    keys,
+    shown,
+    readers: node.keys.map(layout.compile),
+  })
 }
 
 export function compileSet(node: SetNode, needed: Needed, compile: CompileNode): CompiledNode {
@@ -62,7 +71,16 @@ export function compileSet(node: SetNode, needed: Needed, compile: CompileNode):
   const [left, right] = inputs as [CompiledNode, CompiledNode]
   const keys = columns.map((_column, position) => position)
   const name = node.operator === 'except' ? 'EXCEPT' : 'INTERSECT'
-  return tallied(columns, { node, name, isAll: node.isAll, left, right, keys, shown: keys })
+  return tallied(columns, {
+    node,
+    name,
+    isAll: node.isAll,
+    left,
+    right,
+    keys,
+    shown: keys,
+    readers: wanted.map(new Layout(columns).compile),
+  })
 }
 
 function tallied(columns: readonly number[], spec: TallySpec): CompiledNode {

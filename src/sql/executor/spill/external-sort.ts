@@ -6,7 +6,7 @@
 import { StepSort } from '../../../lib/step-sort.ts'
 import { Suspension } from '../../expression/suspension.ts'
 import type { PlanNode } from '../../planner/plan.ts'
-import type { Tuple, Value } from '../../types/value.ts'
+import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import { BatchBuilder } from '../operators/batch.ts'
 import { eachRow, type Input, type OperatorRun, type Pauses, type Steps } from '../operators/operator-run.ts'
 import { AbbreviatedKeys } from '../pipeline/abbreviated-keys.ts'
@@ -68,11 +68,20 @@ export class ExternalSort {
     this.#buffer.numbers.add(this.#buffer.sizes.push(bytes) - 1)
   }
 
+  /** Adds `head`, followed by the values of `row` at `positions`. */
+  addColumns(head: SortRow, row: Tuple, positions: readonly number[]): void {
+    const values = new Array<Value>(head.length + positions.length)
+    for (let i = 0; i < head.length; i++) values[i] = head[i] as Value
+    for (let i = 0; i < positions.length; i++)
+      values[head.length + i] = retainMetered(this.#owner.operator, row.at(positions[i] as number))
+    this.add(values)
+  }
+
   /** Adds the columns at `positions` of each row. */
   addAll(input: Input, positions: readonly number[]): Pauses {
     return eachRow(this.#owner.operator, input, null, (row) => {
       this.makeRoom()
-      this.add(sortRowOf(NO_VALUES, row, positions))
+      this.addColumns(NO_VALUES, row, positions)
       return true
     })
   }
@@ -173,13 +182,10 @@ class BufferedRows implements SortedRows {
 
 export const NO_VALUES: SortRow = []
 
-/** `head`, followed by the values of `row` at `positions`. */
-export function sortRowOf(head: SortRow, row: Tuple, positions: readonly number[]): SortRow {
-  const values = new Array<Value>(head.length + positions.length)
-  for (let i = 0; i < head.length; i++) values[i] = head[i] as Value
-  for (let i = 0; i < positions.length; i++)
-    values[head.length + i] = retainValue(row.at(positions[i] as number))
-  return values
+/** A row may repeat one long value in all its columns, so each copy counts toward the limit of the step (Q11). */
+export function retainMetered({ frame }: OperatorRun, value: Value): Value {
+  if (typeof value !== 'number') frame.context.meter?.hold(extentOf(value))
+  return retainValue(value)
 }
 
 /** Yields the values at `positions` of each row, up to the first row that fails `isWanted`. */

@@ -19,7 +19,6 @@ import {
   positionsFrom,
   type SortOwner,
   sortedBatches,
-  sortRowOf,
 } from './external-sort.ts'
 import { hashOfKey } from './key-hash.ts'
 import type { SortedRows, SortRow } from './sorted-runs.ts'
@@ -64,7 +63,7 @@ export class SpilledJoin {
 
   /** Adds a row of the build side. */
   add(key: HashKey, row: Tuple, positions: readonly number[]): void {
-    this.#build.add(sortRowOf([hashOfKey(key), key], row, positions))
+    this.#build.addColumns([hashOfKey(key), key], row, positions)
   }
 
   /** Reads the probe side, and yields the result. */
@@ -91,7 +90,7 @@ export class SpilledJoin {
       sort.makeRoom()
       const key = keyOf(row)
       if (key !== null || keepsNulls)
-        sort.add(sortRowOf([hashOfKey(key), key, number++, false], row, this.#probed))
+        sort.addColumns([hashOfKey(key), key, number++, false], row, this.#probed)
       return true
     })
     return yield* sort.finish()
@@ -151,7 +150,7 @@ export class SpilledJoin {
     const hasMatch = isMatched || row.at(head + WAS_MATCHED) === true
     const isDecided = hasMatch && builds === 'right' && (type === 'semi' || type === 'anti')
     if (isDecided || key === null || row.at(head + HASH) !== nextHash) return !hasMatch
-    carried.add(sortRowOf([nextHash, key, row.at(head + NUMBER), hasMatch], row, this.#probed))
+    carried.addColumns([nextHash, key, row.at(head + NUMBER), hasMatch], row, this.#probed)
     return false
   }
 }
