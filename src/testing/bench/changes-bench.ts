@@ -18,7 +18,8 @@ const SIZES = [4_000, 10_000, limits.sqlCommitRows]
 const HIGHEST_RATIO = 3
 
 const insert = (first: number, rows: number, bytes = 100): string =>
-  `INSERT INTO events SELECT n, abs(n) % 100, n, repeat('x', ${bytes}) FROM generate_series(${first}, ${first + rows - 1}) n`
+  `INSERT INTO events SELECT n, abs(n) % 100, n, repeat('x', ${bytes})
+    FROM generate_series(${first}, ${first + rows - 1}) n`
 
 const SETUP = [
   'CREATE TABLE tenants (id int PRIMARY KEY)',
