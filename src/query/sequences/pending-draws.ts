@@ -1,6 +1,6 @@
 /**
- * Pending draws (O15): the sequence values that this node has requested with its locks, in commands that are not applied
- * yet. They predict which values the next statement will get. A wrong prediction costs only another command.
+ * Pending draws (O15): the sequence values that this node has requested with its locks, in commands that are not
+ * applied yet. They predict the values of the next statement. A wrong prediction costs only another command.
  */
 
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'

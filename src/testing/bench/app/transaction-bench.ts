@@ -23,7 +23,7 @@ const CLIENTS = [1, 16]
 const WARM_UP = 4_000
 const [USERS, ISSUES] = [1_000, 10_000]
 
-export const TRANSACTION_SCHEMA: readonly string[] = [
+const TRANSACTION_SCHEMA: readonly string[] = [
   'CREATE TABLE users (id serial PRIMARY KEY, email varchar(254) NOT NULL UNIQUE, name text NOT NULL)',
   `CREATE TABLE issues (id bigserial PRIMARY KEY, author_id int NOT NULL REFERENCES users, state text NOT NULL,
     title text NOT NULL, comment_count int NOT NULL DEFAULT 0, created_at timestamptz NOT NULL DEFAULT now())`,
@@ -34,12 +34,12 @@ export const TRANSACTION_SCHEMA: readonly string[] = [
   'CREATE INDEX ON comments (issue_id, created_at)',
   'CREATE INDEX ON comments (author_id)',
   `INSERT INTO users (email, name) SELECT g || '@example.com', 'User ' || g FROM generate_series(1, ${USERS}) g`,
-  `INSERT INTO issues (author_id, state, title)
-    SELECT 1 + g % ${USERS}, 'open', 'Issue ' || md5(g::text) FROM generate_series(1, ${ISSUES}) g`,
+  ...Array<string>(ISSUES / USERS).fill(`INSERT INTO issues (author_id, state, title)
+    SELECT g, 'open', 'Issue ' || md5(g::text) FROM generate_series(1, ${USERS}) g`),
   'ANALYZE',
 ]
 
-export const TRANSACTION_SCRIPT = `\\set issue random(1, ${ISSUES})
+const TRANSACTION_SCRIPT = `\\set issue random(1, ${ISSUES})
 \\set author random(1, ${USERS})
 BEGIN;
 INSERT INTO comments (issue_id, author_id, body) VALUES (:issue, :author, 'Looks good to me') RETURNING id;
