@@ -10,7 +10,6 @@ import { RENEW_LEASE, releaseCommand } from '../../engine/locks/command-builders
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
-import { PendingDraws } from '../sequences/pending-draws.ts'
 
 const TICK_MS = 500
 /** An idle node renews its lease at every second tick. */
@@ -31,7 +30,6 @@ export class HolderRegistry implements EffectsListener {
   isLeaving = false
   /** This node's replica of the shard was deleted. The other replicas let the lease expire. */
   isRemoved = false
-  readonly draws = new PendingDraws()
   readonly group: Group
   readonly clock: Clock
   readonly #holders = new Map<number, RegisteredHolder>()

@@ -23,6 +23,7 @@ import type { QueryHost } from '../host.ts'
 import type { HeldWriteDone, LockDone, LockDraws } from '../locks/holder.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf, newHolder, sendWrite } from '../session/session-holder.ts'
+import { pendingDrawsOf } from './pending-draws.ts'
 import type { Reservation } from './tentative-sequences.ts'
 
 export type DrawOutcome =
@@ -119,9 +120,9 @@ export function drawWithLocks(
 ): void {
   const { host } = call.transaction
   const sent: LockDraws = { request: encodeDraws(draws), reply: null }
-  host.holders.draws.count(draws, 1)
+  pendingDrawsOf(host).count(draws, 1)
   holderOf(host, call.session).lockAndDraw(call, requests, sent, (error) => {
-    host.holders.draws.count(draws, -1)
+    pendingDrawsOf(host).count(draws, -1)
     const { reply } = sent
     done(error, reply === null || reply.equals(OK_REPLY) ? new Map() : outcomeOfReply(draws, reply).reserved)
   })

@@ -6,8 +6,9 @@
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import type { QueryHost } from '../host.ts'
 
-export class PendingDraws {
+class PendingDraws {
   readonly #counts = new Map<number, number>()
 
   count(draws: readonly SequenceDraw[], sign: 1 | -1): void {
@@ -24,4 +25,14 @@ export class PendingDraws {
     const value = applied.value + increment * BigInt(applied.isCalled ? count : count - 1)
     return value >= min && value <= max ? { value, isCalled: true } : applied
   }
+}
+
+const byHost = new WeakMap<QueryHost, PendingDraws>()
+
+export function pendingDrawsOf(host: QueryHost): PendingDraws {
+  const known = byHost.get(host)
+  if (known !== undefined) return known
+  const draws = new PendingDraws()
+  byHost.set(host, draws)
+  return draws
 }

@@ -36,6 +36,7 @@ import {
   mayDrawWithLocks,
   sequenceLocks,
 } from '../sequences/draw-values.ts'
+import { pendingDrawsOf } from '../sequences/pending-draws.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { TransactionState } from '../transactions/transaction.ts'
@@ -162,7 +163,7 @@ export class LocalRun<T> {
       call.transaction.schema.newest,
       (sequence) =>
         this.#reserved.get(sequence.oid)?.start ??
-        host.holders.draws.predict(sequence, call.tables.sequences.counterOf(sequence)),
+        pendingDrawsOf(host).predict(sequence, call.tables.sequences.counterOf(sequence)),
     )
     let outcome: LocalOutcome<T>
     try {
