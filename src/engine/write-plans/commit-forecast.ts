@@ -11,6 +11,7 @@ import type { Tables } from '../tables/tables.ts'
 import type { IndexEntry } from './index-entries.ts'
 import { hasLinks, linksOf } from './key-link.ts'
 import type { RowChange } from './returned-rows.ts'
+import type { WriteSet } from './write-set.ts'
 
 interface Charges {
   cost: number
@@ -29,17 +30,22 @@ type KnownTables = Pick<Tables, 'definitions' | 'rowsOf'>
 const ROW: Charges = { cost: 20_000, bytes: 1_400 }
 /** Checking one foreign key of one row, in either direction. */
 const KEY_CHECK: Charges = { cost: 16_000, bytes: 800 }
+/** Replacing one index entry. */
+const ENTRY_CHANGE: Charges = { cost: 10_000, bytes: 900 }
 /** Attaching or releasing one uploaded file. */
 const FILE_LINK: Charges = { cost: 30_000, bytes: 2_500 }
 
 export class CommitForecast {
   readonly #meter: CostMeter
   readonly #tables: KnownTables
+  readonly #writeSet: WriteSet
   readonly #added: Charges = { cost: 0, bytes: 0 }
   #rows = 0
   #share = 0
+  #newShare = 0
 
-  constructor(meter: CostMeter, tables: KnownTables) {
+  constructor(meter: CostMeter, tables: KnownTables, writeSet: WriteSet) {
+    this.#writeSet = writeSet
     this.#meter = meter
     this.#tables = tables
   }
@@ -47,6 +53,11 @@ export class CommitForecast {
   /** The fraction of a command's CPU time or memory, whichever is greater, that the average row takes. */
   get sharePerRow(): number {
     return this.#rows === 0 ? 0 : this.#share / this.#rows
+  }
+
+  /** What the run adds to a row that was already written, by changing indexes that earlier runs have left alone. */
+  get newSharePerRow(): number {
+    return this.#rows === 0 ? 0 : this.#newShare / this.#rows
   }
 
   addFileLinks(count: number): void {
@@ -58,10 +69,19 @@ export class CommitForecast {
     this.#rows += changes.length
     this.#charge(ROW, changes.length)
     if (hasLinks(this.#tables.definitions, table)) this.#charge(KEY_CHECK, this.#keyChecks(table, changes))
-    this.#share = Math.max(
-      (this.#meter.cost + this.#added.cost) / limits.commandCost,
-      (this.#meter.heldBytes + this.#added.bytes) / limits.commandMemoryBytes,
-    )
+    const { cost, heldBytes } = this.#meter
+    this.#share = shareOf({ cost: cost + this.#added.cost, bytes: heldBytes + this.#added.bytes })
+    if (this.#writeSet.has(table.id)) this.#addNewEntries(table, changes)
+  }
+
+  #addNewEntries(table: TableDefinition, changes: readonly IndexedChange[]): void {
+    const keys = linksOf(this.#tables.definitions, table).outgoing.length
+    for (const { before, left, entered } of changes) {
+      if (before === null) continue
+      const repeated = left.filter(({ key }) => this.#writeSet.get(key) !== undefined).length
+      const entries = Math.max(left.length, entered.length) - repeated
+      this.#newShare += entries * shareOf(ENTRY_CHANGE) + Math.min(entries, keys) * shareOf(KEY_CHECK)
+    }
   }
 
   /** Both ends of a foreign key are indexed, so an update that keeps its keys and entries needs no check. */
@@ -82,4 +102,8 @@ export class CommitForecast {
     this.#added.cost += cost * times
     this.#added.bytes += bytes * times
   }
+}
+
+function shareOf({ cost, bytes }: Charges): number {
+  return Math.max(cost / limits.commandCost, bytes / limits.commandMemoryBytes)
 }

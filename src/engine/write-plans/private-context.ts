@@ -128,7 +128,9 @@ export class PrivateContext implements WriteContext {
       takeIds: takeNumber,
     }
     this.forecast =
-      base.engineLevel >= LARGE_COMMITS_LEVEL ? new CommitForecast(base.meter, this.tables) : null
+      base.engineLevel >= LARGE_COMMITS_LEVEL
+        ? new CommitForecast(base.meter, this.tables, this.#writeSet)
+        : null
   }
 
   /** The keys that were read from the applied state; null if a range was. */
@@ -201,7 +203,7 @@ export class PrivateContext implements WriteContext {
 
   /** Ends the run, and returns its changes other than `entries`. */
   finish(): WrittenRecords {
-    this.#store.sharePerRow = this.forecast?.sharePerRow ?? null
+    this.#store.forecast = this.forecast
     this.rows.commit()
     const { written } = this.#store
     const noted = this.#tokens
@@ -231,8 +233,7 @@ class LayeredStore implements EngineStore {
   readonly stored = new Map<ByteString, Buffer | null>()
   readonly written: [ByteString, WrittenRecord][] = []
   hasReadRange = false
-  /** Null if there is no forecast. */
-  sharePerRow: number | null = null
+  forecast: CommitForecast | null = null
   readonly #base: Rows
   readonly #writeSet: WriteSet
 
@@ -283,9 +284,12 @@ class LayeredStore implements EngineStore {
   #rowRecord(key: ByteString, bytes: Buffer | null): WrittenRecord {
     const replaced = this.stored.get(key)
     const replacedSeq = replaced ? seqOf(replaced) : 0
-    if (this.sharePerRow === null) return { bytes, replacedSeq }
+    if (this.forecast === null) return { bytes, replacedSeq }
     const replacedBytes = replaced?.length ?? 0
-    const commitShare = Math.max(this.sharePerRow, replacedBytes / limits.sqlFoundBytes)
+    const { sharePerRow, newSharePerRow } = this.forecast
+    const earlier = this.#writeSet.get(key)?.commitShare
+    const grown = earlier === undefined ? 0 : earlier + newSharePerRow
+    const commitShare = Math.max(sharePerRow, grown, replacedBytes / limits.sqlFoundBytes)
     return { bytes, replacedSeq, replacedBytes, commitShare }
   }
 

@@ -56,7 +56,7 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
       done.push(changedOf(effect.changed))
       returned.push(effect.returned)
     } catch (thrown) {
-      const error = asSqlFailure(thrown)
+      const error = asSqlFailure(budget.blameSize(thrown))
       if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, done.length))
       throw error
     }

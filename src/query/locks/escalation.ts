@@ -14,11 +14,13 @@ import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
+import type { RunControl } from '../runtime/run-control.ts'
 import { isDeadlock } from './lock-failures.ts'
 
 /** The share of its limits at which a holder escalates. The margin is for the locks that are not on its own rows. */
@@ -29,6 +31,7 @@ const MINOR_SHARE = 0.05
 interface EscalatingHolder {
   readonly group: Group
   holds(request: LockRequest): boolean
+  isBlocked(request: LockRequest): boolean
 }
 
 type Done = (error: StatementError | null) => void
@@ -65,9 +68,10 @@ export class LockEscalation {
 
   /** Passes the requests to `take`, or first the table locks that replace some of them and then the rest. */
   lock(
-    actor: Actor,
+    { actor, control }: { readonly actor: Actor; readonly control: RunControl },
     record: HolderRecord | null,
     requests: readonly LockRequest[],
+    mayWait: boolean,
     take: Take,
     done: Done,
   ): void {
@@ -77,6 +81,11 @@ export class LockEscalation {
       for (const { name, mode } of requests) if (mode === 'exclusive') this.#taken.delete(name)
     const tables = isRetry ? requests : this.#choose(actor, record, requests)
     if (tables.length === 0) return take(requests, done)
+    if (mayWait && this.#invitesDeadlock(record, tables) && control.mayYieldLocks?.()) {
+      this.contested = tables
+      const failure = new SqlFailure('DEADLOCK', ['The statement needs a table that others are writing.'])
+      return done({ kind: 'sql', failure })
+    }
     this.#hasEscalated = true
     for (const lock of tables) if (!this.#holder.holds(lock)) this.#taken.add(lock.name)
     take(tables, (error) => {
@@ -90,7 +99,16 @@ export class LockEscalation {
     })
   }
 
-  /** Picks tables, those with the most locks first, until the rest fits. All holders lock them in the same order. */
+  /** A writer that the holder waits for would lose a deadlock as soon as it needed one of the holder's rows. */
+  #invitesDeadlock(record: HolderRecord | null, tables: readonly LockRequest[]): boolean {
+    const hasRows = record?.grants.some((lock) => tableIdOf(lock) !== null) === true
+    return hasRows && tables.some((lock) => this.#holder.isBlocked(lock))
+  }
+
+  /**
+   * Picks tables until the rest fits: those with the most locks first, but those that are only referenced last, because
+   * their locks block the writers of other tables too. All holders lock them in the same order.
+   */
   #choose(
     actor: Actor,
     record: HolderRecord | null,
@@ -106,8 +124,12 @@ export class LockEscalation {
       .filter(
         (table): table is TableDefinition => table !== null && mayEscalate(actor, tables.definitions, table),
       )
-      .map((table) => ({ table, share: shareOf(all.filter((lock) => tableIdOf(lock) === table.id)) }))
-      .sort((a, b) => b.share - a.share)
+      .map((table) => {
+        const locks = all.filter((lock) => tableIdOf(lock) === table.id)
+        const isWritten = shareOf(locks.filter(({ mode }) => mode !== 'key share')) >= MINOR_SHARE
+        return { table, share: shareOf(locks), isWritten }
+      })
+      .sort((a, b) => Number(b.isWritten) - Number(a.isWritten) || b.share - a.share)
     const chosen: LockRequest[] = []
     let rest = requests
     for (const { table, share } of candidates) {

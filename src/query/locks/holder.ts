@@ -169,7 +169,7 @@ export class Holder implements RegisteredHolder {
           this.#take(call, some, wait, scope, then)
         // SKIP LOCKED must leave the other rows to other sessions.
         if (typeof wait !== 'string') take(requests, finish)
-        else this.escalation.lock(call.actor, this.#record, requests, take, finish)
+        else this.escalation.lock(call, this.#record, requests, wait === 'wait', take, finish)
       }),
     )
   }

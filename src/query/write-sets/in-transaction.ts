@@ -67,20 +67,24 @@ function runWithinLimits(call: TransactionCall, run: Run, done: Done): void {
 }
 
 /**
- * O16: two statements that escalate on one table wait for each other's shared locks. The second gives up its own
- * locks, and starts again with the table lock. The deadlock remains only if earlier statements are part of it.
+ * O16: a statement whose escalation has met a deadlock, or would invite one, gives up its own locks and starts again
+ * with the table lock. A deadlock remains only if earlier statements are part of it.
  */
 function retryingEscalation(call: TransactionCall, run: Run, done: Done): void {
-  const { transaction, session, executor } = call
+  const { transaction, session, executor, control } = call
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
+  const hadSessionLocks = Boolean(session.holder?.sessionLocks.size)
+  // F6: a second run must not repeat what cannot be undone, such as counting a session lock.
+  const mayRestart = (): boolean =>
+    !hadSessionLocks && session.holder?.sessionLocks.size === 0 && transaction.canRestore(state)
+  control.mayYieldLocks = () => session.holder?.lastCommand !== lastCommand && mayRestart()
   run(call, (outcome) => {
+    control.mayYieldLocks = null
     const { holder } = session
     if (outcome.kind !== 'error' || !isDeadlock(outcome.error) || !holder?.escalation.contested.length)
       return done(outcome)
-    // F6: a second run must not repeat what cannot be undone, such as counting a session lock.
-    if (holder.sessionLocks.size > 0 || !transaction.canRestore(state) || executor.restartRoutines() !== null)
-      return done(outcome)
+    if (!mayRestart() || executor.restartRoutines() !== null) return done(outcome)
     transaction.restore(state)
     holder.release(lastCommand, () =>
       holder.lock(call, holder.escalation.contested, 'wait', (error) =>

@@ -152,6 +152,24 @@ test('O16: statements that escalate on one table do not deadlock', async () => {
   assert.equal(await run(a, 'SELECT count(*) FROM t WHERE a < 0'), '400')
 })
 
+test('O16: a statement that waits to escalate leaves its rows to the other writers', async () => {
+  const a = await open('BEGIN', insert(0, 1))
+  const large = run(
+    another(a),
+    'UPDATE t SET a = -a, v = v || n FROM (VALUES (150)) m (n) WHERE id BETWEEN 1 AND n RETURNING 1',
+  )
+  await untilWaiting(a, 1)
+  assert.equal(await run(a, "UPDATE t SET v = 'x' WHERE id = 1", 'COMMIT'), '')
+  assert.equal((await large).split(',').length, 150)
+  assert.equal(await run(a, 'SELECT a, v FROM t WHERE id = 1'), '-1,x150')
+})
+
+test('O16: a holder escalates a table that it writes before one that it only references', async () => {
+  const a = await open('CREATE TABLE pair (id int PRIMARY KEY, x int REFERENCES t, y int REFERENCES t)')
+  const pairs = 'INSERT INTO pair SELECT n, n, n + 200 FROM generate_series(1, 90) n'
+  assert.equal(await run(a, 'BEGIN', pairs, TABLE_LOCKS), 'pair')
+})
+
 test('O16: a per-user table takes the most rows, and never escalates', async () => {
   const a = await open()
   await a.node.rows("CREATE TABLE own (id INT PRIMARY KEY, a INT UNIQUE) WITH (TYPE = 'USER')")
@@ -209,6 +227,17 @@ for (const [name, [setup, change]] of Object.entries(EXPENSIVE)) {
   })
 }
 
+test('O16: the forecast adds up changes to different indexes of a row, but not repeated ones', async (t) => {
+  const a = await open(
+    `CREATE TABLE c (${times(8, (at) => [`k${at} int REFERENCES t (a)`])}, id int PRIMARY KEY)`,
+    'INSERT INTO c (id) SELECT generate_series(1, 100)',
+  )
+  t.after(lowerLimits({ commandMemoryBytes: 900_000 }))
+  assert.equal(await run(a, 'BEGIN', ...times(8, (at) => [`UPDATE c SET k0 = id + ${at}`])), '')
+  assert.equal(await run(a, ...times(8, (at) => ['SAVEPOINT s', `UPDATE c SET k${at} = id`])), '54000')
+  assert.equal(await run(a, 'ROLLBACK TO s', 'COMMIT'), '')
+})
+
 test('O17: a change that is too expensive for one command runs in batches on a copy', async (t) => {
   const a = await open()
   t.after(lowerLimits({ sqlChangedRows: 20, sqlCopiedRows: 1_000, commandCost: 6_000_000 }))
@@ -218,4 +247,11 @@ test('O17: a change that is too expensive for one command runs in batches on a c
     '200',
   )
   assert.notEqual(a.node.table('t').id, id)
+})
+
+test('O17: so does one whose deferred keys are too expensive', async (t) => {
+  const keys = times(16, (at) => [`k${at} int DEFAULT 1 REFERENCES t INITIALLY DEFERRED`])
+  const a = await open(`CREATE TABLE c (${keys})`, 'INSERT INTO c DEFAULT VALUES')
+  t.after(lowerLimits({ sqlChangedRows: 20, sqlCopiedRows: 1_000, commandCost: 12_000_000 }))
+  assert.equal(await run(a, 'DELETE FROM t WHERE id > 200', 'SELECT count(*) FROM t'), '200')
 })
