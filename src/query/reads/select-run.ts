@@ -135,7 +135,8 @@ export class SelectRun {
         : { take: (bytes: number) => (this.storedBytes += bytes) }
     const result = this.#begin()
     this.#spill =
-      temporaryFiles && new QuerySpillSpace(temporaryFiles, call.options.principal, this.#memory, ready)
+      temporaryFiles &&
+      new QuerySpillSpace(temporaryFiles, call.options.principal, this.#memory, this.#scanMemory, ready)
     const options = {
       frame,
       memory: this.#memory,

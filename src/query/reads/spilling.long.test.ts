@@ -1,6 +1,7 @@
 /** Tests of spilling (O12 to O14): results do not change, failures stay within their query, and no file is left. */
 import assert from 'node:assert/strict'
-import { afterEach, before, test } from 'node:test'
+import { afterEach, before, type TestContext, test } from 'node:test'
+import { PoolClaim } from '../../api/account-pool.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { limits } from '../../protocol/limits.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
@@ -32,10 +33,17 @@ before(() =>
 )
 
 afterEach(async () => {
+  files.fallbackBytes = limits.queryBytes
   disk.intercept = () => null
   await eventually(() => disk.files.size === 0)
   assert.deepEqual([disk.names.size, files.metrics.heldBytes], [0, 0])
 })
+
+function lowerQueryBytes(t: TestContext, bytes: number): void {
+  const { queryBytes } = limits
+  Object.assign(limits, { queryBytes: bytes })
+  t.after(() => Object.assign(limits, { queryBytes }))
+}
 
 async function assertSameWhenSpilled(text: string, sizes = [6_000]): Promise<void> {
   const rows = async (): Promise<readonly string[]> => {
@@ -110,9 +118,7 @@ test('O12: values of all types survive, as keys and as columns', async () => {
 })
 
 test('O14: several operators that each exceed the limit of a query share it', async (t) => {
-  const { queryBytes } = limits
-  Object.assign(limits, { queryBytes: 4_000_000 })
-  t.after(() => Object.assign(limits, { queryBytes }))
+  lowerQueryBytes(t, 4_000_000)
   const wide = `(SELECT g, lpad(g::text, 1000) AS s FROM generate_series(1, 5000) g OFFSET 0)`
   const grouped = `SELECT DISTINCT string_agg(b.s, '') AS s FROM ${wide} a JOIN ${wide} b USING (s) GROUP BY a.g % 500`
   const plan = (await session.run(`EXPLAIN ANALYZE ${grouped} ORDER BY 1`)).join('\n')
@@ -135,6 +141,7 @@ test('O12: a subquery that stops early frees its blocks for its next run', async
 })
 
 test('O12: a full or failing disk fails only the query', async (t) => {
+  files.fallbackBytes = 10_000
   t.after(forceSpilling(100_000))
   for (const failing of OPERATIONS) {
     for (const [code, state] of Object.entries({ ENOSPC: '53100', EIO: '58030' })) {
@@ -155,6 +162,7 @@ test('O12: a full or failing disk fails only the query', async (t) => {
 })
 
 test('O12: an account that has used up its quota leaves room for others', async (t) => {
+  files.fallbackBytes = 10_000
   t.after(forceSpilling(100_000))
   await session.run("CREATE USER ann WITH PASSWORD 'tea for two'")
   const principal = await session.node.principalOf('ann')
@@ -190,4 +198,38 @@ test('O12: a query can be canceled during any operation on its file', async (t) 
     }
     assert.equal(await ask(SORT), '57014')
   }
+})
+
+test('O12: a query that spills little works on a full disk', async (t) => {
+  t.after(forceSpilling(100_000))
+  disk.intercept = (operation) => (operation === 'write' ? codedError('ENOSPC', 'injected') : null)
+  assert.equal(await ask(`${SORT} OFFSET 2999`), '1')
+})
+
+test('O12: queries write one block at a time, and a canceled one lets the next proceed', async (t) => {
+  t.after(forceSpilling(100_000))
+  const resume = await new Promise<() => void>((resolve) => files.writes.add(resolve))
+  const { writtenBytes } = files
+  const other = new CountingSession(session.node)
+  const answers = [ask(SORT), other.run(`${SORT} OFFSET 2999`)]
+  await eventually(() => disk.files.size === 2 && files.metrics.heldBytes > 0)
+  ;(await session.connection()).cancel()
+  assert.equal(files.writtenBytes, writtenBytes)
+  resume()
+  assert.deepEqual(await Promise.all(answers), ['57014', [['1']]])
+})
+
+test('O13: a chain of full hash tables leaves room for the next one', async (t) => {
+  lowerQueryBytes(t, 8_000_000)
+  const side = 'SELECT rpad(g::text, 4000) FROM generate_series(1, 800) g'
+  assert.deepEqual(await session.run(new Array(5).fill(side).join(' EXCEPT ')), [])
+})
+
+test('O13: other queries do not make a subquery spill its hash table in every run', async (t) => {
+  t.mock.getter(PoolClaim.prototype, 'room', () => 1_000_000)
+  const wide = '(SELECT g, rpad(g::text, 4000) AS s FROM generate_series(1, 120) g OFFSET 0)'
+  const inner = `SELECT max(s) FROM generate_series(1, t.id) n LEFT JOIN ${wide} w ON g = n`
+  const plan = (await session.run(`EXPLAIN ANALYZE SELECT (${inner}) FROM t WHERE id < 9`)).join('\n')
+  assert.match(plan, /for all runs/)
+  assert.doesNotMatch(plan, /spilled/)
 })

@@ -84,9 +84,10 @@ export class QueryMemory implements MemoryAccount {
   }
 
   /** O13: what an operator that holds `heldBytes` could have in all. It leaves half of the pool's room to others. */
-  availableTo(heldBytes: number): number {
+  availableTo(heldBytes: number, ignoresOthers = false): number {
     const inQuery = heldBytes + this.#maxBytes - this.bytes
-    return Math.max(MIN_WORK_BYTES, Math.min(inQuery, (heldBytes + this.#claim.room) / 2))
+    const inPool = ignoresOthers ? inQuery : (heldBytes + this.#claim.room) / 2
+    return Math.max(MIN_WORK_BYTES, Math.min(inQuery, inPool))
   }
 
   /** Like take(), for the new total. */

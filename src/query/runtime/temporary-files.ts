@@ -11,8 +11,10 @@ import type { Principal, SpillMetrics } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import { SerialQueue } from '../../lib/serial-queue.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { SpilledBlock, SpillSpace } from '../../sql/executor/spill/spill-space.ts'
 import { awaited, type Pauses } from '../../sql/expression/suspension.ts'
 import type { Callback, Disk, DiskFile, SpaceReport } from '../../storage/disk.ts'
@@ -41,6 +43,11 @@ export class TemporaryFiles {
     users: limits.sqlTemporaryBytes / 2,
     user: limits.sqlUserTemporaryBytes,
   })
+  /** On a slow disk, parallel transfers would fill the thread pool, which the rest of the node needs too. */
+  readonly writes = new SerialQueue((run) => run())
+  readonly reads = new SerialQueue((run) => run())
+  /** Operators spill before their memory is exhausted, so a query that spills at most this much must not need a disk. */
+  fallbackBytes: number = limits.queryBytes
   writtenBytes = 0
   readonly #options: TemporaryFilesOptions
   /** The first one is being served. */
@@ -105,36 +112,69 @@ export class QuerySpillSpace implements SpillSpace {
   /** The size up to which the disk is known to have room. */
   #checkedSize = 0
   #isClosed = false
+  readonly #fallbackMemory: MemoryAccount
+  /** Set once a write has failed. Later blocks stay in memory. */
+  #failure: SqlFailure | null = null
+  #keptBytes = 0
 
-  /** `ready` wakes the query. */
-  constructor(files: TemporaryFiles, principal: Principal, memory: QueryMemory, ready: () => void) {
+  /** `fallbackMemory` counts the blocks that cannot be written. `ready` wakes the query. */
+  constructor(
+    files: TemporaryFiles,
+    principal: Principal,
+    memory: QueryMemory,
+    fallbackMemory: MemoryAccount,
+    ready: () => void,
+  ) {
     this.ready = ready
     this.#files = files
     this.#memory = memory
+    this.#fallbackMemory = fallbackMemory
     this.#claim = files.quota.open(principal)
   }
 
-  availableTo(heldBytes: number): number {
-    return this.#memory.availableTo(heldBytes)
+  availableTo(heldBytes: number, ignoresOthers?: boolean): number {
+    return this.#memory.availableTo(heldBytes, ignoresOthers)
   }
 
   *write(bytes: Buffer): Pauses<SpilledBlock> {
+    try {
+      if (this.#failure === null) return yield* this.#writeToFile(bytes)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      this.#failure = error
+    }
+    if (this.#claim.amount + this.#keptBytes + bytes.length > this.#files.fallbackBytes) throw this.#failure
+    this.#keep(bytes.length)
+    return Buffer.from(bytes)
+  }
+
+  #keep(bytes: number): void {
+    this.#fallbackMemory.take(bytes, 'A temporary file')
+    this.#keptBytes += bytes
+  }
+
+  *#writeToFile(bytes: Buffer): Pauses<SpilledBlock> {
     const file = this.#file ?? (yield* this.#io<SpillFile>((done) => this.#create(done)))
     const size = extentSize(bytes.length)
     const offset = this.#free?.get(size)?.pop() ?? (yield* this.#grow(size))
-    yield* this.#io<void>((done) => file.write(offset, [bytes], done))
+    yield* this.#transfer<void>(this.#files.writes, (done) => file.write(offset, [bytes], done))
     this.#files.writtenBytes += bytes.length
     return { offset, length: bytes.length, checksum: crc32(bytes) }
   }
 
-  *read({ offset, length, checksum }: SpilledBlock): Pauses<Buffer> {
+  *read(block: SpilledBlock): Pauses<Buffer> {
+    if (Buffer.isBuffer(block)) return block
+    const { offset, length, checksum } = block
     const file = must(this.#file, 'temporary file')
-    const bytes = yield* this.#io<Buffer>((done) => file.read(offset, length, done))
+    const bytes = yield* this.#transfer<Buffer>(this.#files.reads, (done) => file.read(offset, length, done))
     if (crc32(bytes) !== checksum) throw new SqlFailure('TEMPORARY_FILE_FAILED', ['checksum mismatch'])
     return bytes
   }
 
-  free({ offset, length }: SpilledBlock): void {
+  free(block: SpilledBlock): void {
+    if (this.#isClosed) return
+    if (Buffer.isBuffer(block)) return this.#keep(-block.length)
+    const { offset, length } = block
     const size = extentSize(length)
     this.#free ??= new Map()
     if (this.#free.get(size)?.push(offset) === undefined) this.#free.set(size, [offset])
@@ -171,6 +211,18 @@ export class QuerySpillSpace implements SpillSpace {
     const [whose, limit] =
       scope === 'user' ? ['the account', 'sqlUserTemporaryBytes'] : ['this node', 'sqlTemporaryBytes']
     throw new SqlFailure('TEMPORARY_FILES_TOO_LARGE', [whose, `${quota.limits[scope]}`, limit])
+  }
+
+  /** If the file is closed before its turn, the transfer fails, and nothing waits for it any more. */
+  #transfer<Result>(queue: SerialQueue, start: (done: Callback<Result>) => void): Pauses<Result> {
+    return this.#io<Result>((done) =>
+      queue.add((finished) =>
+        start((error, result) => {
+          finished()
+          if (!this.#isClosed) done(error, result)
+        }),
+      ),
+    )
   }
 
   /** The client gets only the code of a system error, because its message has the path. */

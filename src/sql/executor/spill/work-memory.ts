@@ -3,12 +3,15 @@
  * what the rest of the query and the other queries leave, so there is always room for the next operator.
  */
 
+import { limits } from '../../../protocol/limits.ts'
 import type { OperatorRun } from '../operators/operator-run.ts'
 import type { MemoryAccount } from '../pipeline/operator.ts'
 
 export const SHARES = {
   /** An operator that may still get by without the disk. */
   whole: 3 / 4,
+  /** Replaces `whole` in the last quarter of the memory, which a few more operators would otherwise exhaust. */
+  scarce: 1 / 4,
   /** A hash table that serves many runs of a subquery, each of which would spill it again. */
   reused: 31 / 32,
   /** A sorted run, or the buffers of a merge. */
@@ -38,7 +41,10 @@ export class WorkMemory implements MemoryAccount {
   }
 
   get limit(): number {
-    return this.share * (this.#operator.execution.spill?.availableTo(this.bytes) ?? Number.POSITIVE_INFINITY)
+    const { share } = this
+    const available = this.#operator.execution.spill?.availableTo(this.bytes, share === SHARES.reused)
+    if (available === undefined) return Number.POSITIVE_INFINITY
+    return available * (share === SHARES.whole && available <= limits.queryBytes / 4 ? SHARES.scarce : share)
   }
 
   take(bytes: number, operator: string): void {
