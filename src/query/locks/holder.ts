@@ -380,7 +380,8 @@ export class Holder implements RegisteredHolder {
       const request = requests[index] as LockRequest
       if (status === 'cluster' && scope === 'transaction' && mayOverdraw(record, request, group))
         return this.#take(call, [OVERDRAFT_LOCK], 'wait', scope, (refusal) => {
-          if (refusal === null) return this.#take(call, requests, wait, scope, done)
+          // O15: the requests of a draw may name values that another session has by now.
+          if (refusal === null && draws === undefined) return this.#take(call, requests, wait, scope, done)
           if (isDeadlock(refusal)) this.escalation.contested = [OVERDRAFT_LOCK]
           done(refusal)
         })

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { LOCK_DRAWS_LEVEL } from '../../engine/level.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { Transaction } from '../transactions/transaction.ts'
@@ -128,4 +129,32 @@ test('O15: an attempt that has skipped its GIN entries is repeated', async ({ mo
   const attempts = mock.method(Transaction.prototype, 'privateState')
   await session.run("INSERT INTO child (tags) VALUES ('{a}')")
   assert.equal(attempts.mock.callCount(), 2)
+})
+
+for (const [option, expected] of [
+  ['CYCLE', ['2', '3', '1']],
+  ['NO CYCLE', ['2', '3', '2200H']],
+] as const) {
+  test(`O15: predictions reach the end of a sequence with ${option}`, async () => {
+    const [first, second] = await sessions()
+    const third = new CountingSession(first.node)
+    await second.run(`ALTER SEQUENCE child_id_seq MAXVALUE 3 RESTART 2 ${option}`, 'BEGIN')
+    await third.run('BEGIN')
+    const answers: (() => Promise<string>)[] = []
+    for (const session of [first, second, third]) answers.push(await untilLock(session, INSERT))
+    first.node.executor.release()
+    assert.deepEqual(await Promise.all(answers.map((answer) => answer())), expected)
+  })
+}
+
+test('O15: a full lock table does not make a statement lock the key of a wrong prediction', async (t) => {
+  const [first, second] = await sessions()
+  const { executor } = first.node
+  t.after(lowerLimits({ sqlLockTableBytes: 1 }))
+  const answer = await untilLock(first, INSERT)
+  await second.run(INSERT)
+  roundTrips(first)
+  executor.release()
+  assert.equal(await answer(), '2')
+  assert.deepEqual(roundTrips(first), ['lock', 'held', 'lock'], 'the overdraft, the draw and the right key')
 })
