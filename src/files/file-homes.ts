@@ -134,13 +134,19 @@ export class FileHomes {
     writer.text(JSON.stringify(call))
     writer.list(args, (arg) => writer.bytes(arg))
     const request = { shard, service: SERVICE, payload: [writer.finish()], isRepeatable: !('code' in call) }
+    const retry = (error: StatementError): void =>
+      isUnavailable(error) && attempt < ATTEMPTS
+        ? this.#call(shard, call, args, done, attempt + 1)
+        : done(error)
     tunnels.call(request, options, (answer) => {
-      if ('kind' in answer) return done({ ...answer, effect: 'none' })
+      if ('kind' in answer) {
+        // All other nodes have been tried, unless one of them has stalled until the deadline.
+        const mayRetry = this.#serves(shard) || clock.monotonicMs() >= options.deadlineMs
+        return (mayRetry ? retry : done)({ ...answer, effect: 'none' })
+      }
       const reader = new ByteReader(answer.message)
-      if (reader.u8() === 1) return done(reader.rest())
-      const error = readStatementError(reader)
-      if (!isUnavailable(error) || attempt === ATTEMPTS) done(error)
-      else this.#call(shard, call, args, done, attempt + 1)
+      if (reader.u8() === 1) done(reader.rest())
+      else retry(readStatementError(reader))
     })
   }
 
