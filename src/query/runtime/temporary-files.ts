@@ -46,7 +46,7 @@ export class TemporaryFiles {
   /** On a slow disk, parallel transfers would fill the thread pool, which the rest of the node needs too. */
   readonly writes = new SerialQueue((run) => run())
   readonly reads = new SerialQueue((run) => run())
-  /** Operators spill before their memory is exhausted, so a query that spills at most this much must not need a disk. */
+  /** Operators spill before memory runs out, so a query that spills at most this much must not need a disk. */
   fallbackBytes: number = limits.queryBytes
   writtenBytes = 0
   readonly #options: TemporaryFilesOptions
