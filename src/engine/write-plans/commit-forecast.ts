@@ -104,6 +104,14 @@ export class CommitForecast {
   }
 }
 
+/** The commit also checks and indexes a new foreign key in the rows that were written before it. */
+export function withNewKeyForecast(writeSet: WriteSet, table: number): WriteSet {
+  if (!writeSet.has(table) || writeSet.isPrivate(table)) return writeSet
+  const writes = writeSet.writesOf(table)
+  const added = writes.changedRows * (shareOf(KEY_CHECK) + shareOf(ENTRY_CHANGE))
+  return writeSet.withWrites(table, { ...writes, commitShare: writes.commitShare + added })
+}
+
 function shareOf({ cost, bytes }: Charges): number {
   return Math.max(cost / limits.commandCost, bytes / limits.commandMemoryBytes)
 }

@@ -205,7 +205,8 @@ export class WriteSet {
   /** Replaces all changes of a table. `writes` is null if the transaction drops, truncates or rewrites it. */
   withWrites(table: number, writes: TableWrites | null): WriteSet {
     const tables = new Map(this.#tables)
-    const dropped = tables.get(table)?.heldBytes ?? 0
+    const old = this.writesOf(table)
+    const dropped = old.records === writes?.records ? 0 : old.heldBytes
     if (writes === null) tables.delete(table)
     else tables.set(table, writes)
     return new WriteSet(tables, this.supersededBytes + dropped)

@@ -238,6 +238,14 @@ test('O16: the forecast adds up changes to different indexes of a row, but not r
   assert.equal(await run(a, 'ROLLBACK TO s', 'COMMIT'), '')
 })
 
+test('O16: the forecast includes foreign keys that are added after the rows', async (t) => {
+  const a = await open('BEGIN', `CREATE TABLE c (${times(10, (at) => [`k${at} int`])})`)
+  t.after(lowerLimits({ commandMemoryBytes: 900_000 }))
+  const load = `INSERT INTO c SELECT ${times(10, () => ['n'])} FROM generate_series(1, 100) n`
+  const keys = times(10, (at) => [`ALTER TABLE c ADD FOREIGN KEY (k${at}) REFERENCES t (a)`])
+  assert.equal(await run(a, load, ...keys, 'COMMIT', 'SELECT count(*) FROM c'), '100')
+})
+
 test('O17: a change that is too expensive for one command runs in batches on a copy', async (t) => {
   const a = await open()
   t.after(lowerLimits({ sqlChangedRows: 20, sqlCopiedRows: 1_000, commandCost: 6_000_000 }))
