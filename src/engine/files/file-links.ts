@@ -58,8 +58,8 @@ export function relinkFiles(
   }
 }
 
-export function changedReferences(
-  { meter }: Pick<CommandContext, 'meter'>,
+function changedReferences(
+  { meter }: CommandContext,
   table: TableDefinition,
   keyspace: TableKeyspace,
   changes: readonly RowChange[],
