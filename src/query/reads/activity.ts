@@ -297,7 +297,7 @@ export class ClusterActivity implements BackendAccess {
     }
     for (const { oid, name } of databases) {
       const numbackends = isAtLeast(actor.role, 'dba') ? (counts.get(oid) ?? 0) : null
-      yield { datid: oid, datname: name, numbackends, conflicts: 0, temp_files: 0, temp_bytes: 0 }
+      yield { datid: oid, datname: name, numbackends, conflicts: 0 }
     }
   }
 

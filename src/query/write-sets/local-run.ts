@@ -44,7 +44,7 @@ import { NeededLocks } from './needed-locks.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
 const KEPT_BYTES = 32 * 1024
-/** A transaction with more locks draws separately, and leaves it to its holder how they are taken. */
+/** O15: only short transactions draw with their locks, because a wrong prediction sends all requests twice. */
 const DRAWING_LOCKS_MAX = 256
 
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
