@@ -252,10 +252,12 @@ test('P17: a paused query ends when others need its memory, or after ten minutes
   const { connection } = await open(
     new SqlNode({ clock: { ...realClock, monotonicMs: () => nowMs, setTimer } }),
   )
-  const sort = "SELECT id FROM t ORDER BY repeat('x', 22000) || name"
+  // A sort would spill instead.
+  const text = `WITH wide AS MATERIALIZED (SELECT repeat('x', 22000) || name AS body FROM t)
+    SELECT length(body), (SELECT count(*) FROM wide) FROM wide`
   const paused: ReturnType<typeof start>[] = []
   const pauseOne = async (): Promise<void> => {
-    const { output, handle } = start(connection, sort, 1)
+    const { output, handle } = start(connection, text, 1)
     paused.push({ output, handle })
     await Promise.race([until(() => output.isFull), output.ended.then((error) => assert.equal(error, null))])
     await nextIteration()
