@@ -38,6 +38,7 @@ export class StatementFailed extends Error {}
 /** No leader or quorum, a closed connection, an overloaded node, a full disk, and a snapshot that was released. */
 const FAULTS = ['57P03', '57P01', OUTCOME_UNKNOWN, '53000', '53100', '72000']
 const LOCK_TIMEOUT = '55P03'
+const SERIALIZATION = '40001'
 const RECONNECT_MS = 100
 /** What one client sends in a run, at most and roughly. */
 const STATEMENTS = 400
@@ -155,7 +156,12 @@ export class TransactionClient {
     }
     if (isHttp) connection.request(text, onAnswer, statement.request)
     else if (text.includes(';') || this.#random.below(3) > 0) connection.query(text, onAnswer)
-    else connection.execute(text, this.#random.below(2) === 0, onAnswer)
+    else {
+      const isSyncNext = this.#random.below(2) === 0
+      // M8: until its Sync, the statement is in an open transaction, which a schema change in a shard ends.
+      if (!isSyncNext && this.#shared.params.shards > 0) allowed.push(SERIALIZATION)
+      connection.execute(text, isSyncNext, onAnswer)
+    }
     if (interruption !== null) connection.interrupt(50 * this.#random.float() ** 3, interruption)
   }
 
