@@ -4,18 +4,16 @@
  */
 
 import { crc32 } from '../../../lib/crc32.ts'
+import { fnv1a } from '../../../lib/fnv.ts'
 import type { HashKey } from '../pipeline/hash-key.ts'
 
 /** Up to this length, a loop is faster than the native call. */
 const LOOP_LENGTH = 256
-const FNV_PRIME = 0x0100_0193
 
 /** The result is finite. A number is its own hash, so rows that arrive in the order of their ids stay sorted. */
 export function hashOfKey(key: HashKey): number {
   if (typeof key === 'number' && Number.isFinite(key)) return key
   const text = `${key}`
   if (text.length > LOOP_LENGTH) return crc32(Buffer.from(text)) | 0
-  let hash = text.length
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), FNV_PRIME)
-  return hash
+  return fnv1a(text, text.length) | 0
 }
