@@ -50,8 +50,7 @@ export class TemporaryFiles {
   fallbackBytes: number = limits.queryBytes
   writtenBytes = 0
   readonly #options: TemporaryFilesOptions
-  /** The first one is being served. */
-  readonly #waiting: Callback<SpillFile>[] = []
+  readonly #creations = new SerialQueue((run) => run())
   #created = 0
   #open = 0
 
@@ -64,7 +63,12 @@ export class TemporaryFiles {
   }
 
   create(done: Callback<SpillFile>): void {
-    if (this.#waiting.push(done) === 1) this.#createNext()
+    this.#creations.add((finished) =>
+      this.#createUnlinked((error, file) => {
+        finished()
+        done(error, file)
+      }),
+    )
   }
 
   close(file: SpillFile): void {
@@ -79,21 +83,16 @@ export class TemporaryFiles {
     )
   }
 
-  #createNext(): void {
+  #createUnlinked(done: Callback<SpillFile>): void {
     const { disk, folder } = this.#options
     const path = `${folder}/${FILE_NAME}`
-    const answer: Callback<SpillFile> = (error, file) => {
-      const done = must(this.#waiting.shift(), 'request for a file')
-      if (this.#waiting.length > 0) this.#createNext()
-      done(error, file)
-    }
     disk.open(path, 'create', (error, file) => {
-      if (error !== null) return answer(error, file)
+      if (error !== null) return done(error, file)
       this.#created++
       this.#open++
       disk.remove(path, (failure) => {
         if (failure !== null) this.close(file)
-        answer(failure, file)
+        done(failure, file)
       })
     })
   }
