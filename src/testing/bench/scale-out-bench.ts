@@ -14,10 +14,13 @@ import { STATEMENTS } from './shards-bench.ts'
 
 /** For each node, whose code takes this long to be optimized. */
 const WARM_UP_REQUESTS = 8_000
-/** Inserts per second, and the rows of each. Two cores must be enough for six nodes at these rates. */
+/**
+ * Inserts per second, the rows of each, and the relative length of a run. Two cores must be enough for six nodes at
+ * these rates. In a short run of small writes, the busiest node is whichever has compiled code or collected garbage.
+ */
 const EQUAL_LOADS = [
-  [300, 1],
-  [60, 100],
+  [300, 1, 4],
+  [60, 100, 1],
 ] as const
 const CPU_SHARE = 0.2
 const ENTRANCES = ['any node', 'leader'] as const
@@ -41,10 +44,10 @@ export async function scaleOutBench(rounds: number, share: number, print: Print)
       const requests = share * WARM_UP_REQUESTS * target.pids.length
       for (const work of ['INSERT', 'SELECT'] as const) await target.sql(work, 'any node', { requests })
     }
-    for (const load of EQUAL_LOADS)
+    for (const [perSecond, rowsEach, length] of EQUAL_LOADS)
       show(
-        [`Busiest node at ${load.join(' × ')} inserted rows per second`, '3 nodes', '6 nodes'],
-        await equalLoad(targets, load, rounds, ms),
+        [`Busiest node at ${perSecond} × ${rowsEach} inserted rows per second`, '3 nodes', '6 nodes'],
+        await equalLoad(targets, [perSecond, rowsEach], rounds, length * ms),
       )
     show(
       ['CPU time of all nodes per statement, µs', 'Local', 'Tunneled'],
