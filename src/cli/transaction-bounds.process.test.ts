@@ -53,7 +53,8 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
     await until('all wait', async () => (await ask(other, waiting)) === `${WAITERS}`)
     const longKeys = (at: number): string =>
       `INSERT INTO t SELECT repeat('k', 3900) || '${at} ' || n FROM generate_series(1, 900) n`
-    assert.match(await fill(longKeys), /^53200 .*limit sqlLockTableBytes/)
+    // O16: one transaction overdraws the full lock table, and the next waits for it.
+    assert.match(await fill((at) => `SET lock_timeout = 100; ${longKeys(at)}`), /^55P03/)
     const largeRows = (at: number): string => `INSERT INTO t VALUES ('${at}', repeat('x', 15000000))`
     assert.match(await fill(largeRows), /^53200 .*limit sqlTransactionsBytes/)
 
@@ -65,8 +66,8 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
     for (const client of clients.toReversed()) client.close()
     await Promise.all(waits)
     await until('all locks are free', async () => (await ask(other, 'SELECT count(*) FROM pg_locks')) === '0')
-    const largest = `INSERT INTO t SELECT n, repeat('x', 1500) FROM generate_series(1, ${limits.sqlChangedRows}) n`
-    assert.equal(await ask(other, `BEGIN; ${largest}`), `INSERT 0 ${limits.sqlChangedRows}`)
+    const largest = `INSERT INTO t SELECT n, repeat('x', 700) FROM generate_series(1, ${limits.sqlCommitRows}) n`
+    assert.equal(await ask(other, `BEGIN; ${largest}`), `INSERT 0 ${limits.sqlCommitRows}`)
     assert.equal(await ask(other, 'COMMIT'), 'COMMIT')
     const peak = memoryBytes(node.pid, 'VmHWM')
     assert.ok(peak <= MEMORY, `${peak / 2 ** 20} MiB`)

@@ -93,9 +93,14 @@ export class CommandContext {
   readonly meter = new CostMeter()
   readonly work = new Work(this.meter)
   /** P23: the records of a private table go with its lock, unless a commit has made the table public. */
-  readonly lockTable = new LockTable(this.meter, this.effects, (id) => {
-    if (this.tables.definitions.tableById(id) === null) this.rows.drop(id)
-  })
+  readonly lockTable = new LockTable(
+    this.meter,
+    this.effects,
+    () => this.engineLevel,
+    (id) => {
+      if (this.tables.definitions.tableById(id) === null) this.rows.drop(id)
+    },
+  )
   /** P14: is told the locks that a write needs. */
   readonly locks = new ConflictCheck(this.lockTable)
   readonly collections: CollectionIds

@@ -7,7 +7,7 @@ import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
 import { FILES_LEVEL } from '../sql/environment.ts'
 import { fileRefText } from '../sql/types/file-ref.ts'
-import { LOW_ROW_LIMIT, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
+import { LOW_ROW_LIMIT, lowerLockLimits, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, RecordedOutput } from '../testing/postgres/local-session.ts'
 import { FileCluster } from '../testing/queries/file-cluster.ts'
 
@@ -300,8 +300,18 @@ test('a table that has an uploaded file is not copied for a large transaction', 
   assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
 })
 
-test('a large transaction can write any reference but that of an uploaded file', async () => {
-  const count = limits.sqlChangedRows + 1
+test('O16: a large commit links and releases uploaded files', (t) => {
+  t.after(lowerLockLimits())
+  const cluster = fixture('CREATE TABLE docs (id INT PRIMARY KEY, a FILE)', 'postgres')
+  assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
+  assert.equal(cluster.send(`INSERT INTO docs SELECT n, a FROM docs, ${series(2 * LOW_ROW_LIMIT)} n`), 'ok')
+  assert.equal(cluster.send('DELETE FROM docs WHERE id <> 5'), 'ok')
+  assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
+})
+
+test('a large transaction can write any reference but that of an uploaded file', async (t) => {
+  t.after(lowerRowLimit())
+  const count = LOW_ROW_LIMIT + 1
   const session = new LocalSession()
   const run = async (text: string): Promise<string | undefined> => {
     const answer = await session.query(text)

@@ -27,11 +27,13 @@ export class CostLimitExceeded extends Error {
 export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'> &
   Partial<Pick<CostMeter, 'progress'>>
 
-/** This many GIN tokens take a few tens of milliseconds at most, in any phase of a write. */
+/** This many GIN tokens or records take a few tens of milliseconds at most, in any phase of a write. */
 export const PROGRESS_TOKENS = 8_192
+/** So does work of this cost. */
+const PROGRESS_COST = 10_000_000
 
 export class CostMeter {
-  /** F19: called in the middle of a long write, so that the node can send heartbeats. It must not use the engine. */
+  /** F19, O16: called during a long write, so that the node can send heartbeats. It must not use the engine. */
   onProgress: (() => void) | null = null
   /** The limit that has ended the command, if any. */
   exceeded: Resource | null = null
@@ -39,6 +41,8 @@ export class CostMeter {
   #progress = 0
   #heldBytes = 0
   #costLimit = Number.POSITIVE_INFINITY
+  /** The cost above which charge() must report progress or end the command. */
+  #nextStop = Number.POSITIVE_INFINITY
   #memoryLimit = Number.POSITIVE_INFINITY
 
   /** Starts a command, or another attempt at it. A meter that is not enforced only counts. */
@@ -48,6 +52,7 @@ export class CostMeter {
     this.#progress = 0
     this.#heldBytes = 0
     this.#costLimit = isEnforced ? costLimit : Number.POSITIVE_INFINITY
+    this.#nextStop = this.#costLimit
     this.#memoryLimit = isEnforced ? limits.commandMemoryBytes : Number.POSITIVE_INFINITY
   }
 
@@ -63,12 +68,22 @@ export class CostMeter {
   /** Charges CPU time. One unit is about one nanosecond on the reference machine. */
   charge(units: number): void {
     this.#cost += units
-    if (this.#cost > this.#costLimit) this.#exceed('cpu')
+    if (this.#cost > this.#nextStop) this.#stop()
+  }
+
+  /** From now on, the command's charges count as progress. */
+  reportCharges(): void {
+    this.#nextStop = Math.min(this.#nextStop, this.#cost + PROGRESS_COST)
   }
 
   /** Ends the command now if it cannot afford `units`, which it is certain to be charged later. */
   expect(units: number): void {
     if (this.#cost + units > this.#costLimit) this.#exceed('cpu')
+  }
+
+  /** P18: ends a read that has only part of the limit, so that it announces its cost and starts again. */
+  requireFullLimit(): void {
+    if (this.#costLimit < limits.commandCost) this.#exceed('cpu')
   }
 
   /** Charges memory that stays reachable until the command ends or `release` is called. */
@@ -81,11 +96,17 @@ export class CostMeter {
     this.#heldBytes -= bytes
   }
 
-  /** Reports work on GIN tokens. It charges nothing and never throws. */
+  /** Reports work on GIN tokens or records. It charges nothing and never throws. */
   progress(tokens: number): void {
     this.#progress += tokens
     if (this.#progress < PROGRESS_TOKENS) return
     this.#progress = 0
+    this.onProgress?.()
+  }
+
+  #stop(): void {
+    if (this.#cost > this.#costLimit) this.#exceed('cpu')
+    this.#nextStop = Math.min(this.#costLimit, this.#cost + PROGRESS_COST)
     this.onProgress?.()
   }
 

@@ -337,8 +337,10 @@ export const limits = {
   tableFiles: 1_000,
   /** Users whose Parquet files are written and committed in one batch, for a USER table. */
   fileOwners: 250,
-  /** Rows that one SQL statement or transaction may change, unless it becomes a large transaction. */
+  /** Rows that one statement or transaction may change in the `classic` dialect, and rows of one batch. */
   sqlChangedRows: 5_000,
+  /** Rows that one statement or transaction may change in the `postgres` dialect without copying a table. */
+  sqlCommitRows: 20_000, // O16
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
   /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
@@ -376,13 +378,13 @@ export const limits = {
   sqlFollowedChanges: 1_000_000,
   /** Connections and HTTP requests in the cluster that hold SQL locks or wait for one. */
   sqlLockHolders: 10_000, // P13
-  /** SQL locks of one connection or HTTP request. */
+  /** Row locks of one connection or HTTP request before it locks whole tables. It can have a quarter more locks. */
   sqlHolderLocks: 20_000, // P13
-  /** Size of the SQL locks of one connection or HTTP request. A lock counts as its key plus about 130 bytes. */
+  /** The same limit on their size. A lock counts as its key plus about 130 bytes. */
   sqlHolderLockBytes: 4 * MiB, // P13
   /** Size of the SQL locks of one account with the role `user`. */
   sqlUserLockBytes: MiB, // P13
-  /** Size of all SQL locks in the cluster. Accounts with the role `user` can fill three quarters of it. */
+  /** Size of all SQL locks at which transactions with many locks take turns. The role `user` gets three quarters. */
   sqlLockTableBytes: 16 * MiB, // P13
   /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
   sqlHolderLeaseMs: 10_000, // P18

@@ -89,6 +89,9 @@ export function hasLargeTransactions({ dialect, clusterVersion }: SqlEnvironment
   return dialect === 'postgres' && clusterVersion >= BULK_LOAD_LEVEL
 }
 
+/** The cluster version that adds the limit sqlCommitRows, lock escalation and the lock table's reserve (O16). */
+export const LARGE_COMMITS_LEVEL = 17
+
 /** The cluster version that adds the type jsonpath, and in which replicas evaluate more of a path than accessors. */
 export const JSON_PATH_LEVEL = 17
 

@@ -17,6 +17,7 @@
  *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
  *   npm run bench -- --routines         triggers and a PL/pgSQL loop, compared with PostgreSQL (routines-bench.ts)
  *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
+ *   npm run bench -- --changes          commits of 4,000 to 20,000 rows on three nodes (changes-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --spill            a sort, a grouping and a join of 1 GB, or --megabytes N (spill-bench.ts)
@@ -43,7 +44,7 @@
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
- * --redis-cluster, --scale-out and --grants take --rounds N.
+ * --redis-cluster, --scale-out, --changes and --grants take --rounds N.
  */
 
 import assert from 'node:assert/strict'
@@ -55,6 +56,7 @@ import { backupBench } from './bench/backup-bench.ts'
 import { blockingBench } from './bench/blocking-bench.ts'
 import { bullmqBench } from './bench/bullmq-bench.ts'
 import { cachesBench } from './bench/caches-bench.ts'
+import { changesBench } from './bench/changes-bench.ts'
 import { clientBench } from './bench/client-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
@@ -105,6 +107,7 @@ const { values } = parseArgs({
     pgbench: { type: 'boolean', default: false },
     grants: { type: 'boolean', default: false },
     routines: { type: 'boolean', default: false },
+    changes: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
     search: { type: 'boolean', default: false },
@@ -157,6 +160,7 @@ function bench(): Promise<readonly object[]> {
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
   if (values['scale-out']) return scaleOutBench(rounds, share, print)
+  if (values.changes) return changesBench(rounds, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (values.app) return appBenches(rounds, share)

@@ -11,6 +11,7 @@ import { topicRetention } from '../services/jobs/topic-retention.ts'
 import { TOPICS_LEVEL } from '../sql/environment.ts'
 import { runLeaderJobs } from '../testing/leader-jobs.ts'
 import { until } from '../testing/live/live-node.ts'
+import { LOW_ROW_LIMIT, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
@@ -247,9 +248,10 @@ test('a topic moves and goes with its namespace', async () => {
   assert.equal(await names(), 'default.feed')
 })
 
-test('Q20: what would change rows without messages is refused', async () => {
+test('Q20: what would change rows without messages is refused', async (t) => {
+  t.after(lowerRowLimit())
   const session = await postgres(sources('t'), 'INSERT INTO t VALUES (0, 0)')
-  const load = `INSERT INTO t SELECT n, n FROM generate_series(1, ${limits.sqlChangedRows + 1}) n`
+  const load = `INSERT INTO t SELECT n, n FROM generate_series(1, ${LOW_ROW_LIMIT + 1}) n`
   assert.match(await run(session, load), /^0A000 a large transaction/)
   assert.match(await run(session, 'ALTER TABLE t ALTER v TYPE text'), /^0A000 a table rewrite/)
   assert.match(
@@ -260,8 +262,9 @@ test('Q20: what would change rows without messages is refused', async () => {
   assert.deepEqual(changes(session.node), ['insert 0'])
 })
 
-test('Q20: a source cannot be added under a large transaction', async () => {
-  const load = `INSERT INTO t SELECT n, n FROM generate_series(1, ${limits.sqlChangedRows + 1}) n`
+test('Q20: a source cannot be added under a large transaction', async (t) => {
+  t.after(lowerRowLimit())
+  const load = `INSERT INTO t SELECT n, n FROM generate_series(1, ${LOW_ROW_LIMIT + 1}) n`
   const add = 'ALTER TOPIC feed ADD SOURCE t ON INSERT'
   const session = await postgres('BEGIN', load, 'SAVEPOINT s')
   assert.match(await run(session, add), /^0A000/)

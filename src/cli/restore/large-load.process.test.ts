@@ -10,7 +10,7 @@ import { SMALL_STORAGE, withCluster } from '../../testing/processes/cluster.ts'
 import { runKvorumOrThrow, urlOf } from '../../testing/processes/kvorum.ts'
 import { until } from '../../testing/processes/wait.ts'
 
-const ROWS = 2 * limits.sqlChangedRows
+const ROWS = limits.sqlCommitRows + limits.sqlChangedRows
 const LINES = Array.from({ length: ROWS }, (_, at) => `${at + 1}\n`).join('')
 
 test('P23: kill -9 and a backup during a COPY leave none of its rows, and a later backup has them all', async () => {
@@ -31,7 +31,7 @@ test('P23: kill -9 and a backup during a COPY leave none of its rows, and a late
     const killed = await connect()
     killed.socket.write(Buffer.concat(copy))
     const progress = 'SELECT tuples_processed FROM pg_stat_progress_copy'
-    await until('rows are staged', async () => Number(await ask(progress)) > limits.sqlChangedRows)
+    await until('rows are staged', async () => Number(await ask(progress)) > limits.sqlCommitRows)
     await kvorum('backup', '--to', during)
     await node.kill()
     killed.close()

@@ -58,8 +58,8 @@ export function relinkFiles(
   }
 }
 
-function changedReferences(
-  { meter }: CommandContext,
+export function changedReferences(
+  { meter }: Pick<CommandContext, 'meter'>,
   table: TableDefinition,
   keyspace: TableKeyspace,
   changes: readonly RowChange[],

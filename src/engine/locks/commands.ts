@@ -31,6 +31,7 @@ const takeLocks = internalCommand(62, 'internal|lock', {
   summary: 'Takes SQL locks, or queues for one.',
   execute: (context, [bytes, draws]) => {
     if (bytes === undefined) return OK_REPLY
+    context.meter.reportCharges()
     context.meter.charge(bytes.length * ORDER_BYTE_COST)
     const { lockTable, sender } = context
     const order = decodeLockOrder(bytes)

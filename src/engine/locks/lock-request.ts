@@ -27,7 +27,14 @@ export interface LockCheck {
   require(request: LockRequest, isMomentary?: boolean): void
 }
 
-export const LOCK_KINDS = { row: 'r', object: 'o', name: 'n', advisory: 'a', privateTable: 'p' } as const
+export const LOCK_KINDS = {
+  row: 'r',
+  object: 'o',
+  name: 'n',
+  advisory: 'a',
+  privateTable: 'p',
+  overdraft: 'v',
+} as const
 
 /** `storageKey` is that of a row or of a unique index entry. */
 export function rowLock(storageKey: ByteString, mode: RowLockMode): LockRequest {
@@ -48,6 +55,9 @@ export function nameLock(namespace: string, name: string): LockRequest {
 export function privateTableLock(id: number): LockRequest {
   return { name: LOCK_KINDS.privateTable + bigEndian32(id), mode: 'exclusive' }
 }
+
+/** O16: its holder may take more locks although the lock table is full. */
+export const OVERDRAFT_LOCK: LockRequest = { name: LOCK_KINDS.overdraft, mode: 'exclusive' }
 
 const CONFLICTS: Readonly<Record<LockMode, readonly LockMode[]>> = {
   'key share': ['update'],

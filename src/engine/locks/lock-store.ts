@@ -70,7 +70,7 @@ export class LockStore {
   readonly #sessions = new Map<number, SessionHolders>()
   /** Of limited accounts only. */
   readonly #accountBytes = new Map<string, number>()
-  readonly totals = { holders: 0, claims: 0, waiters: 0, bytes: 0 }
+  readonly totals = { holders: 0, claims: 0, waiters: 0, bytes: 0, limitedBytes: 0 }
   /** It never decreases, not even in a rollback. */
   exclusiveObjectGrants = 0
   /** Reverts the changes since commit(), oldest first. */
@@ -212,7 +212,7 @@ export class LockStore {
   /** `reader` is null if the saved state predates the lock table. */
   load(reader: ByteReader | null): void {
     for (const map of [this.#locks, this.#sessions, this.#accountBytes]) map.clear()
-    Object.assign(this.totals, { holders: 0, claims: 0, waiters: 0, bytes: 0 })
+    Object.assign(this.totals, { holders: 0, claims: 0, waiters: 0, bytes: 0, limitedBytes: 0 })
     reader?.list(() => {
       const [session, renewedMs] = [reader.u64(), reader.u64()]
       reader.list(() => this.#loadHolder(reader, session))
@@ -331,6 +331,7 @@ export class LockStore {
     this.totals.bytes += bytes
     const { account, isLimited } = holder.client
     if (!isLimited) return
+    this.totals.limitedBytes += bytes
     const sum = this.bytesOf(account) + bytes
     if (sum === 0) this.#accountBytes.delete(account)
     else this.#accountBytes.set(account, sum)

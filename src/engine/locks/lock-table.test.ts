@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { LockTableDriver } from '../../testing/engine/lock-table-driver.ts'
 import {
   type LockRequest,
   type ObjectLockMode,
+  OVERDRAFT_LOCK,
   objectLock,
   type RowLockMode,
   rowLock,
@@ -127,6 +129,7 @@ test('P16: a cycle that only the order of a queue closes is resolved by a jump',
 
 test('P13: a holder, an account and the cluster have limits, and users cannot fill the table', () => {
   const locks = new LockTableDriver()
+  locks.clusterVersion = LARGE_COMMITS_LEVEL - 1
   const atCount = locks.lock(1, rows(limits.sqlHolderLocks + 1))
   assert.deepEqual([atCount?.status, atCount?.index], ['holder', limits.sqlHolderLocks])
   locks.release(1)
@@ -138,6 +141,27 @@ test('P13: a holder, an account and the cluster have limits, and users cannot fi
   assert.equal(locks.holder(user).result.status, 'cluster')
   assert.deepEqual([fill(100), fill(101)], ['holder', 'cluster'])
   assert.ok(locks.table.stats.bytes <= limits.sqlLockTableBytes)
+})
+
+test('O16: a full table has room for small holders, for users and for one overdraft, and stays bounded', () => {
+  const locks = new LockTableDriver()
+  const fill = (holder: number, account = ''): string | undefined =>
+    locks.lock(holder, rows(1_300, `${holder}`.padEnd(4_000)), { account, isLimited: account !== '' })?.status
+  assert.deepEqual(
+    [fill(1), fill(2), fill(3), fill(4), fill(5)],
+    ['holder', 'holder', 'holder', 'cluster', 'cluster'],
+  )
+  assert.deepEqual(
+    [4, 5].map((holder) => locks.lock(holder, [OVERDRAFT_LOCK])?.status),
+    ['done', 'queued'],
+  )
+  assert.equal(fill(4), 'holder')
+  assert.equal(locks.lock(6, rows(50))?.status, 'done')
+  let user = 10
+  while (fill(user, `user${user}`) === 'account') user++
+  assert.ok(user > 10 && locks.table.stats.bytes <= 1.5 * limits.sqlLockTableBytes)
+  locks.release(4)
+  assert.equal(fill(5), 'holder')
 })
 
 test('P16: the longest queue costs each request and each release only linear work', () => {

@@ -13,15 +13,15 @@
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
+import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import type { EffectsStage } from '../effects/effects.ts'
 import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'
+import { LockLimits } from './lock-limits.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest, modeCovers, modesConflict } from './lock-request.ts'
 import {
-  CLAIM_BYTES,
   compareHolders,
-  HOLDER_BYTES,
   hasGrant,
   LockStore,
   type StoredClaim,
@@ -33,7 +33,6 @@ import type {
   HolderId,
   HolderLease,
   LockClaim,
-  LockLimit,
   LockResult,
   LockScope,
   LockStats,
@@ -47,8 +46,6 @@ const STEP_COST = 50
 const SEARCH_STEPS = 4_000_000
 /** The number of holders that the result of a deadlock names. */
 const REPORTED_HOLDERS = 16
-/** Limited accounts can fill only this share of the table, so that together they cannot lock the others out. */
-const LIMITED_SHARE = 0.75
 
 type Outcome = Pick<LockResult, 'status' | 'cycle'>
 
@@ -58,6 +55,7 @@ export class LockTable implements LocksView {
   readonly store = new LockStore()
   readonly busy = new BusyPeriod()
   readonly #meter: Meter
+  readonly #limits: LockLimits
   readonly #effects: Pick<EffectsStage, 'holder'>
   readonly #onPrivateTableReleased: ((id: number) => void) | undefined
   #deadlocks = 0
@@ -66,8 +64,10 @@ export class LockTable implements LocksView {
   constructor(
     meter: Meter,
     effects: Pick<EffectsStage, 'holder'>,
+    clusterVersion: () => number,
     onPrivateTableReleased?: (id: number) => void,
   ) {
+    this.#limits = new LockLimits(this.store, () => clusterVersion() >= LARGE_COMMITS_LEVEL)
     this.#onPrivateTableReleased = onPrivateTableReleased
     this.#meter = meter
     this.#effects = effects
@@ -130,9 +130,7 @@ export class LockTable implements LocksView {
   /** Returns null if there is no room for another holder. */
   create(id: HolderId, peerId: number, client: HolderClient): StoredHolder | null {
     this.#meter.charge(CLAIM_COST)
-    const isFull = this.store.totals.holders >= limits.sqlLockHolders * shareOf(client)
-    if (isFull || this.#sharedLimitFor(client, HOLDER_BYTES) !== null) return null
-    return this.store.addHolder(id, peerId, client)
+    return this.#limits.admitsHolder(client) ? this.store.addHolder(id, peerId, client) : null
   }
 
   /** Takes the requests in order until one cannot be granted. What was granted before that stays granted. */
@@ -206,7 +204,7 @@ export class LockTable implements LocksView {
     const isBlocked =
       this.conflicts(request, holder) || ahead.some((one) => blocks(one, request.mode, holder))
     if (isBlocked && !mayWait) return { status: 'busy', cycle: [] }
-    const limit = this.#limitFor(holder, CLAIM_BYTES + request.name.length)
+    const limit = this.#limits.exceededBy(holder, request)
     if (limit !== null) return { status: limit, cycle: [] }
     if (!isBlocked) {
       this.store.grantAtOnce(holder, request)
@@ -297,19 +295,6 @@ export class LockTable implements LocksView {
         this.#onPrivateTableReleased?.(readBigEndian32(lock.name, 1))
     }
   }
-
-  /** A request counts from when it is queued, so granting it later cannot exceed a limit. */
-  #limitFor(holder: StoredHolder, bytes: number): LockLimit | null {
-    if (holder.claims >= limits.sqlHolderLocks || holder.bytes + bytes > limits.sqlHolderLockBytes)
-      return 'holder'
-    return this.#sharedLimitFor(holder.client, bytes)
-  }
-
-  #sharedLimitFor(client: HolderClient, bytes: number): LockLimit | null {
-    const { store } = this
-    if (client.isLimited && store.bytesOf(client.account) + bytes > limits.sqlUserLockBytes) return 'account'
-    return store.totals.bytes + bytes > limits.sqlLockTableBytes * shareOf(client) ? 'cluster' : null
-  }
 }
 
 function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): boolean {
@@ -318,10 +303,6 @@ function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): bo
 
 function sizeOf({ grants, queue }: StoredLock): number {
   return grants.length + queue.length
-}
-
-function shareOf({ isLimited }: HolderClient): number {
-  return isLimited ? LIMITED_SHARE : 1
 }
 
 /** Which grants a release frees. */

@@ -56,6 +56,8 @@ export interface HolderRecord extends HolderId {
   /** In the order in which they were granted. */
   readonly grants: readonly LockClaim[]
   readonly waiting: LockClaim | null
+  /** What it counts toward the limits. */
+  readonly bytes: number
   /** The log time at which `waiting` was queued. */
   readonly waitingSinceMs: number
 }

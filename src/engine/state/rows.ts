@@ -359,6 +359,7 @@ export class Rows {
       const store = this.#store
       if (store.putHot !== undefined && value !== null && isHotRow(key, value)) store.putHot(key, value)
       else store.put(key, value)
+      this.#meter.progress(1)
     },
   }
 

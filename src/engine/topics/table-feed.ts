@@ -1,6 +1,7 @@
 /**
  * Table feed (Q20): turns the row changes of one table into messages, in the command that stores the rows. Filters and
- * payloads depend only on the row and the definitions, so all replicas write the same bytes.
+ * payloads depend only on the row and the definitions, so all replicas write the same bytes. A local run builds
+ * messages only to learn what they will cost its commit (O16).
  */
 
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
@@ -13,26 +14,28 @@ import type { StoredExpression } from '../../sql/schema/definition.ts'
 import type { TopicOperation } from '../../sql/schema/objects.ts'
 import { type TopicRoute, topicName } from '../../sql/schema/topics.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import type { CommandContext } from '../context.ts'
 import type { RowEvent } from '../effects/effects.ts'
 import { COST, OBJECT_BYTES } from '../write-plans/budget.ts'
 import { type BoundExpression, boundOf, isSelected, type TableShape } from '../write-plans/table-shape.ts'
+import type { WriteContext } from '../write-plans/write-context.ts'
 import { sendMessage } from './outbox-messages.ts'
 import { type AddressedMessage, appendMessages } from './partitions.ts'
 import { messageKeyOf, payloadOf } from './payloads.ts'
 
 const MESSAGE_COST = 5_000
+/** At least the storage key and header of a message. */
+const ENVELOPE_BYTES = 100
 
 const filters = new WeakMap<StoredExpression, BoundExpression>()
 
 export class TableFeed {
-  readonly #context: CommandContext
+  readonly #context: WriteContext
   readonly #shape: TableShape
   readonly #routes: readonly TopicRoute[]
   readonly #user: string
   #messages: AddressedMessage[] = []
 
-  constructor(context: CommandContext, shape: TableShape, routes: readonly TopicRoute[], user: string) {
+  constructor(context: WriteContext, shape: TableShape, routes: readonly TopicRoute[], user: string) {
     this.#context = context
     this.#shape = shape
     this.#routes = routes
@@ -41,7 +44,16 @@ export class TableFeed {
   }
 
   /** Builds the messages of one change. Throws SqlFailure. */
-  add({ storageKey, before, after, seq }: RowEvent): void {
+  add(event: RowEvent): void {
+    try {
+      this.#build(event)
+    } catch (error) {
+      // A transaction may yet change the row again, and publishes only its last version.
+      if (this.#context.replicated !== null || !(error instanceof SqlFailure)) throw error
+    }
+  }
+
+  #build({ storageKey, before, after, seq }: RowEvent): void {
     const { meter } = this.#context
     const shape = this.#shape
     const op: TopicOperation = before === null ? 'insert' : after === null ? 'delete' : 'update'
@@ -74,9 +86,13 @@ export class TableFeed {
   /** Stores the messages that add() has built. They are batched so that their partitions cause a single miss (C2). */
   flush(): void {
     if (this.#messages.length === 0) return
-    if (this.#context.sharding.isShard)
-      for (const message of this.#messages) sendMessage(this.#context, message)
-    else appendMessages(this.#context, this.#messages)
+    const { replicated, rows } = this.#context
+    if (replicated === null)
+      for (const { key, payload } of this.#messages)
+        rows.chargeNew(0, ENVELOPE_BYTES + (key?.length ?? 0) + payload.length)
+    else if (replicated.sharding.isShard)
+      for (const message of this.#messages) sendMessage(replicated, message)
+    else appendMessages(replicated, this.#messages)
     this.#messages = []
   }
 

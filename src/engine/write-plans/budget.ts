@@ -3,9 +3,15 @@
  * larger is ever built. A command that ran one replica out of memory would crash all of them, and again on replay.
  */
 
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { CostLimitExceeded, type CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import {
+  isLargeCommit,
+  type RowLimitName,
+  tooExpensive,
+  tooManyRows,
+} from '../../sql/write-format/row-limit.ts'
 
 /** Charges to the cost meter, on top of those for stored rows, column reads and functions. */
 export const COST = {
@@ -44,17 +50,33 @@ export function chargeStatement(meter: CostMeter, template: Buffer, inputs: Buff
 }
 
 export class WriteBudget {
+  readonly rowLimit: RowLimitName
   #rows = 0
   #bytes = 0
   #found = 0
   #steps = 0
   #tokens = 0
 
+  constructor(rowLimit: RowLimitName = 'sqlChangedRows') {
+    this.rowLimit = rowLimit
+  }
+
+  get rows(): number {
+    return this.#rows
+  }
+
+  /** O16: reports the cost limit as a size error if so many rows were taken, or `offered`, that batches may help. */
+  blameSize(thrown: unknown, offered = 0): unknown {
+    const rows = Math.max(this.#rows, offered)
+    return thrown instanceof CostLimitExceeded && isLargeCommit(this.rowLimit, rows)
+      ? tooExpensive(rows)
+      : thrown
+  }
+
   /** Rows that will be changed. */
   takeRows(count: number): void {
     this.#rows += count
-    if (this.#rows <= limits.sqlChangedRows) return
-    throw new SqlFailure('TOO_MANY_ROWS', [`${this.#rows}`, `${limits.sqlChangedRows}`])
+    if (this.#rows > limits[this.rowLimit]) throw tooManyRows(this.rowLimit, this.#rows)
   }
 
   /** Counts the bytes of rows, their keys and their index entries. */

@@ -23,6 +23,7 @@ import {
 } from '../../sql/write-format/commit-request.ts'
 import { readNotifications } from '../../sql/write-format/committed-notifications.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
@@ -44,7 +45,8 @@ const DISK_FULL = errorCodeReply('DISK_FULL')
 
 export function commitTransaction(context: CommandContext, [header, ...sections]: readonly Buffer[]): Buffer {
   const head = decodeHeader(header as Buffer)
-  const budget = new WriteBudget()
+  // The gateway enforces the lower limit of `classic`, whose triggers may write in the other dialect.
+  const budget = new WriteBudget(rowLimitOf({ dialect: 'postgres', clusterVersion: context.engineLevel }))
   const tables = new WritePlanTables(context, head, budget)
   const statement = new ApplyStatementContext(context, head, budget)
   const earlier = context.tables.definitions

@@ -18,7 +18,8 @@ import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { objectLock, rowLock } from '../locks/lock-request.ts'
-import { OBJECT_BYTES } from './budget.ts'
+import { OBJECT_BYTES, type WriteBudget } from './budget.ts'
+import { type CascadeOrigin, isOverflow, mostFrequent, rowCascadeTooLarge } from './cascade-limits.ts'
 import { checkRow } from './constraints.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
 import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
@@ -39,6 +40,8 @@ interface Losses {
   readonly links: readonly KeyLink[]
   /** By the id of the referenced index. */
   readonly byIndex: Map<number, LostKey[]>
+  /** The first action of the cascade that has made the change; null if the statement itself has. */
+  readonly origin: CascadeOrigin | null
 }
 
 interface ActionAssignment {
@@ -68,6 +71,7 @@ const ASSIGNMENT = { timeZone: 'UTC', isExplicit: false }
 export class ForeignKeys {
   readonly #context: WriteContext
   readonly #owner: string
+  readonly #budget: WriteBudget
   readonly #open: (table: TableDefinition) => TableRows
   readonly #lookups: KeyLookups
   readonly #resolved = new Set<TableDefinition>()
@@ -77,12 +81,21 @@ export class ForeignKeys {
   /** The lost keys that wait for a deferred check. */
   readonly #deferred = new Map<KeyLink, LostKey[]>()
   #isCascading = false
+  /** That of the running action. */
+  #origin: CascadeOrigin | null = null
+  #notedRows = 0
   /** A statement has changed a table that only administrators may use. */
   #isAdministrator = false
 
-  constructor(context: WriteContext, owner: string, open: (table: TableDefinition) => TableRows) {
+  constructor(
+    context: WriteContext,
+    owner: string,
+    budget: WriteBudget,
+    open: (table: TableDefinition) => TableRows,
+  ) {
     this.#context = context
     this.#owner = owner
+    this.#budget = budget
     this.#open = open
     this.#lookups = new KeyLookups(context, owner)
   }
@@ -92,6 +105,7 @@ export class ForeignKeys {
     const { outgoing, incoming } = linksOf(tables.definitions, table, replicated === null)
     if (!this.#resolved.has(table)) meter.charge(RESOLVE_COST * (outgoing.length + incoming.length))
     this.#resolved.add(table)
+    this.#notedRows += changes.length
     this.#isAdministrator ||= !this.#isCascading && isRestricted(table)
     meter.hold(OBJECT_BYTES * changes.length)
     const befores = changes.map(
@@ -102,7 +116,9 @@ export class ForeignKeys {
     // The changes of one statement form a set, even if it makes them row by row.
     const last = this.#queue.at(-1)
     const losses =
-      last?.links === incoming && !this.#isCascading ? last : { links: incoming, byIndex: new Map() }
+      last?.links === incoming && !this.#isCascading
+        ? last
+        : { links: incoming, byIndex: new Map(), origin: this.#origin }
     if (losses !== last) this.#queue.push(losses)
     meter.charge(LINK_COST * incoming.length)
     for (const [index, columns] of new Map(incoming.map(({ key }) => [key.parentIndex, key.parentColumns]))) {
@@ -149,12 +165,22 @@ export class ForeignKeys {
 
   /** Runs the actions, and the checks that are not deferred. Throws SqlFailure. */
   endStatement(statement: StatementContext): void {
+    const budget = this.#budget
+    const isOneRow = budget.rowLimit === 'sqlCommitRows' && this.#notedRows === 1 && budget.rows <= 1
     this.#isCascading = true
-    this.#drain((link, lost) => {
-      for (const [action, part] of byAction(link, lost))
-        if (this.#act(link, action, part))
+    this.#drain((link, lost, origin) => {
+      for (const [action, part] of byAction(link, lost)) {
+        if (!this.#act(link, action, part)) continue
+        this.#origin = origin ?? { link, isDeleted: part[0]?.after === null }
+        try {
           this.#concealing(link.table, () => this.#cascade(link, action, part, statement))
+        } catch (thrown) {
+          const failure = budget.blameSize(thrown)
+          throw isOneRow && isOverflow(failure) ? rowCascadeTooLarge(this.#origin) : failure
+        }
+      }
     })
+    this.#origin = null
     this.#isCascading = false
     this.#checkReferences(({ key }) => !this.#isDeferred(key))
   }
@@ -232,14 +258,14 @@ export class ForeignKeys {
     return this.#context.isDeferred?.(key) ?? key.timing === 'deferred'
   }
 
-  #drain(handle: (link: KeyLink, lost: readonly LostKey[]) => void): void {
+  #drain(handle: (link: KeyLink, lost: readonly LostKey[], origin: CascadeOrigin | null) => void): void {
     const { meter } = this.#context
-    for (const { links, byIndex } of this.#queue) {
+    for (const { links, byIndex, origin } of this.#queue) {
       meter.charge(LINK_COST * links.length)
       for (const link of links) {
         const lost = byIndex.get(link.key.parentIndex) ?? []
         meter.charge(LINK_COST * lost.length)
-        if (lost.length > 0) handle(link, lost)
+        if (lost.length > 0) handle(link, lost, origin)
       }
     }
     this.#queue.length = 0
@@ -287,13 +313,23 @@ export class ForeignKeys {
   #affected(link: KeyLink, lost: readonly LostKey[]): ReadonlyMap<ByteString, number> {
     if (!this.#hasRows(link)) return new Map()
     const keys = lost.map(({ before }) => valuesOf(link, before))
-    const found = this.#children(link, keys, limits.sqlChangedRows)
+    const most = limits[this.#budget.rowLimit]
+    const found = this.#children(link, keys, most)
     if (found.size === 0) return found
-    if (found.size > limits.sqlChangedRows)
-      throw new SqlFailure('CASCADE_TOO_LARGE', [link.key.name, `${limits.sqlChangedRows}`])
+    if (found.size > most) throw this.#tooManyChildren(link, lost[mostFrequent(found.values())] as LostKey)
     if (this.#context.snapshot?.suits(link.table) === false)
       throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
     return found
+  }
+
+  /** O17: `parent` has the most children so far, and may have too many by itself. */
+  #tooManyChildren(link: KeyLink, parent: LostKey): SqlFailure {
+    const { rowLimit } = this.#budget
+    const most = limits[rowLimit]
+    if (rowLimit === 'sqlChangedRows') return new SqlFailure('CASCADE_TOO_LARGE', [link.key.name, `${most}`])
+    if (this.#children(link, [valuesOf(link, parent.before)], most).size > most)
+      return rowCascadeTooLarge({ link, isDeleted: parent.after === null })
+    return new SqlFailure('CASCADE_EXCEEDS_COMMIT', [link.key.name, `${most}`, `${link.table.oid}`])
   }
 
   #cascade(link: KeyLink, action: KeyAction, lost: readonly LostKey[], context: StatementContext): void {

@@ -28,6 +28,7 @@ export function insertRows(
 ): StatementEffect {
   const rows = tables.open(plan.table, plan.version)
   rows.lockTable()
+  rows.expectRows(inputs.rows.length + inputs.keys.length)
   if (plan.basis !== null) tables.checkUnchanged(plan.basis, inputs)
   const { meter } = rows
   const found = plan.source === null ? [] : tables.find(plan.source, inputs, frame)

@@ -4,8 +4,9 @@
  */
 
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { FILES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { FILES_LEVEL, LARGE_COMMITS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
@@ -18,10 +19,18 @@ import { checkWithoutStoredFiles } from '../files/file-links.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
+import { CommitForecast } from './commit-forecast.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { type IndexShape, isAddedSince } from './table-shape.ts'
 import type { SnapshotCheck, WriteContext } from './write-context.ts'
-import type { ChangedTokens, WriteSet, WrittenEntries, WrittenRecord, WrittenRecords } from './write-set.ts'
+import {
+  type ChangedTokens,
+  entryRecord,
+  type WriteSet,
+  type WrittenEntries,
+  type WrittenRecord,
+  type WrittenRecords,
+} from './write-set.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
@@ -64,6 +73,7 @@ export class PrivateContext implements WriteContext {
   readonly isMetered = true
   readonly replicated = null
   readonly entries: WrittenEntries[] = []
+  readonly forecast: CommitForecast | null
   readonly #store: LayeredStore
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
@@ -117,6 +127,10 @@ export class PrivateContext implements WriteContext {
       takeSeq: takeNumber,
       takeIds: takeNumber,
     }
+    this.forecast =
+      base.engineLevel >= LARGE_COMMITS_LEVEL
+        ? new CommitForecast(base.meter, this.tables, this.#writeSet)
+        : null
   }
 
   /** The keys that were read from the applied state; null if a range was. */
@@ -189,6 +203,7 @@ export class PrivateContext implements WriteContext {
 
   /** Ends the run, and returns its changes other than `entries`. */
   finish(): WrittenRecords {
+    this.#store.forecast = this.forecast
     this.rows.commit()
     const { written } = this.#store
     const noted = this.#tokens
@@ -218,6 +233,7 @@ class LayeredStore implements EngineStore {
   readonly stored = new Map<ByteString, Buffer | null>()
   readonly written: [ByteString, WrittenRecord][] = []
   hasReadRange = false
+  forecast: CommitForecast | null = null
   readonly #base: Rows
   readonly #writeSet: WriteSet
 
@@ -261,14 +277,20 @@ class LayeredStore implements EngineStore {
 
   /** A row is read with get() before it is changed, unless its key is new. */
   put(key: ByteString, value: Buffer | null): void {
-    const replaced = kindAt(key) === kinds.row ? this.stored.get(key) : null
-    this.written.push([
-      key,
-      {
-        bytes: value && copyToKeep(value, 0, value.length),
-        replacedSeq: replaced ? seqOf(replaced) : 0,
-      },
-    ])
+    const bytes = value && copyToKeep(value, 0, value.length)
+    this.written.push([key, kindAt(key) === kinds.row ? this.#rowRecord(key, bytes) : entryRecord(bytes)])
+  }
+
+  #rowRecord(key: ByteString, bytes: Buffer | null): WrittenRecord {
+    const replaced = this.stored.get(key)
+    const replacedSeq = replaced ? seqOf(replaced) : 0
+    if (this.forecast === null) return { bytes, replacedSeq }
+    const replacedBytes = replaced?.length ?? 0
+    const { sharePerRow, newSharePerRow } = this.forecast
+    const earlier = this.#writeSet.get(key)?.commitShare
+    const grown = earlier === undefined ? 0 : earlier + newSharePerRow
+    const commitShare = Math.max(sharePerRow, grown, replacedBytes / limits.sqlFoundBytes)
+    return { bytes, replacedSeq, replacedBytes, commitShare }
   }
 
   dropRange(): never {

@@ -11,6 +11,7 @@ import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { decodeHeader, decodeInputs } from '../../sql/write-format/codec.ts'
 import { doneReply, failedReply, PLAN_AGAIN, type StatementChanges } from '../../sql/write-format/outcome.ts'
 import { encodeResultsReply } from '../../sql/write-format/results-reply.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
@@ -30,7 +31,8 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
   const head = decodeHeader(args[0] as Buffer)
   if (head.usesGrants && head.rulesEpoch !== context.tables.definitions.rulesEpoch)
     throw new CommandAborted(PLAN_AGAIN)
-  const budget = new WriteBudget()
+  const dialect = head.isPostgres ? 'postgres' : 'classic'
+  const budget = new WriteBudget(rowLimitOf({ dialect, clusterVersion: context.engineLevel }))
   const tables = new WritePlanTables(context, head, budget)
   const statementContext = new ApplyStatementContext(context, head, budget)
   const done: StatementChanges[] = []
@@ -54,7 +56,7 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
       done.push(changedOf(effect.changed))
       returned.push(effect.returned)
     } catch (thrown) {
-      const error = asSqlFailure(thrown)
+      const error = asSqlFailure(budget.blameSize(thrown))
       if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, done.length))
       throw error
     }
@@ -87,9 +89,13 @@ export function runStatement(
   inputs: WriteInputs,
   frame: EvalFrame,
 ): StatementEffect {
-  const effect = changeRows(tables, plan, inputs, frame)
-  tables.keys?.endStatement(frame.context)
-  return effect
+  try {
+    const effect = changeRows(tables, plan, inputs, frame)
+    tables.keys?.endStatement(frame.context)
+    return effect
+  } catch (thrown) {
+    throw tables.budget.blameSize(thrown, inputs.keys.length + inputs.rows.length)
+  }
 }
 
 /** Leaves the foreign keys to the caller. */
@@ -104,6 +110,7 @@ export function changeRows(
   if (plan.kind === 'select') return { changed: [], returned: tables.find(target, inputs, frame) }
   const rows = tables.open(target.table, target.version)
   rows.lockTable()
+  rows.expectRows(inputs.keys.length)
   const found = tables.find(target, inputs, frame)
   // An error that comes from a row counts only if no other transaction is about to replace that row.
   for (const row of found) rows.lock(row.key, plan.kind === 'update' ? 'no key update' : 'update')

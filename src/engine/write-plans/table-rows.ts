@@ -15,8 +15,9 @@ import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-key
 import { isOwned, primaryKeyName } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
+import { isLargeCommit } from '../../sql/write-format/row-limit.ts'
 import type { CommandContext } from '../context.ts'
-import { relinkFiles } from '../files/file-links.ts'
+import { changedReferences, relinkFiles } from '../files/file-links.ts'
 import { objectLock, type RowLockMode, rowLock } from '../locks/lock-request.ts'
 import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
 import { countChanges } from '../tables/parquet/owner-records.ts'
@@ -92,7 +93,7 @@ export class TableRows {
   clearedIndexes: readonly IndexShape[] = NO_INDEXES
   /** P12: set if the table has foreign keys, or is referenced by some. */
   onChange: ((changes: readonly KeyedChange[]) => void) | null = null
-  /** Q20: set at apply if the table is a source of topics. */
+  /** Q20: set if the table is a source of topics. */
   feed: TableFeed | null = null
 
   constructor(
@@ -234,11 +235,19 @@ export class TableRows {
     return found === null || (this.#expiredSeq > 0 && this.get(found) === null) ? null : found
   }
 
+  /** O16: a large local run takes longer than its charges say, and must not let the node's lock lease expire. */
+  expectRows(count: number): void {
+    const { rowLimit, rows } = this.#budget
+    if (this.#context.replicated === null && isLargeCommit(rowLimit, rows + count))
+      this.meter.requireFullLimit()
+  }
+
   /**
    * Changes rows as a set. Keys that some rows vacate are free for the others, so constraints are checked at the end of
    * the statement and not between its rows. Throws SqlFailure.
    */
   change(changes: readonly RowChange[]): readonly ChangedRow[] {
+    this.expectRows(changes.length)
     this.#budget.takeRows(changes.length)
     this.meter.charge(COST.changedRow * changes.length)
     const steps = mapRows(changes, (change) => this.#stepOf(change))
@@ -258,6 +267,7 @@ export class TableRows {
     if (this.shape.gins.length > 0) this.#ginWriter().change(steps, this.clearedIndexes)
     if (this.shape.hasFiles) this.#changeFiles(changes)
     this.feed?.flush()
+    this.#context.forecast?.add(this.shape.table, steps)
     this.onChange?.(steps)
     return changed
   }
@@ -267,6 +277,9 @@ export class TableRows {
     const { table } = this.shape
     if (replicated !== null) return relinkFiles(replicated, table, this.keyspace, changes)
     for (const { after } of changes) if (after !== null) this.#context.checkFiles?.(table, after)
+    this.#context.forecast?.addFileLinks(
+      changedReferences(this.#context, table, this.keyspace, changes).length,
+    )
   }
 
   /** Schedules the expiry of stream rows, or the GC of an owner's tombstones. */

@@ -34,11 +34,11 @@ import type { WriteContext } from './write-context.ts'
 
 /** The tables that a write plan uses, by id. */
 export class WritePlanTables {
+  readonly budget: WriteBudget
   readonly #context: WriteContext
   readonly #owner: string
   readonly #user: string
   readonly #isPostgres: boolean
-  readonly #budget: WriteBudget
   readonly #rows = new Map<number, TableRows>()
   /** The change counters when the write plan opened each table, which exclude its own changes. */
   readonly #changes = new Map<number, number>()
@@ -58,7 +58,8 @@ export class WritePlanTables {
     this.#context = context
     this.#owner = owner
     this.#user = user
-    this.#budget = budget
+    this.budget = budget
+    context.meter.reportCharges()
   }
 
   /** See CostMeter.expect(). The early error can replace that of a row, so older entries must not get it. */
@@ -92,19 +93,19 @@ export class WritePlanTables {
       this.#context,
       shapeOf(table),
       TableKeyspace.visibleTo(this.#owner, table),
-      this.#budget,
+      this.budget,
       this.#isPostgres,
     )
     if (hasLinks(tables.definitions, table)) {
-      this.#keys ??= new ForeignKeys(this.#context, this.#owner, (other) =>
+      this.#keys ??= new ForeignKeys(this.#context, this.#owner, this.budget, (other) =>
         this.open(other.id, other.version),
       )
       rows.onChange = (changes) => this.#keys?.note(rows, changes)
     }
     const routes = routesOf(tables.definitions, table)
-    if (replicated !== null && routes.length > 0) {
+    if (routes.length > 0 && (replicated !== null || this.#context.forecast)) {
       const user = isOwned(table) ? accountOf(this.#owner).name : this.#user
-      rows.feed = new TableFeed(replicated, rows.shape, routes, user)
+      rows.feed = new TableFeed(this.#context, rows.shape, routes, user)
     }
     this.#rows.set(id, rows)
     this.#changes.set(id, tables.changesOf(id))

@@ -4,6 +4,7 @@
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { quoteName } from '../../sql/functions/quotes.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
@@ -45,6 +46,11 @@ export function uniqueViolation(
 /** The name of the schema without its database. */
 export function schemaOf(namespace: string): string {
   return namespace === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : namespace.slice(namespace.indexOf('.') + 1)
+}
+
+/** For a statement in a hint. */
+export function qualifiedName({ namespace, name }: TableDefinition): string {
+  return `${quoteName(schemaOf(namespace))}.${quoteName(name)}`
 }
 
 /** `name` is that of the column or of the check. */

@@ -7,6 +7,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import type { Tables } from '../tables/tables.ts'
+import type { CommitForecast } from './commit-forecast.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import type { IndexShape } from './table-shape.ts'
 import type { WrittenEntries } from './write-set.ts'
@@ -34,6 +35,8 @@ export interface WriteContext
   hiddenKeyIn?(table: number): number
   /** P23: throws SqlFailure if the table is private and the new row refers to an uploaded file. */
   checkFiles?(table: TableDefinition, row: Tuple): void
+  /** O16: set in a local run, from the cluster version of large commits on. */
+  readonly forecast?: CommitForecast | null
   /** Null in a local run, which keeps no change log, tombstones or export counters, and emits no events. */
   readonly replicated: CommandContext | null
   /** Set under repeatable read and serializable. */

@@ -5,7 +5,8 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
-import { indexAt, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { indexAt, keySuffix, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { NO_VALUE } from './gin-entries.ts'
 
 export interface WrittenRecord {
@@ -13,6 +14,10 @@ export interface WrittenRecord {
   readonly bytes: Buffer | null
   /** The `_seq` of the committed row that it replaces; 0 if there is none, and for index entries. */
   readonly replacedSeq: number
+  /** The size of that row. */
+  readonly replacedBytes?: number
+  /** O16: the fraction of a command's limits that committing the row is expected to take. */
+  readonly commitShare?: number
   /** F19: set for a row whose GIN entries have changed. */
   readonly tokens?: ChangedTokens
 }
@@ -43,6 +48,7 @@ export interface TableWrites {
   readonly changedRows: number
   readonly changedBytes: number
   readonly changedTokens: number
+  readonly commitShare: number
   readonly heldBytes: number
   /** Whether a row that other rows may reference was ever updated or deleted. */
   readonly hasReplaced: boolean
@@ -56,11 +62,12 @@ export const NO_WRITES: TableWrites = {
   changedRows: 0,
   changedBytes: 0,
   changedTokens: 0,
+  commitShare: 0,
   heldBytes: 0,
   hasReplaced: false,
   stagings: null,
 }
-/** F19: all GIN entries share these two records, and thus take only the memory of a tree node and a key. */
+/** Most index entries share these two records, and thus take only the memory of a tree node and a key. */
 const ADDED_ENTRY: WrittenRecord = { bytes: NO_VALUE, replacedSeq: 0 }
 const REMOVED_ENTRY: WrittenRecord = { bytes: null, replacedSeq: 0 }
 const ENTRY_BYTES = 110
@@ -119,7 +126,7 @@ export class WriteSet {
 
   /** With `isPrivate`, it counts only the private tables, or only the others. */
   total(
-    measure: 'changedRows' | 'changedBytes' | 'changedTokens' | 'heldBytes',
+    measure: 'changedRows' | 'changedBytes' | 'changedTokens' | 'commitShare' | 'heldBytes',
     isPrivate?: boolean,
   ): number {
     let sum = 0
@@ -141,25 +148,30 @@ export class WriteSet {
     return (this.#tables.get(tableAt(from)) ?? NO_WRITES).records.range(from, to, isReverse)
   }
 
-  /** A key that is already in the write set keeps its `replacedSeq`. */
-  with(records: WrittenRecords): WriteSet {
+  /** The keys must be distinct. One that is already in the write set keeps its `replacedSeq`. */
+  with(records: WrittenRecords, meter: Pick<CostMeter, 'progress'>): WriteSet {
     if (records.length === 0) return this
     const tables = new Map(this.#tables)
     let supersededBytes = this.supersededBytes + PATH_BYTES * records.length + TABLE_BYTES * tables.size
-    for (const [key, given] of records) {
-      let writes = tables.get(tableAt(key)) ?? NO_WRITES
-      const old = writes.records.get(key)
-      const record = old === undefined ? given : merged(old, given)
-      if (old !== undefined) {
-        supersededBytes += heldBytesOf(key, old)
-        writes = counted(writes, writes.records, key, old, -1)
-      }
-      tables.set(tableAt(key), counted(writes, writes.records.with(key, record), key, record, 1))
+    for (const [table, added] of byTable(records)) {
+      let writes = this.writesOf(table)
+      const all = writes.records.withAll([...added.keys()].sort(), (key, old) => {
+        const given = added.get(key) as WrittenRecord
+        const record = old === undefined || kindAt(key) !== kinds.row ? given : merged(old, given)
+        if (old !== undefined) {
+          supersededBytes += heldBytesOf(key, old)
+          writes = counted(writes, key, old, -1)
+        }
+        writes = counted(writes, key, record, 1)
+        meter.progress(1)
+        return record
+      })
+      tables.set(table, { ...writes, records: all })
     }
     return new WriteSet(tables, supersededBytes)
   }
 
-  /** F19: like with(), but much faster for the many entries of GIN indexes. */
+  /** F19: like with(), for the many entries of GIN indexes. */
   withEntries({ keys, areAdded }: WrittenEntries): WriteSet {
     if (keys[0] === undefined) return this
     const table = tableAt(keys[0])
@@ -184,7 +196,7 @@ export class WriteSet {
     if (all.every(({ key }) => indexAt(key) !== index)) return this
     let { records } = NO_WRITES
     for (const { key, value } of all) {
-      if (indexAt(key) === index) writes = counted(writes, records, key, value, -1)
+      if (indexAt(key) === index) writes = counted(writes, key, value, -1)
       else records = records.with(key, value)
     }
     return this.withWrites(table, { ...writes, records })
@@ -193,41 +205,53 @@ export class WriteSet {
   /** Replaces all changes of a table. `writes` is null if the transaction drops, truncates or rewrites it. */
   withWrites(table: number, writes: TableWrites | null): WriteSet {
     const tables = new Map(this.#tables)
-    const dropped = tables.get(table)?.heldBytes ?? 0
+    const old = this.writesOf(table)
+    const dropped = old.records === writes?.records ? 0 : old.heldBytes
     if (writes === null) tables.delete(table)
     else tables.set(table, writes)
     return new WriteSet(tables, this.supersededBytes + dropped)
   }
 }
 
+function byTable(records: WrittenRecords): Map<number, Map<ByteString, WrittenRecord>> {
+  const tables = new Map<number, Map<ByteString, WrittenRecord>>()
+  for (const [key, record] of records) {
+    const table = tableAt(key)
+    tables.set(table, (tables.get(table) ?? new Map()).set(key, record))
+  }
+  return tables
+}
+
+/** The record of anything but a row. */
+export function entryRecord(bytes: Buffer | null): WrittenRecord {
+  if (bytes === null) return REMOVED_ENTRY
+  return bytes.length === 0 ? ADDED_ENTRY : { bytes, replacedSeq: 0 }
+}
+
 /** The older record describes the committed row, but a new index can add to that row's tokens. */
 function merged(
-  { replacedSeq, tokens: first }: WrittenRecord,
-  { bytes, tokens = first }: WrittenRecord,
+  { replacedSeq, replacedBytes = 0, commitShare: firstShare = 0, tokens: first }: WrittenRecord,
+  { bytes, commitShare = 0, tokens = first }: WrittenRecord,
 ): WrittenRecord {
-  if (tokens === undefined) return { bytes, replacedSeq }
+  const record = { bytes, replacedSeq, replacedBytes, commitShare: Math.max(firstShare, commitShare) }
+  if (tokens === undefined) return record
   const removed = replacedSeq === 0 ? 0 : (tokens.isRecount ? tokens : (first ?? tokens)).removed
   // A second change of the tokens was not compared with the committed row.
   const kept = replacedSeq > 0 && (first ?? tokens) === tokens ? (tokens.kept ?? 0) : 0
-  return { bytes, replacedSeq, tokens: { removed, added: tokens.added, kept } }
+  return { ...record, tokens: { removed, added: tokens.added, kept } }
 }
 
 /** Adds a record to the totals, or with a `sign` of -1 subtracts it. */
-function counted(
-  writes: TableWrites,
-  records: TableWrites['records'],
-  key: ByteString,
-  record: WrittenRecord,
-  sign: 1 | -1,
-): TableWrites {
+function counted(writes: TableWrites, key: ByteString, record: WrittenRecord, sign: 1 | -1): TableWrites {
   const kind = kindAt(key)
   const isRow = kind === kinds.row
   const [exists, existed] = [isRow && record.bytes !== null, record.replacedSeq > 0]
   return {
-    records,
+    records: writes.records,
     addedRows: writes.addedRows + sign * (Number(exists) - Number(existed)),
     changedRows: writes.changedRows + sign * Number(exists || existed),
-    changedBytes: writes.changedBytes + sign * (key.length + (isRow ? (record.bytes?.length ?? 0) : 0)),
+    changedBytes: writes.changedBytes + sign * (isRow ? rowBytesOf(key, record) : key.length),
+    commitShare: writes.commitShare + (exists || existed ? sign * (record.commitShare ?? 0) : 0),
     changedTokens:
       writes.changedTokens +
       sign * (record.tokens ? record.tokens.removed + record.tokens.added - (record.tokens.kept ?? 0) : 0),
@@ -235,6 +259,12 @@ function counted(
     hasReplaced: writes.hasReplaced || existed || kind === kinds.change,
     stagings: writes.stagings,
   }
+}
+
+/** A deleted row counts with the size that it had. */
+function rowBytesOf(key: ByteString, { bytes, replacedBytes }: WrittenRecord): number {
+  if (bytes === null && replacedBytes) return keySuffix(key).length + replacedBytes
+  return key.length + (bytes?.length ?? 0)
 }
 
 function heldBytesOf(key: ByteString, record: WrittenRecord): number {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { lowerLimits, withoutLargeCommits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { scramLogin } from '../../testing/postgres/scram-client.ts'
@@ -44,6 +45,7 @@ async function until(client: WireClient, text: string, wanted: string): Promise<
 }
 
 test('P23: a large COPY fills defaults and indexes, in any key order, and keeps the old rows', async (t) => {
+  t.after(withoutLargeCommits())
   const client = await withTable(
     t,
     `CREATE TABLE t (id int PRIMARY KEY, u text UNIQUE, n serial, g int GENERATED ALWAYS AS (id % 7) STORED);
@@ -61,7 +63,17 @@ test('P23: a large COPY fills defaults and indexes, in any key order, and keeps 
   assert.equal(await rowOf(client, 'SELECT count(*) FROM t WHERE g = 0'), '1143')
 })
 
+test('O16: a COPY of many values adds them to a table with rows in place', async (t) => {
+  t.after(lowerLimits({ sqlCopiedRows: 0, sqlTokens: 1_000 }))
+  const client = await withTable(t, 'CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (0)')
+  assert.equal(
+    await exchange(client, query('COPY t FROM STDIN'), lines(MANY), COPY_DONE),
+    `G C(COPY ${MANY}) Z`,
+  )
+})
+
 test('P23: an error late in a large COPY names its line, and leaves nothing', async (t) => {
+  t.after(withoutLargeCommits())
   const client = await withTable(
     t,
     `CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1);
@@ -95,6 +107,7 @@ test('P23: a COPY of few rows that runs out of locks continues without them', as
 })
 
 test('all steps of a COPY or DO share one now()', async (t) => {
+  t.after(withoutLargeCommits())
   const client = await withTable(t, 'CREATE TABLE t (id int, at timestamptz DEFAULT now())')
   const counts = 'SELECT count(*), count(DISTINCT at) FROM t'
   await exchange(client, query('COPY t (id) FROM STDIN'), lines(MANY), COPY_DONE)
@@ -121,6 +134,7 @@ test('COPY refuses files and programs on the server', async (t) => {
 })
 
 test('P23: a large COPY enforces checks, and draws only the identity values that it is not given', async (t) => {
+  t.after(withoutLargeCommits())
   const client = await withTable(
     t,
     'CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY, v int CHECK (v > 0))',
@@ -137,6 +151,7 @@ test('P23: a large COPY enforces checks, and draws only the identity values that
 })
 
 test('P18, P23: a COPY whose client stalls fails once it blocks other writers', async (t) => {
+  t.after(withoutLargeCommits())
   const fixture = await postgresFixtureFor(t)
   const [client, other] = [await fixture.root(), await fixture.root()]
   await client.query('CREATE TABLE t (id int); SET idle_in_transaction_session_timeout = 50')
@@ -150,6 +165,7 @@ test('P18, P23: a COPY whose client stalls fails once it blocks other writers', 
 })
 
 test('P23: a savepoint undoes a large COPY, and a key can be added to its rows', async (t) => {
+  t.after(withoutLargeCommits())
   const client = await withTable(t, 'CREATE TABLE t (id int); BEGIN; INSERT INTO t VALUES (0); SAVEPOINT s')
   await exchange(client, COPY, lines(MANY), COPY_DONE)
   await exchange(client, query('ROLLBACK TO s'))
@@ -160,6 +176,7 @@ test('P23: a savepoint undoes a large COPY, and a key can be added to its rows',
 })
 
 test('P23: other sessions see the progress of a COPY, and no rows after a cancel or disconnect', async (t) => {
+  t.after(withoutLargeCommits())
   const fixture = await postgresFixtureFor(t)
   const other = await fixture.root()
   await other.query('CREATE TABLE t (id int PRIMARY KEY)')
@@ -181,6 +198,7 @@ test('P23: other sessions see the progress of a COPY, and no rows after a cancel
 })
 
 test('P23: in batches, an error says how many rows were committed', async (t) => {
+  t.after(withoutLargeCommits())
   const client = await withTable(t, "CREATE TABLE t (id int PRIMARY KEY); SET wide_statements = 'batches'")
   for (const last of [copyData('1\n'), copyData('x\n')]) {
     const { M = '', W } = await errorOf(client, COPY, lines(MANY), last, COPY_DONE)
@@ -208,6 +226,7 @@ test('P23: in batches, INSERT reads one snapshot, and says how many rows were co
 })
 
 test('Q12: COPY reaches only the rows, tables and progress that an account may use', async (t) => {
+  t.after(withoutLargeCommits())
   const fixture = await postgresFixtureFor(t)
   const root = await fixture.root()
   await fixture.sql(`CREATE USER ann WITH PASSWORD 'one'; CREATE USER bob WITH PASSWORD 'two';

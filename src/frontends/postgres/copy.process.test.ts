@@ -29,7 +29,7 @@ test('P23: pgbench -i loads its tables and adds their keys', () =>
   }))
 
 test('P23: a load outlives its leader, and leaves nothing if its gateway node dies', async () => {
-  await largeLoad(20_000, [
+  await largeLoad(25_000, [
     { victim: 'leader', step: 'copy' },
     { victim: 'gateway', step: 'index' },
   ])

@@ -17,8 +17,10 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { reportOfFailure } from '../../sql/printer/error-report.ts'
 import { maskOf } from '../../sql/privileges/securable.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeNamedUse } from '../authorization.ts'
@@ -33,7 +35,7 @@ import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { mayBePrivate } from '../write-sets/private-tables.ts'
+import { copyRefusal, mayBePrivate } from '../write-sets/private-tables.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { TableAppender } from '../write-sets/table-appender.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
@@ -47,6 +49,8 @@ import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
 
 /** The text of a value can be longer than the value: that of bytea is twice as long. */
 const INPUT_BYTES = 2 * limits.sqlChangedBytes
+/** O16: within this much memory, a large commit may have more values than an INSERT can list. */
+const BUFFERED_BYTES = limits.queryBytes / 2
 
 export interface LoadedTable extends CopyTarget {
   /** Its name in the statement, which each step resolves and authorizes again. */
@@ -54,6 +58,8 @@ export interface LoadedTable extends CopyTarget {
   readonly columns: readonly ColumnDefinition[]
   /** As of the lookup of the table. */
   readonly routing: RoutingState
+  /** For input that is one INSERT. */
+  readonly rowLimit: RowLimitName
 }
 
 type StepDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
@@ -105,15 +111,17 @@ export class CopyLoad {
   *#readFirstBatches(): Routine<SqlFailure | null> {
     const exceeded = (limit: number, unit: string, name: string): SqlFailure =>
       new SqlFailure('COPY_TOO_LARGE', [`${limit}`, unit, name])
+    const { rowLimit, columns } = this.#target
     for (let rows = 0, bytes = 0; ; ) {
       const batch = yield* this.#input.next()
       if (batch === null) return null
       this.#buffered.push(batch)
       rows += batch.rows.length
       bytes += batch.inputBytes
-      if (rows > limits.sqlChangedRows) return exceeded(limits.sqlChangedRows, 'rows', 'sqlChangedRows')
+      if (rows > limits[rowLimit]) return exceeded(limits[rowLimit], 'rows', rowLimit)
       if (bytes > INPUT_BYTES) return exceeded(INPUT_BYTES, 'bytes', 'twice sqlChangedBytes')
-      if (rows * this.#target.columns.length > limits.sqlTokens)
+      const hasRoom = rowLimit === 'sqlCommitRows' && this.#input.heldBytes <= BUFFERED_BYTES
+      if (rows * columns.length > limits.sqlTokens && !hasRoom)
         return exceeded(limits.sqlTokens, 'values', 'sqlTokens')
     }
   }
@@ -295,6 +303,20 @@ export class CopyLoad {
       severity: report.severity,
     })
   }
+}
+
+/** O17: appending is faster than a large commit if there is nothing to copy, as in a restore. Batches stay small. */
+export function copyRowLimit(call: StatementCall, table: TableDefinition): RowLimitName {
+  const { transaction, environment } = call
+  if (transaction === null) return 'sqlChangedRows'
+  const run = workOf({ ...call, transaction })
+  const isCopyFree = transaction.state.writeSet.isPrivate(table.id) || call.tables.rowsOf(table.id) === 0
+  const appends =
+    isCopyFree &&
+    mayBePrivate(run, table) &&
+    copyRefusal(run, table) === null &&
+    fileColumnsOf(table).length === 0
+  return appends ? 'sqlChangedRows' : rowLimitOf(environment)
 }
 
 /** Throws SqlFailure. */

@@ -17,7 +17,7 @@ import { messageResult } from '../runtime/outcome.ts'
 import { type ActionCall, startRoutine } from './action-call.ts'
 import { type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { CopyInput } from './copy-input.ts'
-import { CopyLoad, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
+import { CopyLoad, copyRowLimit, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
 
 export function performCopy(action: CopyAction, call: ActionCall): void {
   startRoutine(call, function* (run) {
@@ -81,7 +81,15 @@ function* targetOf(
       throw new SqlFailure('COPY_COLUMN', [`column "${generated.name}" is a generated column`])
     const columns =
       named.length > 0 ? named : liveColumns(table).filter((column) => column.generated === undefined)
-    target = { name: table.name, oid: table.oid ?? 0, columns, written, routing: routingStateOf(call) }
+    const rowLimit = action.kind === 'copy from' ? copyRowLimit(call, table) : 'sqlChangedRows'
+    target = {
+      name: table.name,
+      oid: table.oid ?? 0,
+      columns,
+      written,
+      routing: routingStateOf(call),
+      rowLimit,
+    }
     done(messageResult(''))
   }
   yield* run.withCall(statement, lookUp)

@@ -20,12 +20,13 @@ import {
   NO_ROOM_FOR_HOLDER,
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
-import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { LOCK_KINDS, type LockRequest, OVERDRAFT_LOCK, objectLock } from '../../engine/locks/lock-request.ts'
 import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
+import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
@@ -33,8 +34,9 @@ import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
+import { LockEscalation } from './escalation.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
-import { failureOfResult, lockedObject, tooManyHolders } from './lock-failures.ts'
+import { failureOfResult, isDeadlock, lockedObject, tooManyHolders } from './lock-failures.ts'
 
 /** After these errors a command was certainly not applied, and the next attempt may succeed. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
@@ -76,6 +78,7 @@ export interface HolderOwner {
 export class Holder implements RegisteredHolder {
   /** How often the session has taken each session lock, by countKey(). The lock table has each of them once. */
   readonly sessionLocks = new Map<string, number>()
+  readonly escalation: LockEscalation = new LockEscalation(this)
   readonly #registry: HolderRegistry
   readonly #owner: HolderOwner
   /** 0 while there is no record and none is being created. */
@@ -139,7 +142,8 @@ export class Holder implements RegisteredHolder {
   /** The applied state may still show a lock that is being released, so none counts until that is resolved. */
   holds(request: LockRequest, scope: LockScope = 'transaction'): boolean {
     const record = scope === 'transaction' && this.#pendingReleases > 0 ? null : this.#record
-    return record !== null && this.#registry.group.state.locks.holds(record, request, scope)
+    if (record === null) return false
+    return this.group.state.locks.holds(record, request, scope) || this.escalation.covers(request)
   }
 
   /** Whether another holder has a conflicting grant in the applied state. */
@@ -161,7 +165,11 @@ export class Holder implements RegisteredHolder {
     this.#owner.beforeLock(() =>
       this.#enqueue(done, (finish) => {
         this.#isOnlyForWrite = false
-        this.#take(call, requests, wait, scope, finish)
+        const take = (some: readonly LockRequest[], then: LockDone): void =>
+          this.#take(call, some, wait, scope, then)
+        // SKIP LOCKED must leave the other rows to other sessions.
+        if (typeof wait !== 'string') take(requests, finish)
+        else this.escalation.lock(call, this.#record, requests, wait === 'wait', take, finish)
       }),
     )
   }
@@ -281,6 +289,7 @@ export class Holder implements RegisteredHolder {
     this.#registry.remove(number)
     this.#number = 0
     this.#isCreated = false
+    this.escalation.reset()
     return number
   }
 
@@ -369,6 +378,13 @@ export class Holder implements RegisteredHolder {
       const { status, index } = record.result
       if (status === 'done') return done(null)
       const request = requests[index] as LockRequest
+      if (status === 'cluster' && scope === 'transaction' && mayOverdraw(record, request, group))
+        return this.#take(call, [OVERDRAFT_LOCK], 'wait', scope, (refusal) => {
+          // O15: the requests of a draw may name values that another session has by now.
+          if (refusal === null && draws === undefined) return this.#take(call, requests, wait, scope, done)
+          if (isDeadlock(refusal)) this.escalation.contested = [OVERDRAFT_LOCK]
+          done(refusal)
+        })
       if (status !== 'queued')
         return done(
           sqlError(
@@ -513,8 +529,7 @@ export class Holder implements RegisteredHolder {
       control.heldBytes -= commandBytes
       if (error === null) return resend()
       // P16: any other lock could close the same cycle forever.
-      const isRetried = error.kind === 'sql' && error.failure.code === 'DEADLOCK' && this.#isOnlyForWrite
-      if (isRetried) this.#release({ kind: 'end' }, resend)
+      if (isDeadlock(error) && this.#isOnlyForWrite) this.#release({ kind: 'end' }, resend)
       else done(error)
     })
   }
@@ -572,6 +587,11 @@ function withTableLocks(requests: readonly LockRequest[], definitions: Definitio
     .map((it) => lockedObject(it, definitions)?.oid ?? 0)
   const tables = new Set(used.filter((oid) => definitions.tableByOid(oid) !== null))
   return [...[...tables].map((oid) => objectLock(oid, 'shared')), ...requests]
+}
+
+/** O16: advisory locks may not wait for room, because some of their functions promise never to wait. */
+function mayOverdraw({ client }: HolderRecord, { name }: LockRequest, { state }: Group): boolean {
+  return state.engineLevel >= LARGE_COMMITS_LEVEL && !client.isLimited && name[0] !== LOCK_KINDS.advisory
 }
 
 function sqlError(failure: SqlErrorName | SqlFailure): StatementError {

@@ -1,5 +1,6 @@
 /** The errors for `lock` commands that did not get what they asked for. They never show a key (P13). */
 
+import type { StatementError } from '../../api/sql.ts'
 import { LOCK_KINDS, type LockRequest } from '../../engine/locks/lock-request.ts'
 import type { LockLimit, LockResult } from '../../engine/locks/lock-view.ts'
 import { readBigEndian32 } from '../../lib/big-endian.ts'
@@ -9,7 +10,7 @@ import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, NamespaceMember } from '../../sql/schema/definition.ts'
 
 const LIMITS: Readonly<Record<LockLimit, string>> = {
-  holder: `a session may have ${limits.sqlHolderLocks} locks with ${limits.sqlHolderLockBytes} bytes (limits sqlHolderLocks, sqlHolderLockBytes)`,
+  holder: `a session may have about ${limits.sqlHolderLocks} locks with ${limits.sqlHolderLockBytes} bytes (limits sqlHolderLocks, sqlHolderLockBytes)`,
   account: `the locks of an account may have ${limits.sqlUserLockBytes} bytes (limit sqlUserLockBytes)`,
   cluster: `the locks of the cluster may have ${limits.sqlLockTableBytes} bytes (limit sqlLockTableBytes)`,
   search: 'so many sessions wait for each other that a deadlock cannot be ruled out',
@@ -18,6 +19,10 @@ const LIMITS: Readonly<Record<LockLimit, string>> = {
 /** Whether the session's own locks were too many. The other limits depend on what other sessions hold. */
 export function isHolderLimit({ code, values }: SqlFailure): boolean {
   return code === 'TOO_MANY_LOCKS' && values[0] === LIMITS.holder
+}
+
+export function isDeadlock(error: StatementError | null): boolean {
+  return error?.kind === 'sql' && error.failure.code === 'DEADLOCK'
 }
 
 export function tooManyHolders(): SqlFailure {
@@ -55,6 +60,7 @@ export function lockedObject(
 
 function targetText(request: LockRequest, definitions: Definitions): string {
   if (request.name[0] === LOCK_KINDS.advisory) return 'an advisory key'
+  if (request.name[0] === LOCK_KINDS.overdraft) return 'the overdraft of the full lock table'
   const object = lockedObject(request, definitions)
   if (object === null) return 'a schema object'
   return `${request.name[0] === LOCK_KINDS.row ? 'row in ' : ''}relation "${object.name}"`

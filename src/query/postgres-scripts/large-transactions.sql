@@ -1,4 +1,4 @@
--- P23: statements that exceed one command.
+-- O16, P23: statements that exceed one batch.
 CREATE TABLE t (id serial PRIMARY KEY, g int, code text UNIQUE);
 CREATE INDEX ON t (g);
 INSERT INTO t (g, code) VALUES (0, 'first');

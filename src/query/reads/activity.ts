@@ -48,6 +48,7 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.name]: 'object',
   [LOCK_KINDS.advisory]: 'advisory',
   [LOCK_KINDS.privateTable]: 'extend',
+  [LOCK_KINDS.overdraft]: 'overdraft',
 }
 
 /** The counters of PostgreSQL's buffers, temporary files and compiler, and those that it tracks only on request. */

@@ -5,8 +5,8 @@ import { setImmediate as tick } from 'node:timers/promises'
 import type { SqlRequest } from '../../api/sql.ts'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { limits } from '../../protocol/limits.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -419,9 +419,7 @@ test('F6: a statement that starts again leaves the effects of one run', async (t
     PERFORM set_config('app.runs', current_setting('app.runs') || 'x', false); END IF; RETURN $1;`
   const schema = `CREATE TABLE large (a int); CREATE SEQUENCE s START 10; SET app.runs = ''`
   const { root } = await start(t, plpgsql('FUNCTION f(int) RETURNS int', body) + schema)
-  const { sqlChangedRows } = limits
-  Object.assign(limits, { sqlChangedRows: 50 })
-  t.after(() => Object.assign(limits, { sqlChangedRows }))
+  t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 50 }))
   const connection = await root.connection()
   const output = new RecordedOutput(connection)
   connection.query('INSERT INTO large SELECT f(i) FROM generate_series(1, 120) i', output)

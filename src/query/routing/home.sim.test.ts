@@ -9,6 +9,7 @@ import { groupOfOwner } from '../../protocol/shards.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { nextVersion, replaced } from '../schema/change-schema.ts'
@@ -145,6 +146,22 @@ test('M14: statements on every route answer as they do without shards, and rows 
       [true, false, false],
     ],
   )
+})
+
+test('O16: a shard takes a large commit, in a transaction and outside of one', (t) => {
+  t.after(lowerLimits({ sqlChangedRows: 10, sqlCommitRows: 40, sqlHolderLocks: 40 }))
+  const { root, ann } = start()
+  for (const client of [root, ann]) {
+    succeed(
+      client,
+      'BEGIN',
+      'INSERT INTO notes SELECT generate_series(1, 40)',
+      'COMMIT',
+      'UPDATE notes SET id = id + 1',
+      'INSERT INTO notes VALUES (1)',
+    )
+    assert.match(client.query('DELETE FROM notes'), /54000|sqlCommitRows/)
+  }
 })
 
 test('M14: what needs two homes is refused without an effect, and the error names both objects', () => {

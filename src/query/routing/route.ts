@@ -8,6 +8,7 @@ import type { StatementUses } from '../../sql/binder/uses.ts'
 import { type Dialect, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
+import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
@@ -85,6 +86,16 @@ export function chooseRoute(
   return attempt === undefined
     ? firstRoute(statement, state)
     : (nextRoute(statement, state, attempt) ?? attempt.error)
+}
+
+/**
+ * O16: the gateway's limit on the rows of a write plan. Batches stay small. A plan with an idempotency key
+ * has no other route once it is sent, so a large one runs in a transaction, which can still turn to a copy.
+ */
+export function planRowLimit(call: StatementCall): RowLimitName {
+  const prefersOtherRoute =
+    call.transaction === null && (call.session.allowsBatches || (call.record !== null && mayBeLarge(call)))
+  return prefersOtherRoute ? 'sqlChangedRows' : rowLimitOf(call.environment)
 }
 
 export function isDeclined(route: ChosenRoute | StatementError): route is 'transaction' | StatementError {

@@ -81,6 +81,8 @@ export class RunControl {
   wake: (() => void) | null = null
   /** Set while the statement waits for a lock. */
   onCancel: (() => void) | null = null
+  /** O16: whether the statement has taken locks, and would give them up and start again after a deadlock. */
+  mayYieldLocks: (() => boolean) | null = null
   /** The memory that the statement would keep if it had to wait for a lock now. */
   heldBytes = 0
   /** What the statement keeps until it ends, if that is counted (SqlReads.hold()). */
@@ -158,6 +160,7 @@ export class RunControl {
   /** Forgets what belongs to one statement of a transaction that shares this control. */
   endQuery(): void {
     this.longConstants = undefined
+    this.mayYieldLocks = null
     this.relations = NO_RELATIONS
     this.isFresh = false
     this.wasEvicted = false

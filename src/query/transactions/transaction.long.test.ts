@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SeededChoices } from '../../testing/random-choice.ts'
 
@@ -72,11 +73,12 @@ test('P11: generated keys stay the same across attempts, and the commit assigns 
   assert.deepEqual(await rows(b, 'SELECT n FROM t ORDER BY _seq'), [['2'], ['1'], ['3']])
 })
 
-test('Q8: the statement that makes a write set too large fails, and a savepoint keeps the rest', async () => {
+test('Q8: the statement that makes a write set too large fails, and a savepoint keeps the rest', async (t) => {
+  t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 200 }))
   const [a] = await twoSessions()
   await a.node.rows('CREATE USER TABLE t (id INT PRIMARY KEY, v TEXT)')
   await rows(a, 'BEGIN')
-  await rows(a, `INSERT INTO t SELECT generate_series(1, ${limits.sqlChangedRows})`)
+  await rows(a, `INSERT INTO t SELECT generate_series(1, ${limits.sqlCommitRows})`)
   await rows(a, 'SAVEPOINT s')
   assert.equal(await errorCode(a, 'INSERT INTO t VALUES (0)'), '54000')
   await rows(a, 'ROLLBACK TO s')
@@ -87,7 +89,7 @@ test('Q8: the statement that makes a write set too large fails, and a savepoint 
   )
   await rows(a, 'ROLLBACK TO s')
   await rows(a, 'COMMIT')
-  assert.deepEqual(await rows(a, 'SELECT count(*), count(v) FROM t'), [[`${limits.sqlChangedRows}`, '0']])
+  assert.deepEqual(await rows(a, 'SELECT count(*), count(v) FROM t'), [[`${limits.sqlCommitRows}`, '0']])
 })
 
 test('Q11: the versions that savepoints keep count as memory', async () => {

@@ -17,11 +17,13 @@ import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
+import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 import type { ReadDeps, ReadingTransaction, SqlReads } from '../scans/reads.ts'
+import { excessOf } from './commit-limits.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
@@ -86,6 +88,8 @@ export class Transaction implements ReadingTransaction {
   hasCatalogStatement = false
   /** All its rows are staged, and are those of one snapshot, so its commit has no deferred keys to check. */
   isExactCopy = false
+  /** The highest of its statements. */
+  rowLimit: RowLimitName = 'sqlChangedRows'
   /** F7: a large statement is writing this table, and could not tell the rows of a nested write from its own. */
   batchedTable: TableDefinition | null = null
   /** F16: the tables whose rewrites are calling a routine. They have only some of their rows. */
@@ -259,8 +263,8 @@ export class Transaction implements ReadingTransaction {
   ): void {
     const batched = this.batchedTable
     if (batched !== null && records.some(([key]) => tableAt(key) === batched.id))
-      throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits.sqlChangedRows}`])
-    let writeSet = this.#state.writeSet.with(records)
+      throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits[this.rowLimit]}`])
+    let writeSet = this.#state.writeSet.with(records, meter)
     for (const each of entries) {
       writeSet = writeSet.withEntries(each)
       meter.progress(each.keys.length)
@@ -268,13 +272,16 @@ export class Transaction implements ReadingTransaction {
     try {
       this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
     } catch (error) {
+      if (this.#isEnded) throw error
       // F19: when memory is short, half of the limit applies. As a large write, this one needs far less memory.
       const most = limits.sqlChangedTokens / 2
       const before = this.#state.writeSet.total('changedTokens', false)
       const isLarge =
         writeSet.total('changedTokens', false) > Math.max(most, before) ||
         entries.reduce((sum, { keys }) => sum + keys.length, 0) > most
-      throw isLarge && !this.#isEnded ? new SqlFailure('TOO_MANY_INDEX_TOKENS', [`${most}`]) : error
+      if (isLarge) throw new SqlFailure('TOO_MANY_INDEX_TOKENS', [`${most}`])
+      const rows = writeSet.total('changedRows', false)
+      throw isLargeCommit(this.rowLimit, rows) ? tooExpensive(rows) : error
     }
   }
 
@@ -304,9 +311,14 @@ export class Transaction implements ReadingTransaction {
     return writeSet !== before.writeSet || draft !== before.draft || notifications !== before.notifications
   }
 
+  /** See excessOf(). */
+  get excess(): SqlFailure | null {
+    return excessOf(this.#state.writeSet, this.rowLimit)
+  }
+
   /** Null if it may commit. */
   commitRefusal(): SqlFailure | null {
-    return this.canRestore(this.#state) ? excessOf(this.#state.writeSet) : new SqlFailure('SAVEPOINT_STAGED')
+    return this.canRestore(this.#state) ? this.excess : new SqlFailure('SAVEPOINT_STAGED')
   }
 
   /** Gives up the snapshot, and returns what the commit must send. Only end() or rollBack() may follow. */
@@ -357,21 +369,6 @@ export class Transaction implements ReadingTransaction {
     const kept = this.#savepoints.length * Math.max(part.heldBytes, oldest.heldBytes)
     return part.heldBytes + Math.min(kept, part.supersededBytes - oldest.supersededBytes)
   }
-}
-
-/** Why the tables that are not private do not fit into one commit; null if they do. */
-export function excessOf(writeSet: WriteSet): SqlFailure | null {
-  if (writeSet.total('changedRows', false) > limits.sqlChangedRows)
-    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
-  if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)
-    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
-  if (writeSet.total('changedTokens', false) > limits.sqlChangedTokens)
-    return new SqlFailure('TRANSACTION_TOO_LARGE', [
-      `${limits.sqlChangedTokens}`,
-      'GIN tokens',
-      'sqlChangedTokens',
-    ])
-  return null
 }
 
 export interface CommitContent {

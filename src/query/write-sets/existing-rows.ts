@@ -11,6 +11,7 @@ import type { Row } from '../../engine/state/store.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { withNewKeyForecast } from '../../engine/write-plans/commit-forecast.ts'
 import { storedTokens } from '../../engine/write-plans/gin-entries.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lookups.ts'
@@ -188,6 +189,9 @@ export function keyValidation(
 ): WorkStep {
   const validate: WorkStep = (done) => {
     const table = currentTable(run, planned)
+    const { transaction } = run.call
+    const { state } = transaction
+    transaction.restore({ ...state, writeSet: withNewKeyForecast(state.writeSet, table.id) })
     new TableWalk(run, table).eachBatch((rows) =>
       locally(run, (context) => {
         const { definitions } = context.tables

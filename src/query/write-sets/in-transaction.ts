@@ -2,7 +2,9 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
+import { isDeadlock } from '../locks/lock-failures.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
@@ -12,6 +14,7 @@ import { isStagingDue, stageAll } from './staging.ts'
 import { workOf } from './work.ts'
 
 type Done = (outcome: StatementOutcome) => void
+type Run = (call: TransactionCall, done: Done) => void
 
 /**
  * If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. M14: `anchor` is
@@ -21,24 +24,18 @@ export function inTransaction(
   { host, reads }: ReadDeps,
   call: StatementCall,
   anchor: HomeAnchor | null,
-  run: (call: TransactionCall, done: Done) => void,
+  run: Run,
   done: Done,
 ): void {
   // A write must not miss rows, whatever the session has chosen for its reads.
   const options = { ...call.options, consistency: 'linearizable' } as const
   const open = call.transaction
-  const runWithinLimits = (inner: TransactionCall, end: Done): void =>
-    run(inner, (outcome) =>
-      outcome.kind === 'result' && needsRoom(inner)
-        ? makeRoom(workOf(inner))((failure) => end(failure ?? outcome))
-        : end(outcome),
-    )
   if (open !== null) {
     const { state } = open
     const inner = { ...call, options, transaction: open }
     // P23: a savepoint outlives this staging, but not one after the statement.
     if (isStagingDue(open)) return stageAll(workOf(inner))((failure) => done(failure ?? { kind: 'again' }))
-    return runWithinLimits(inner, (outcome) => {
+    return runWithinLimits(inner, run, (outcome) => {
       if (outcome.kind !== 'result') open.restore(state)
       done(outcome)
     })
@@ -46,10 +43,8 @@ export function inTransaction(
   const transaction = new Transaction(host, reads, call.session)
   transaction.fixHome({ host, reads }, must(anchor, 'anchor of a transaction'))
   const own = { ...call, options, transaction, tables: transaction.tables }
-  let isOver = false
   call.executor.ownTransaction = transaction
   const end: Done = (outcome) => {
-    isOver = true
     call.executor.ownTransaction = null
     if (outcome.kind !== 'result') return transaction.rollBack(() => done(outcome))
     commitTransaction(transaction, own, (error) => done(error === null ? outcome : { kind: 'error', error }))
@@ -57,11 +52,58 @@ export function inTransaction(
   transaction.start(call.session.isolation, options, (error) => {
     if (error !== null) return end({ kind: 'error', error })
     if (own.tables.definitions !== call.definitions) return end({ kind: 'again' })
-    try {
-      runWithinLimits(own, end)
-    } catch (thrown) {
-      if (isOver) throw thrown
-      end({ kind: 'error', error: errorOf(host, thrown) })
-    }
+    runCatching(own, (inner, then) => runWithinLimits(inner, run, then), end)
   })
+}
+
+function runWithinLimits(call: TransactionCall, run: Run, done: Done): void {
+  const { transaction, environment } = call
+  if (transaction.rowLimit !== 'sqlCommitRows') transaction.rowLimit = rowLimitOf(environment)
+  retryingEscalation(call, run, (outcome) =>
+    outcome.kind === 'result' && needsRoom(call)
+      ? makeRoom(workOf(call))((failure) => done(failure ?? outcome))
+      : done(outcome),
+  )
+}
+
+/**
+ * O16: a statement whose escalation has met a deadlock, or would invite one, gives up its own locks and starts again
+ * with the table lock. A deadlock remains only if earlier statements are part of it.
+ */
+function retryingEscalation(call: TransactionCall, run: Run, done: Done): void {
+  const { transaction, session, executor, control } = call
+  const { state } = transaction
+  const lastCommand = session.holder?.lastCommand ?? 0
+  const hadSessionLocks = Boolean(session.holder?.sessionLocks.size)
+  // F6: a second run must not repeat what cannot be undone, such as counting a session lock.
+  const mayRestart = (): boolean =>
+    !hadSessionLocks && session.holder?.sessionLocks.size === 0 && transaction.canRestore(state)
+  control.mayYieldLocks = () => session.holder?.lastCommand !== lastCommand && mayRestart()
+  run(call, (outcome) => {
+    control.mayYieldLocks = null
+    const { holder } = session
+    if (outcome.kind !== 'error' || !isDeadlock(outcome.error) || !holder?.escalation.contested.length)
+      return done(outcome)
+    if (!mayRestart() || executor.restartRoutines() !== null) return done(outcome)
+    transaction.restore(state)
+    holder.release(lastCommand, () =>
+      holder.lock(call, holder.escalation.contested, 'wait', (error) =>
+        error === null ? runCatching(call, run, done) : done({ kind: 'error', error }),
+      ),
+    )
+  })
+}
+
+/** Passes what `run` throws before its end to `done`. */
+function runCatching(call: TransactionCall, run: Run, done: Done): void {
+  let isOver = false
+  try {
+    run(call, (outcome) => {
+      isOver = true
+      done(outcome)
+    })
+  } catch (thrown) {
+    if (isOver) throw thrown
+    done({ kind: 'error', error: errorOf(call.transaction.host, thrown) })
+  }
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { LOCK_DRAWS_LEVEL } from '../../engine/level.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { Transaction } from '../transactions/transaction.ts'
@@ -145,3 +146,15 @@ for (const [option, expected] of [
     assert.deepEqual(await Promise.all(answers.map((answer) => answer())), expected)
   })
 }
+
+test('O15: a full lock table does not make a statement lock the key of a wrong prediction', async (t) => {
+  const [first, second] = await sessions()
+  const { executor } = first.node
+  t.after(lowerLimits({ sqlLockTableBytes: 1 }))
+  const answer = await untilLock(first, INSERT)
+  await second.run(INSERT)
+  roundTrips(first)
+  executor.release()
+  assert.equal(await answer(), '2')
+  assert.deepEqual(roundTrips(first), ['lock', 'held', 'lock'], 'the overdraft, the draw and the right key')
+})

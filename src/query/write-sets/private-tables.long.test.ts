@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
+import { withoutLargeCommits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
 const LARGE = limits.sqlChangedRows + 1
@@ -121,13 +122,15 @@ test('P23: a transaction that runs out of locks continues without them', async (
   assert.equal(await run(a, 'BEGIN', insert(0), insert(600), 'COMMIT', 'SELECT count(c7) FROM u'), '1200')
 })
 
-test('P23: a list of VALUES may be longer than one command', async () => {
+test('P23: a list of VALUES may be longer than one command', async (t) => {
+  t.after(withoutLargeCommits())
   const [a] = await twoSessions()
   const values = Array.from({ length: LARGE }, (_, at) => `(${at + 1})`)
   assert.equal(await run(a, `INSERT INTO t VALUES ${values}`, 'SELECT count(*) FROM t'), `${LARGE + 1}`)
 })
 
-test('P23: an HTTP request is large in postgres, once, but not in classic', async () => {
+test('P23: an HTTP request is large in postgres, once, but not in classic', async (t) => {
+  t.after(withoutLargeCommits())
   const [a] = await twoSessions()
   const { node } = a
   assert.match(await node.message(`INSERT INTO t (id) SELECT generate_series(1, ${LARGE})`), /sqlChangedRows/)

@@ -9,10 +9,11 @@ import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { qualifiedName } from '../../engine/write-plans/violations.ts'
 import { NO_WRITES } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { hasLargeTransactions } from '../../sql/environment.ts'
+import { hasLargeTransactions, LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -25,12 +26,12 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { excessOf } from '../transactions/transaction.ts'
 import { keyValidation } from './existing-rows.ts'
 import { hasTooManyTokens } from './size-errors.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
@@ -38,7 +39,7 @@ import { waitForTable } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
 import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
 
-/** A holder with fewer free locks than this makes its tables private, while it can still lock them. */
+/** Without lock escalation, a holder with fewer free locks than this makes its tables private while it still can. */
 const SPARE_LOCKS = 256
 
 /** An account with the role `user` must not block the other writers of a table (P13). */
@@ -65,20 +66,36 @@ function isEligible({ call }: TransactionWork, table: TableDefinition): boolean 
   )
 }
 
-/** Why the table is not copied unasked; null if it is. */
-export function copyRefusal({ host, call }: TransactionWork, table: TableDefinition): SqlFailure | null {
-  const { id, oid, name } = table
-  const refusal = sourceRefusal(call.transaction.schema.newest, table)
-  if (refusal !== null) return refusal
-  if (host.group.state.tables.rowsOf(id) <= limits.sqlCopiedRows) return null
-  if (holderOf(host, call.session).holds(objectLock(must(oid, 'OID of a table'), 'exclusive'))) return null
-  return new SqlFailure('TOO_LARGE_TO_COPY', [name, `${limits.sqlCopiedRows}`])
+/** Why the table is not copied unasked; null if it is. The hint also allows the copies of `others`. */
+export function copyRefusal(
+  run: TransactionWork,
+  table: TableDefinition,
+  others: readonly TableDefinition[] = [],
+): SqlFailure | null {
+  const refusal = sourceRefusal(run, table)
+  if (refusal !== null || !needsConsent(run, table)) return refusal
+  const tables = new Set([table, ...others.filter((other) => needsConsent(run, other))])
+  const names = [...tables].map(qualifiedName).join(', ')
+  return new SqlFailure('TOO_LARGE_TO_COPY', [table.name, `${limits.sqlCopiedRows}`, names])
+}
+
+function needsConsent({ host, call }: TransactionWork, { id, oid }: TableDefinition): boolean {
+  if (host.group.state.tables.rowsOf(id) <= limits.sqlCopiedRows) return false
+  const holder = holderOf(host, call.session)
+  const lock = objectLock(must(oid, 'OID of a table'), 'exclusive')
+  return !holder.holds(lock) || holder.escalation.hasTaken(lock)
 }
 
 /** Q20: replicas do not evaluate staged rows, so they could not publish them. */
-function sourceRefusal(definitions: Definitions, table: TableDefinition): SqlFailure | null {
-  const hint = `change at most ${limits.sqlChangedRows} rows and ${limits.sqlChangedBytes} bytes in one transaction`
-  return topicRefusal(definitions, table, 'a large transaction', hint)
+function sourceRefusal({ call }: TransactionWork, table: TableDefinition): SqlFailure | null {
+  const rows = limits[rowLimitOf(call.environment)]
+  const hint = `change at most ${rows} rows and ${limits.sqlChangedBytes} bytes in one transaction`
+  return topicRefusal(
+    call.transaction.schema.newest,
+    table,
+    'a large transaction',
+    `${hint}, as SET wide_statements = 'batches' does`,
+  )
 }
 
 /**
@@ -86,14 +103,14 @@ function sourceRefusal(definitions: Definitions, table: TableDefinition): SqlFai
  * can carry (Q8), by making its largest tables private, and fails if that is not possible.
  */
 export function makeRoom(run: TransactionWork): WorkStep {
-  const { transaction, session } = run.call
+  const { transaction } = run.call
   const step: WorkStep = (done) => {
     const { writeSet } = transaction.state
-    const excess = excessOf(writeSet)
-    if (excess === null && !needsLocks(session)) return stageIfDue(run)(done)
+    const excess = transaction.excess
+    if (excess === null && !needsLocks(run.call)) return stageIfDue(run)(done)
     const candidates = [...writeSet.tableIds]
       .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
-      .filter((table) => (needsLocks(session) ? mayBePrivate(run, table) : isEligible(run, table)))
+      .filter((table) => (needsLocks(run.call) ? mayBePrivate(run, table) : isEligible(run, table)))
       .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
     const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
     // The copy of a table fails if it has uploaded files.
@@ -123,11 +140,12 @@ export function orInCopy(run: TransactionWork, table: TableDefinition, build: Wo
 }
 
 /** Whether makeRoom() has anything to do. */
-export function needsRoom({ transaction, session }: TransactionWork['call']): boolean {
-  return excessOf(transaction.state.writeSet) !== null || needsLocks(session) || isStagingDue(transaction)
+export function needsRoom(call: TransactionWork['call']): boolean {
+  return call.transaction.excess !== null || needsLocks(call) || isStagingDue(call.transaction)
 }
 
-function needsLocks({ holder }: StatementCall['session']): boolean {
+function needsLocks({ session: { holder }, environment }: StatementCall): boolean {
+  if (environment.clusterVersion >= LARGE_COMMITS_LEVEL) return false
   return (holder?.lockCount ?? 0) > limits.sqlHolderLocks - SPARE_LOCKS
 }
 
@@ -197,7 +215,7 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
   const { draft, writeSet } = transaction.state
   const applied = run.host.group.state.tables
   // A source may have been added before the table was locked. From now on, ADD SOURCE waits for the lock.
-  const refusal = sourceRefusal(transaction.schema.newest, table)
+  const refusal = sourceRefusal(run, table)
   if (refusal !== null) throw refusal
   // P17: the copy takes the place of the snapshot, so both must have the same rows.
   if (snapshot !== null && (snapshot.rowCounts.get(table.id) ?? 0) !== applied.rowsOf(table.id))

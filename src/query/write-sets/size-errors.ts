@@ -7,11 +7,21 @@ import { isHolderLimit } from '../locks/lock-failures.ts'
 
 const SIZE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
   'TOO_MANY_ROWS',
+  'TOO_MANY_COMMIT_ROWS',
+  'COMMIT_TOO_EXPENSIVE',
   'TOO_MANY_BYTES',
   'TOO_MANY_INDEX_TOKENS',
   'TOO_MUCH_FOUND',
   'CASCADE_TOO_LARGE',
+  'CASCADE_EXCEEDS_COMMIT',
   'COPY_TOO_LARGE',
+])
+
+const RESOURCE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
+  'CPU_LIMIT',
+  'MEMORY_LIMIT',
+  'QUERY_TOO_LARGE',
+  'QUERIES_TOO_LARGE',
 ])
 
 /** Whether a write has failed only because of the number or size of its rows. */
@@ -20,6 +30,17 @@ export function isSizeError(error: StatementError): boolean {
   if (isHolderLimit(error.failure)) return true
   const { code, values } = error.failure
   return SIZE_ERRORS.has(code) || (code === 'QUERY_TOO_LARGE' && values[0] === WRITE_OPERATOR)
+}
+
+/** O17: whether the write has too many rows for a commit on any route. */
+export function exceedsCommit(error: StatementError): boolean {
+  const code = error.kind === 'sql' ? error.failure.code : null
+  return code === 'TOO_MANY_COMMIT_ROWS' || code === 'CASCADE_EXCEEDS_COMMIT'
+}
+
+/** Whether a statement has run out of CPU time or memory. */
+export function isResourceError(error: StatementError): boolean {
+  return error.kind === 'sql' && RESOURCE_ERRORS.has(error.failure.code)
 }
 
 /** F19: the size of a batch does not predict this error. No single row of a private table causes it. */

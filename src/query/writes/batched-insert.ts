@@ -22,6 +22,7 @@ type Done = (outcome: StatementOutcome) => void
 export class BatchedInsert implements RowWriter {
   readonly hasRivals = false
   readonly isLarge = true
+  readonly rowLimit = 'sqlChangedRows'
   readonly isRowByRow = false
   readonly #deps: WriteDeps
   readonly #call: StatementCall

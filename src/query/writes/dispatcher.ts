@@ -266,7 +266,7 @@ export class SqlDispatcher {
       if (outcome.kind === 'again') return done(outcome)
       const attempt = { route: 'write plan', error: outcome.error } as const
       const route = chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), attempt)
-      if (route !== 'batched write') return this.#continueAsQuery(deps, route, call, done)
+      if (route !== 'batched write') return this.#continueAsQuery(deps, route, call, done, outcome.error)
       new BatchedWrite(deps, call, plan, must(part.step, 'plan step of a write'), context, done).next()
     })
   }
@@ -290,7 +290,7 @@ export class SqlDispatcher {
       const { holder } = call.session
       const attempt = { route: 'local run', error: outcome.error } as const
       const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call), attempt)
-      const next = (): void => this.#continueAsQuery(deps, route, call, done)
+      const next = (): void => this.#continueAsQuery(deps, route, call, done, outcome.error)
       // P23: the next attempt needs room for its table locks.
       if (holder !== null && isSizeError(outcome.error)) holder.release(lastCommand, next)
       else next()
@@ -303,9 +303,14 @@ export class SqlDispatcher {
     route: ChosenRoute | StatementError,
     call: StatementCall,
     done: StatementCallback,
+    obstacle?: StatementError,
   ): void {
-    if (isDeclined(route)) done(declined(route))
-    else withQueryPlan(deps, call, done, (query) => this.#runQuery(deps, route, call, query, done))
+    if (isDeclined(route)) return done(declined(route))
+    withQueryPlan(deps, call, done, (query) =>
+      route === 'query write'
+        ? runQueryWrite(deps, call, query, done, obstacle)
+        : this.#runQuery(deps, route, call, query, done),
+    )
   }
 
   #runQuery(

@@ -12,10 +12,12 @@ import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
+import { isLargeCommit, type RowLimitName, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { runSelect } from '../reads/select.ts'
+import { planRowLimit } from '../routing/route.ts'
 import { failed } from '../runtime/outcome.ts'
 import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
 
@@ -48,9 +50,10 @@ export class InsertSelectFinder implements InputFinder {
     // The last `_seq` of a state that is no newer than the one that will be read.
     const seq = host.group.state.tables.lastSeq
     const changes = this.#changes()
+    const limit = planRowLimit(this.#call)
     // A large transaction takes over, so the number of rows is of no interest.
-    const counted = hasLargeTransactions(this.#call.environment) ? limits.sqlChangedRows : COUNTED_ROWS
-    const rows = new InsertRowSink(this.#computed, this.#context, counted)
+    const counted = hasLargeTransactions(this.#call.environment) ? limits[limit] : COUNTED_ROWS
+    const rows = new InsertRowSink(this.#computed, this.#context, limit, counted)
     const parsed = { ...this.#call.parsed, statement: select }
     const call = { ...this.#call, parsed, rows: () => rows.clear() }
     const { plan: prepared, inputs } = selects.get(call)
@@ -60,12 +63,8 @@ export class InsertSelectFinder implements InputFinder {
     runSelect(host, reads, call, prepared, { values, context }, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
       const { count } = rows
-      if (count > limits.sqlChangedRows) {
-        return done(failed(new SqlFailure('TOO_MANY_ROWS', [`${count}`, `${limits.sqlChangedRows}`])))
-      }
-      if (rows.bytes > limits.sqlChangedBytes) {
-        return done(failed(new SqlFailure('TOO_MANY_BYTES', [`${rows.bytes}`, `${limits.sqlChangedBytes}`])))
-      }
+      if (count > limits[limit]) return done(failed(tooManyRows(limit, count)))
+      if (rows.bytes > limits.sqlChangedBytes) return done(failed(rows.tooManyBytes()))
       // In a table with owners, most changes are to other owners' rows, so the check is left to apply.
       const isOwners = table !== null && isOwned(table)
       if (!isOwners && call.transaction === null && this.#changes() !== changes) return this.begin(done)
@@ -87,12 +86,14 @@ export class InsertSelectFinder implements InputFinder {
 class InsertRowSink implements RowSink {
   readonly #columns: readonly Evaluate[]
   readonly #context: StatementContext
+  readonly #limit: RowLimitName
   readonly #counted: number
   rows: InsertedRow[] = []
   count = 0
   bytes = 0
 
-  constructor({ columns }: ComputedRows, context: StatementContext, counted: number) {
+  constructor({ columns }: ComputedRows, context: StatementContext, limit: RowLimitName, counted: number) {
+    this.#limit = limit
     this.#counted = counted
     this.#columns = columns
     this.#context = context
@@ -105,10 +106,15 @@ class InsertRowSink implements RowSink {
     return this
   }
 
+  tooManyBytes(): SqlFailure {
+    return new SqlFailure('TOO_MANY_BYTES', [`${this.bytes}`, `${limits.sqlChangedBytes}`])
+  }
+
   add(row: readonly Value[]): number {
-    if (this.count === this.#counted)
-      throw new SqlFailure('TOO_MANY_ROWS', [`more than ${this.#counted}`, `${limits.sqlChangedRows}`])
-    if (++this.count > limits.sqlChangedRows) return 0
+    if (this.count === this.#counted) throw tooManyRows(this.#limit, `more than ${this.#counted}`)
+    if (isLargeCommit(this.#limit, this.count + 1) && this.bytes > limits.sqlChangedBytes)
+      throw this.tooManyBytes()
+    if (++this.count > limits[this.#limit]) return 0
     const values = evaluateAll(this.#columns, { values: row, context: this.#context })
     this.rows.push({ form: 0, values })
     const size = values.reduce<number>((bytes, value) => bytes + sizeOfValue(value), 0)

@@ -14,9 +14,11 @@ import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type RowLimitName, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { SearchSnapshot } from '../../sql/write-format/write-plan.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
+import { planRowLimit } from '../routing/route.ts'
 import { failed } from '../runtime/outcome.ts'
 import { guardKeyspace, type ReadableState } from '../scans/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../scans/query-task.ts'
@@ -38,11 +40,13 @@ export class TargetKeySearch implements InputFinder {
   #bytes = 0
   #found: SearchSnapshot = { seq: 0, changes: 0 }
   #rounds = 0
-  readonly #refusal: 'TOO_MANY_ROWS' | 'TOO_MANY_READ'
+  readonly #isRead: boolean
+  readonly #limit: RowLimitName
 
   /** `frame` has the values of the plan. */
   constructor(deps: WriteDeps, call: StatementCall, access: TargetAccess, frame: EvalFrame, isRead = false) {
-    this.#refusal = isRead ? 'TOO_MANY_READ' : 'TOO_MANY_ROWS'
+    this.#isRead = isRead
+    this.#limit = isRead ? 'sqlChangedRows' : planRowLimit(call)
     this.#deps = deps
     this.#call = call
     this.#access = access
@@ -66,14 +70,14 @@ export class TargetKeySearch implements InputFinder {
       visit: (storageKey: ByteString, { size }: StoredRow) => {
         this.#count++
         this.#bytes += size
-        if (this.#count <= limits.sqlChangedRows) this.#keys.add(keySuffix(storageKey))
+        if (this.#count <= limits[this.#limit]) this.#keys.add(keySuffix(storageKey))
         return true
       },
     }
     this.#deps.reads.searchRows(search, (outcome, state) => {
       if (outcome.kind !== 'done') return done(outcome)
       this.#found = state
-      if (this.#count > limits.sqlChangedRows) return done(this.#tooMany(this.#count))
+      if (this.#count > limits[this.#limit]) return done(this.#tooMany(this.#count))
       if (this.#bytes > limits.sqlFoundBytes) {
         // Every node holds all these rows in memory at once when it applies the write plan.
         const values = [`${this.#bytes}`, `${limits.sqlFoundBytes}`]
@@ -118,7 +122,7 @@ export class TargetKeySearch implements InputFinder {
         for (const key of matching) this.#keys.add(key)
         this.#found = state
         const { size } = this.#keys
-        if (size > limits.sqlChangedRows) return done(this.#tooMany(size))
+        if (size > limits[this.#limit]) return done(this.#tooMany(size))
         // The table's counter includes other owners, so this round's number of changes is the estimate.
         if (isOwned(table)) this.#follow(changed.length, done)
         else this.follow(done)
@@ -127,7 +131,8 @@ export class TargetKeySearch implements InputFinder {
   }
 
   #tooMany(count: number): FinderOutcome {
-    return failed(new SqlFailure(this.#refusal, [`${count}`, `${limits.sqlChangedRows}`]))
+    if (!this.#isRead) return failed(tooManyRows(this.#limit, count))
+    return failed(new SqlFailure('TOO_MANY_READ', [`${count}`, `${limits[this.#limit]}`]))
   }
 }
 

@@ -3,12 +3,17 @@
  * and writes in batches. Keys among the tables that it changes are checked after the last batch.
  */
 
-import { linksOfTable } from '../../engine/files/file-records.ts'
+import type { StatementError } from '../../api/sql.ts'
+import { linksOfTable, parseLinkKey } from '../../engine/files/file-records.ts'
 import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { failed } from '../runtime/outcome.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkPrivateKeys, copyRefusal, makePrivate, mayBePrivate } from '../write-sets/private-tables.ts'
@@ -46,16 +51,23 @@ export function cascadesOf(
 
 /**
  * Afterward the table has a new id, unless it was private already, and all its rows are staged. The tables in
- * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`.
+ * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`. `cause` is
+ * the size error of the statement. O17: what is certain to fail is refused before the first copy.
  */
 export function beginLargeWrite(
   run: TransactionWork,
   table: TableDefinition,
   cascades: readonly TableDefinition[] = [],
+  cause?: StatementError,
 ): WorkStep {
   const { transaction } = run.call
-  const refusal = copyRefusal(run, table)
-  if (refusal !== null) return (done) => done(failed(refusal))
+  const overflow =
+    cause?.kind === 'sql' && cause.failure.code === 'CASCADE_EXCEEDS_COMMIT' ? cause.failure : null
+  const required = [table, ...cascades.filter(({ oid }) => `${oid}` === overflow?.values[2])]
+  for (const each of required) {
+    const refusal = mayBePrivate(run, each) ? copyRefusal(run, each, cascades) : overflow
+    if (refusal !== null) return (done) => done(failed(refusal))
+  }
   const others = cascades.filter(
     (other) =>
       transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
@@ -77,6 +89,7 @@ export function beginLargeWrite(
     done(null)
   }
   return inSequence([
+    ...required.map((each) => refuseFiles(run, each)),
     makePrivate(run, must(table.oid, 'OID of a table')),
     ...others.map((other) => makePrivateUnlessLinked(run, other)),
     stageAll(run),
@@ -87,12 +100,32 @@ export function beginLargeWrite(
 /** The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds. */
 function makePrivateUnlessLinked(run: TransactionWork, table: TableDefinition): WorkStep {
   const step = makePrivate(run, must(table.oid, 'OID of a table'))
-  if (fileColumnsOf(table).length === 0) return step
-  const { group, clock } = run.host
+  return (done) => findLink(run, table, (link) => (link === null ? step(done) : done(null)))
+}
+
+/** A transaction that has written to the table may have removed its files, which only the copy can tell. */
+function refuseFiles(run: TransactionWork, table: TableDefinition): WorkStep {
+  const { transaction, environment } = run.call
   return (done) =>
-    group.readRange(linksOfTable(table.id), 1, (error, links) =>
-      clock.defer(() => (error === null && links.length > 0 ? done(null) : step(done))),
-    )
+    findLink(run, table, (link) => {
+      const column =
+        link === null ? undefined : fileColumnsOf(table).find(({ id }) => id === parseLinkKey(link).column)
+      if (column === undefined || transaction.state.writeSet.has(table.id)) return done(null)
+      const values = [column.name, table.name, `${limits[rowLimitOf(environment)]}`]
+      done(failed(new SqlFailure('FILE_IN_LARGE_TRANSACTION', values)))
+    })
+}
+
+/** Finds the key of some link from the table to an uploaded file. */
+function findLink(
+  { host }: TransactionWork,
+  table: TableDefinition,
+  done: (link: ByteString | null) => void,
+): void {
+  if (fileColumnsOf(table).length === 0) return done(null)
+  host.group.readRange(linksOfTable(table.id), 1, (error, links) =>
+    host.clock.defer(() => done(error === null ? (links[0]?.key ?? null) : null)),
+  )
 }
 
 /** Must follow the last batch. */

@@ -12,6 +12,7 @@ import type { Evaluate } from '../../sql/expression/expression.ts'
 import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { SearchSnapshot, WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
@@ -47,7 +48,7 @@ export function runWritePlanLocally(
       hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
         ? null
         : runStatement(
-            new WritePlanTables(context, header, new WriteBudget()),
+            new WritePlanTables(context, header, new WriteBudget(rowLimitOf(call.environment))),
             plan,
             { ...inputs, found: null },
             {

@@ -4,7 +4,7 @@
  */
 
 import { errorOf } from '../../api/command-error.ts'
-import type { StatementResult } from '../../api/sql.ts'
+import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -18,6 +18,7 @@ import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { mayBePrivate } from '../write-sets/private-tables.ts'
+import { exceedsCommit } from '../write-sets/size-errors.ts'
 import { workOf } from '../write-sets/work.ts'
 import { beginLargeWrite, cascadesOf } from './large-write.ts'
 import { LateTableLocks } from './late-table-locks.ts'
@@ -33,11 +34,20 @@ type WritingQuery = PreparedQuery & { readonly isLarge?: boolean }
 /** The plans that have polled a queue, and can take their table locks late. */
 const polls = new WeakSet<PreparedQuery['prepared']>()
 
-/** Throws SqlFailure before it starts, if the result type of a prepared statement has changed. */
-export function runQueryWrite(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
+/**
+ * `obstacle` has ended an attempt with a write plan. Throws SqlFailure before it starts, if the result type of a
+ * prepared statement has changed.
+ */
+export function runQueryWrite(
+  deps: WriteDeps,
+  call: StatementCall,
+  query: PreparedQuery,
+  done: Done,
+  obstacle?: StatementError,
+): void {
   const own = checkResult(call, query) ? call : { ...call, rows: () => ({ add: () => 0 }) }
   const [anchor = null] = query.prepared.plan.locked
-  inTransaction(deps, own, anchor, (inner, end) => runAtAnySize(deps, inner, query, end), done)
+  inTransaction(deps, own, anchor, (inner, end) => runAtAnySize(deps, inner, query, end, obstacle), done)
 }
 
 /** Plans the statement as a query for `run`. It is for a callback, so a failure goes to `done`. */
@@ -66,12 +76,18 @@ function checkResult({ resultType }: StatementCall, { prepared }: PreparedQuery)
 }
 
 /** P23: a write that turns out to be too large for one step runs again, in batches on a private table. */
-function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQuery, done: Done): void {
+function runAtAnySize(
+  deps: WriteDeps,
+  call: TransactionCall,
+  query: PreparedQuery,
+  done: Done,
+  obstacle?: StatementError,
+): void {
   const { transaction, session } = call
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
   const begin = transaction.canRestore(state) ? firstStep(deps, query.prepared) : lockTables
-  begin(deps, call, query, (outcome) => {
+  const afterAttempt: Done = (outcome) => {
     const { plan } = query.prepared
     const { write } = plan
     if (outcome.kind !== 'error' || write === null) return done(outcome)
@@ -93,6 +109,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
         run,
         write.table,
         cascades,
+        outcome.error,
       )((failure) => {
         if (failure === null) return runLarge(deps, call, write, done)
         const isDropped = [write.table, ...cascades].some(
@@ -102,7 +119,10 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
         done(isDropped && isConflict ? { kind: 'again' } : failure)
       }),
     )
-  })
+  }
+  // O17: another attempt would only lock and compute the same rows.
+  if (obstacle !== undefined && exceedsCommit(obstacle)) afterAttempt({ kind: 'error', error: obstacle })
+  else begin(deps, call, query, afterAttempt)
 }
 
 /** Polls and writes with triggers or policies are frequent and small, so they avoid a command for table locks. */
@@ -183,10 +203,11 @@ function execute(
     const { store } = writer
     if (store.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
     if (onTooLate !== undefined && store.tableLocks?.isTooLate) return writer.close(onTooLate)
-    const close: Done = (last) => writer.close(() => done(last))
-    if (store.requests.failure !== null || outcome.kind !== 'result')
-      return close(store.requests.failure ?? outcome)
-    close({ kind: 'result', result: resultOf(outcome.result as QueryResult, prepared.plan.write, store) })
+    const close: Done = (final) => writer.close(() => done(final))
+    const last = store.requests.failure ?? outcome
+    if (last.kind === 'error') return close({ ...last, error: store.blameSize(last.error) })
+    if (last.kind !== 'result') return close(last)
+    close({ kind: 'result', result: resultOf(last.result as QueryResult, prepared.plan.write, store) })
   }
   runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)
 }

@@ -3,6 +3,7 @@
  * query's task waits meanwhile. Operators reach it through a TriggerWriter, and RowWriter describes the shared methods.
  */
 
+import type { StatementError } from '../../api/sql.ts'
 import { type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import type {
@@ -36,6 +37,7 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
+import { isLargeCommit, rowLimitOf, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../call.ts'
 import { mayReadAllRows } from '../privileges/row-security.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
@@ -43,9 +45,8 @@ import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { excessOf } from '../transactions/transaction.ts'
 import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
-import { isSizeError } from '../write-sets/size-errors.ts'
+import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
 import { endLargeWrite } from './large-write.ts'
@@ -86,7 +87,7 @@ export function runOnTables<T>(
   runLocally(
     call,
     (context, statement) =>
-      work(new WritePlanTables(context, header, new WriteBudget()), {
+      work(new WritePlanTables(context, header, new WriteBudget(rowLimitOf(call.environment))), {
         values: [],
         context: { ...statement, nowMicros },
       }),
@@ -121,6 +122,8 @@ export class TransactionWriter {
   readonly #changing = new Map<number, RowOperation>()
   /** The memory of the rows that lock() has last returned. */
   #lockedBytes = 0
+  /** The most rows that one step was to write. */
+  #offeredRows = 0
 
   constructor(
     deps: ReadDeps,
@@ -185,7 +188,7 @@ export class TransactionWriter {
     this.#written.clear()
     this.#memory.take(this.#lockedBytes - this.#memory.bytes, OPERATOR)
     // Cascades may have filled tables that are not private.
-    const excess = excessOf(this.#call.transaction.state.writeSet)
+    const { excess } = this.#call.transaction
     if (excess !== null) throw excess
     yield* this.#perform(stageIfDue(workOf(this.#call)))
   }
@@ -365,6 +368,14 @@ export class TransactionWriter {
     return id === this.#largeTable && seq > this.#lastSeq
   }
 
+  /** O16: reports a lack of CPU time or memory as a size error, if there are so many rows that batches may help. */
+  blameSize(error: StatementError): StatementError {
+    const rows = [...this.#counts.values()].reduce((most, count) => Math.max(most, count), this.#offeredRows)
+    const isToBlame =
+      !this.isLarge && isResourceError(error) && isLargeCommit(rowLimitOf(this.#call.environment), rows)
+    return isToBlame ? { kind: 'sql', failure: tooExpensive(rows) } : error
+  }
+
   /** After a failure: whether a large statement can try again with half as many rows. It then forgets the failure. */
   retriesInHalves(rows: number): boolean {
     const { failure } = this.requests
@@ -378,6 +389,7 @@ export class TransactionWriter {
     rows: readonly Row[],
     write: (part: readonly Row[]) => Waits<readonly Outcome[]>,
   ): Waits<readonly Outcome[]> {
+    this.#offeredRows = Math.max(this.#offeredRows, rows.length)
     try {
       return yield* write(rows)
     } catch (error) {

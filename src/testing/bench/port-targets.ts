@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../free-ports.ts'
 import { answerText, WireClient } from '../postgres/wire-client.ts'
-import { withCluster } from '../processes/cluster.ts'
+import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import { cpuUs, memoryBytes } from '../processes/statistics.ts'
 import { type PostgresServer, startPostgres } from './postgres.ts'
 
@@ -70,7 +70,7 @@ export async function untilIdle(target: PortTarget): Promise<void> {
 
 export async function withKvorum<T>(
   size: number,
-  use: (target: PortTarget) => Promise<T>,
+  use: (target: PortTarget, cluster: TestCluster) => Promise<T>,
   flags: Readonly<Record<string, string>> = {},
   entry?: string,
 ): Promise<T> {
@@ -79,13 +79,14 @@ export async function withKvorum<T>(
   return withCluster({ size, flags, nodeFlags, ...(entry && { entry }) }, async (cluster) => {
     const leaderPort = async (): Promise<number> => first + cluster.nodes.indexOf(await cluster.leader())
     const pids = cluster.nodes.map(({ pid }) => pid)
-    return use({
+    const target: PortTarget = {
       name: size === 1 ? 'One node' : 'Three nodes',
       port: await leaderPort(),
       leaderPort,
       user: 'root',
       cpuUs: () => cpuUs(pids),
       peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
-    })
+    }
+    return use(target, cluster)
   })
 }

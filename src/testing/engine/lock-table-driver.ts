@@ -1,6 +1,7 @@
 /** Test driver for a lock table without an engine, and a plain check of the table's invariants (P13, P16). */
 
 import assert from 'node:assert/strict'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { LockOrder, LockRelease } from '../../engine/locks/lock-codec.ts'
 import { type LockRequest, modesConflict } from '../../engine/locks/lock-request.ts'
 import { CLAIM_BYTES, HOLDER_BYTES, type StoredHolder } from '../../engine/locks/lock-store.ts'
@@ -18,7 +19,12 @@ export class LockTableDriver {
   readonly meter = new CostMeter()
   /** The numbers of the holders that were reported as effects. */
   readonly woken: number[] = []
-  readonly table = new LockTable(this.meter, { holder: ({ number }) => this.woken.push(number) })
+  clusterVersion: number = ENGINE_LEVEL
+  readonly table = new LockTable(
+    this.meter,
+    { holder: ({ number }) => this.woken.push(number) },
+    () => this.clusterVersion,
+  )
 
   find(number: number): StoredHolder | null {
     return this.table.holder(number % 3, number)

@@ -39,7 +39,7 @@ import { ScriptClient, ScriptRegistry } from './script-client.ts'
 import { eachGroup } from './shard-helpers.ts'
 import { Topology } from './topology.ts'
 import { TRANSACTION_MIXES } from './transactions/mixes.ts'
-import { lowerRowLimit } from './transactions/row-limit.ts'
+import { lowerLockLimits, lowerRowLimit } from './transactions/row-limit.ts'
 import { TransactionWorkload } from './transactions/workload.ts'
 import { TriggerWorkload } from './triggers/workload.ts'
 import { UserAdminClient } from './user-admin-client.ts'
@@ -332,8 +332,9 @@ export type { NodeSimulation }
 export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSimReport {
   const simulation = new NodeSimulation(seed, options)
   const { world, recorder, invariants, faults, membership } = simulation
-  const hasLoads = TRANSACTION_MIXES[simulation.params.transactionMix].loads > 0
-  const restoreLimit = hasLoads ? lowerRowLimit() : null
+  const { transactionMix, nodes } = simulation.params
+  const lower = transactionMix === 'loads' && nodes > 1 && seed % 2 === 1 ? lowerLockLimits : lowerRowLimit
+  const restoreLimit = TRANSACTION_MIXES[transactionMix].loads > 0 ? lower() : null
   let violation: string | null = null
   try {
     simulation.run()

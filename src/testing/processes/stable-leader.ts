@@ -24,7 +24,7 @@ export async function withStableLeader(
   }
 }
 
-async function termOf(cluster: TestCluster): Promise<number> {
+export async function termOf(cluster: TestCluster): Promise<number> {
   const views = await Promise.all(cluster.running.map((node) => node.status()))
   return Math.max(...views.map(({ term }) => term))
 }

@@ -49,7 +49,7 @@ function transactions(part: Part, level: number): readonly string[] {
 
 /** Its input is large enough to make the table private, but it stores only a few rows. */
 function load(part: Part): string {
-  return `INSERT INTO ${part}.loaded SELECT n % 4 FROM generate_series(0, 5000) n ON CONFLICT DO NOTHING`
+  return `INSERT INTO ${part}.loaded SELECT n % 4 FROM generate_series(0, 20000) n ON CONFLICT DO NOTHING`
 }
 
 /** Takes a lock of each kind, and never commits. */

@@ -107,7 +107,7 @@ export class PlannedWrite {
   failureOf(thrown: StatementError): RequestFailure {
     const own = this.#writer.store.requests.failure
     if (own?.kind === 'again') return own
-    const error = own?.error ?? thrown
+    const error = this.#writer.store.blameSize(own?.error ?? thrown)
     if (error.kind !== 'sql') return { kind: 'error', error }
     const { code, values, at, row } = error.failure
     const rows = this.#writer.current as readonly Partial<NumberedRow>[]

@@ -23,6 +23,7 @@ import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { ROW_KEY_COLUMN } from '../../../sql/schema/definition.ts'
 import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
+import { type RowLimitName, rowLimitOf } from '../../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../../call.ts'
 import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
@@ -62,6 +63,10 @@ export class TriggerWriter implements RowWriter {
 
   get isLarge(): boolean {
     return this.store.isLarge
+  }
+
+  get rowLimit(): RowLimitName {
+    return rowLimitOf(this.#call.environment)
   }
 
   get hasRivals(): boolean {

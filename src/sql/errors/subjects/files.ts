@@ -44,6 +44,6 @@ export const fileErrors = {
     number: 1879,
     state: '54000',
     text: "Column '{0}' refers to uploaded files, so table '{1}' cannot be part of a large transaction",
-    hint: 'change at most {2} rows in one transaction, COPY or table rewrite; TRUNCATE empties a table of any size',
+    hint: "change at most {2} rows at a time, as SET wide_statements = 'batches' does; TRUNCATE empties a table of any size",
   },
 } as const satisfies SqlErrorSpecs

@@ -80,6 +80,21 @@ export const foreignKeyErrors = {
     hint: 'delete or update the referencing rows in batches first',
     isStatementLevel: true,
   },
+  /** The third value is the OID of the referencing table. */
+  CASCADE_EXCEEDS_COMMIT: {
+    number: 1316,
+    state: '54000',
+    text: 'foreign key "{0}" would change more than {1} rows (limit sqlCommitRows): nothing was changed',
+    hint: 'delete or update the referencing rows in batches first',
+    isStatementLevel: true,
+  },
+  ROW_CASCADE_TOO_LARGE: {
+    number: 1317,
+    state: '54000',
+    text: 'the cascade of one row through foreign key "{0}" does not fit into a commit of {1} rows (limits sqlCommitRows, sqlChangedBytes): nothing was changed',
+    hint: "change the referencing rows first, outside a transaction: SET wide_statements = 'batches'; {2}",
+    isStatementLevel: true,
+  },
   DEFERRED_CHECK_FAILS: {
     number: 1314,
     state: '55006',

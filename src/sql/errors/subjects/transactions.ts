@@ -102,7 +102,7 @@ export const transactionErrors = {
     number: 1660,
     state: '54000',
     text: 'changing so many rows or GIN tokens in one transaction copies the table "{0}", which has more than {1} rows (limit sqlCopiedRows)',
-    hint: "commit fewer rows at a time, as SET wide_statements = 'batches' does outside a transaction, or allow the copy with BEGIN and LOCK TABLE, which blocks the table's other writers",
+    hint: "commit fewer rows at a time, as SET wide_statements = 'batches' does outside a transaction, or allow the copy, which blocks other writers, by starting with: BEGIN; LOCK TABLE {2}",
     isStatementLevel: true,
   },
   SAVEPOINT_STAGED: {

@@ -13,6 +13,20 @@ export const writeErrors = {
     hint: WIDE,
     isStatementLevel: true,
   },
+  TOO_MANY_COMMIT_ROWS: {
+    number: 1662,
+    state: '54000',
+    text: 'the statement would change {0} rows; the maximum is {1} (limit sqlCommitRows): nothing was changed',
+    hint: WIDE,
+    isStatementLevel: true,
+  },
+  COMMIT_TOO_EXPENSIVE: {
+    number: 1663,
+    state: '54000',
+    text: 'changing these {0} rows in one commit takes too much CPU time or memory (limits commandCost, commandMemoryBytes, queryBytes)',
+    hint: WIDE,
+    isStatementLevel: true,
+  },
   TOO_MANY_BYTES: {
     number: 406,
     state: '54000',

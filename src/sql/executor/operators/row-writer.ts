@@ -5,6 +5,7 @@ import type { RowMark } from '../../binder/bound-query.ts'
 import type { RowOperation, WrittenCell } from '../../binder/write-operation.ts'
 import type { Pauses, Waiter } from '../../expression/suspension.ts'
 import type { Tuple, Value } from '../../types/value.ts'
+import type { RowLimitName } from '../../write-format/row-limit.ts'
 
 /** Work that may have to wait for the log. The writer wakes the query when it can continue. */
 export type Waits<Result> = Generator<'waiting', Result, void>
@@ -36,6 +37,8 @@ export type RowCheck = (row: Tuple) => Pauses
 export interface RowWriter {
   /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
   readonly isLarge: boolean
+  /** For a statement that is not large. */
+  readonly rowLimit: RowLimitName
   /** F7: a routine in the statement may use tables, so each row is stored before the next is computed. */
   readonly isRowByRow: boolean
   /** Whether other transactions have locks at present. */

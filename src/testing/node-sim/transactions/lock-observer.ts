@@ -1,9 +1,10 @@
 /** Lock observer: checks the lock table of every node after each command that the node applies (P13, P16, P18). */
 
 import { lockCommands } from '../../../engine/locks/commands.ts'
-import { LOCK_KINDS } from '../../../engine/locks/lock-request.ts'
+import { LOCK_KINDS, OVERDRAFT_LOCK } from '../../../engine/locks/lock-request.ts'
 import type { LocksView } from '../../../engine/locks/lock-view.ts'
 import type { Node } from '../../../node/node.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { checkLockTable } from '../../engine/lock-table-driver.ts'
 import { check, Violation } from '../violation.ts'
 import type { TransactionOracle } from './oracle.ts'
@@ -36,6 +37,7 @@ export class LockObserver {
       const { lastSeq, definitions } = tables
       const privateTables = privateTablesOf(locks)
       const { holders } = locks.stats
+      const changes = changesOf(tables)
       const unfounded = [...this.beliefs]
         .filter(([token]) => command.args.some((arg) => arg.includes(token)))
         .map(([token, belief]) => ({ token, isLost: !holds(locks, belief) }))
@@ -53,6 +55,13 @@ export class LockObserver {
         this.#oracle.count(tables.definitions === definitions ? 'loads dropped' : 'loads committed')
       if (command.code === lockCommands.endHolders.code && privateTables > privateTablesOf(locks))
         this.#oracle.count('loads expired')
+      if (tables.definitions === definitions && changesOf(tables) - changes > limits.sqlChangedRows)
+        this.#oracle.count('large commits')
+      if (
+        command.code === lockCommands.takeLocks.code &&
+        locks.holders().some(({ waiting }) => waiting?.name === OVERDRAFT_LOCK.name)
+      )
+        this.#oracle.count('overdraft waits')
       if (LOCK_CODES.has(command.code)) checkLocks(locks, name)
       return reply
     }
@@ -72,6 +81,10 @@ function holds(locks: LocksView, { processId, kind }: LockBelief): boolean {
       ({ client, grants }) =>
         client.processId === processId && grants.some(({ name }) => name.startsWith(LOCK_KINDS[kind])),
     )
+}
+
+function changesOf(tables: Node['engine']['tables']): number {
+  return tables.definitions.tables.reduce((sum, { id }) => sum + tables.changesOf(id), 0)
 }
 
 function privateTablesOf(locks: LocksView): number {

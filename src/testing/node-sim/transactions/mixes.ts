@@ -8,7 +8,7 @@ export const TRANSACTION_MIXES = {
   skew: { lists: 1, families: 0, advisory: 0, skew: 6, queues: 0, schema: 0, loads: 0 },
   queues: { lists: 1, families: 0, advisory: 0, skew: 0, queues: 12, schema: 0, loads: 0 },
   schema: { lists: 4, families: 4, advisory: 0, skew: 0, queues: 0, schema: 4, loads: 0 },
-  // These run with a low limit on rows (row-limit.ts).
+  // These run with a low limit on rows (row-limit.ts). In a cluster, odd seeds of `loads` also have few locks.
   loads: { lists: 4, families: 4, advisory: 0, skew: 0, queues: 0, schema: 0, loads: 4 },
   migrations: { lists: 3, families: 3, advisory: 1, skew: 0, queues: 0, schema: 2, loads: 3 },
 } as const

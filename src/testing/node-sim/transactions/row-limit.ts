@@ -1,11 +1,32 @@
-/** A low limit on the rows of one command, so that simulated transactions are large (P23) at little cost. */
+/** Low limits on rows and locks, so that simulated transactions are large (P23, O16) at little cost. */
 
 import { limits } from '../../../protocol/limits.ts'
-import { patch } from '../../patch.ts'
 
 export const LOW_ROW_LIMIT = 12
 
-/** Lowers the limit for all nodes of this process. Returns a function that restores it. */
+/** Changes limits for all nodes of this process. Returns a function that restores them. */
+export function lowerLimits(lowered: Partial<Record<keyof typeof limits, number>>): () => void {
+  const before = Object.keys(lowered).map((name) => [name, limits[name as keyof typeof limits]])
+  Object.assign(limits, lowered)
+  return () => void Object.assign(limits, Object.fromEntries(before))
+}
+
+/** A transaction copies a table as soon as it has more rows than one batch. */
+export function withoutLargeCommits(): () => void {
+  return lowerLimits({ sqlCommitRows: limits.sqlChangedRows })
+}
+
+/** A transaction with more than LOW_ROW_LIMIT rows copies a table. */
 export function lowerRowLimit(): () => void {
-  return patch(limits as { sqlChangedRows: number }, 'sqlChangedRows', () => LOW_ROW_LIMIT)
+  return lowerLimits({ sqlChangedRows: LOW_ROW_LIMIT, sqlCommitRows: LOW_ROW_LIMIT })
+}
+
+/** Such a transaction is a large commit instead. It may escalate its locks, and a few of them fill the lock table. */
+export function lowerLockLimits(): () => void {
+  return lowerLimits({
+    sqlChangedRows: LOW_ROW_LIMIT,
+    sqlCommitRows: 3 * LOW_ROW_LIMIT,
+    sqlHolderLocks: 2 * LOW_ROW_LIMIT,
+    sqlLockTableBytes: 3_072,
+  })
 }

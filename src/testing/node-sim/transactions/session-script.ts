@@ -91,7 +91,8 @@ export class SessionScript {
     try {
       yield {
         text: this.#mix.loads > 0 ? `${CREATE_TABLES}; ${FILL_TABLES}` : CREATE_TABLES,
-        mayFail: ['42P07'],
+        // O16: in a tiny lock table, the holder of the overdraft may wait for a name whose holder needs room.
+        mayFail: this.#mix.loads > 0 ? ['42P07', DEADLOCK] : ['42P07'],
       }
     } catch (error) {
       if ((error as Error).message !== '42P07') throw error

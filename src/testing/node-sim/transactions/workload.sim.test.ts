@@ -1,6 +1,8 @@
 /** Tests of interactive transactions under faults. Longer runs use `npm run sim -- --transactions`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LockEscalation } from '../../../query/locks/escalation.ts'
+import { intercept } from '../../patch.ts'
 import { MANY_SNAPSHOTS, NO_FAULTS, type NodeSimParams, TRANSACTORS } from '../params.ts'
 import { runNodeSeed } from '../simulation.ts'
 
@@ -13,15 +15,19 @@ const CLUSTER: Partial<NodeSimParams> = {
   faultyMs: 2_500,
 }
 
-/** Runs seeds until each of `events` has occurred. None may have a violation. */
-function runUntilSeen(params: Partial<NodeSimParams>, events: readonly string[]): void {
+/** Runs seeds until each of `events` has occurred and `isEnough` holds. None may have a violation. */
+function runUntilSeen(
+  params: Partial<NodeSimParams>,
+  events: readonly string[],
+  isEnough = (): boolean => true,
+): void {
   let missing = events
-  for (let seed = 1; seed <= MOST_SEEDS && missing.length > 0; seed++) {
+  for (let seed = 1; seed <= MOST_SEEDS && (missing.length > 0 || !isEnough()); seed++) {
     const { violation, faults } = runNodeSeed(seed, { params: { ...CLUSTER, ...params } })
     assert.equal(violation, null, `seed ${seed}`)
     missing = missing.filter((event) => !faults[event])
   }
-  assert.deepEqual(missing, [])
+  assert.deepEqual([missing, isEnough()], [[], true])
 }
 
 test('P13-P17, P19, P21, P22: concurrent transactions of every kind keep their guarantees', () => {
@@ -45,6 +51,19 @@ test('P18: a write that arrives after the lease of its locks has expired is refu
 test('P23: large transactions keep their guarantees among small ones and schema changes', () => {
   const params = { faultyMs: 800, thinkMs: 200, transactorThinkMs: 5 }
   runUntilSeen({ ...params, transactionMix: 'migrations' }, ['loads committed', 'loads dropped'])
+})
+
+test('O16: large commits keep their guarantees when locks escalate and the lock table is full', (t) => {
+  let coveredRows = 0
+  t.after(
+    intercept(
+      LockEscalation.prototype,
+      'covers',
+      ({ original }, request) => original(request) && ++coveredRows > 0,
+    ),
+  )
+  const params = { faultyMs: 800, thinkMs: 200, transactorThinkMs: 5, transactionMix: 'loads' } as const
+  runUntilSeen(params, ['large commits', 'overdraft waits'], () => coveredRows > 0)
 })
 
 test('transactions keep their guarantees under the faults that their seeds draw', () => {

@@ -1,0 +1,168 @@
+/**
+ * Lock escalation (O16): a holder that would have too many row locks takes the exclusive locks of their tables instead.
+ * It keeps the row locks that it has, because a rollback to a savepoint may release the table lock but not those.
+ */
+
+import type { Actor } from '../../api/actor.ts'
+import type { Group } from '../../api/group.ts'
+import type { StatementError } from '../../api/sql.ts'
+import { HOLDER_HEADROOM } from '../../engine/locks/lock-limits.ts'
+import { LOCK_KINDS, type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { CLAIM_BYTES } from '../../engine/locks/lock-store.ts'
+import type { HolderRecord } from '../../engine/locks/lock-view.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { hasServiceLimits } from '../privileges/holders.ts'
+import { mayWrite } from '../privileges/object-access.ts'
+import type { RunControl } from '../runtime/run-control.ts'
+import { isDeadlock } from './lock-failures.ts'
+
+/** The share of its limits at which a holder escalates. The margin is for the locks that are not on its own rows. */
+const THRESHOLD = 1.05
+/** A table with a lower share of the holder's limits, such as a parent, is locked only when the headroom runs out. */
+const MINOR_SHARE = 0.05
+
+interface EscalatingHolder {
+  readonly group: Group
+  holds(request: LockRequest): boolean
+  isBlocked(request: LockRequest): boolean
+}
+
+type Done = (error: StatementError | null) => void
+type Take = (requests: readonly LockRequest[], done: Done) => void
+
+export class LockEscalation {
+  /** The table locks or the overdraft that the last request lost to a deadlock. Locking this list retries it. */
+  contested: readonly LockRequest[] = []
+  readonly #holder: EscalatingHolder
+  /** The names of the table locks that no statement has asked for. Some may have been released. */
+  readonly #taken = new Set<ByteString>()
+  #hasEscalated = false
+
+  constructor(holder: EscalatingHolder) {
+    this.#holder = holder
+  }
+
+  /** O17: unlike LOCK TABLE, such a lock is no permission to copy the table. */
+  hasTaken({ name }: LockRequest): boolean {
+    return this.#taken.has(name)
+  }
+
+  /** Whether it is a row lock that an escalation has made unnecessary. */
+  covers(request: LockRequest): boolean {
+    const table = this.#hasEscalated ? this.#tableOf(request) : null
+    return table !== null && this.#holder.holds(tableLock(table))
+  }
+
+  /** The holder has no locks left. */
+  reset(): void {
+    if (this.#hasEscalated) this.#taken.clear()
+    this.#hasEscalated = false
+  }
+
+  /** Passes the requests to `take`, or first the table locks that replace some of them and then the rest. */
+  lock(
+    { actor, control }: { readonly actor: Actor; readonly control: RunControl },
+    record: HolderRecord | null,
+    requests: readonly LockRequest[],
+    mayWait: boolean,
+    take: Take,
+    done: Done,
+  ): void {
+    const isRetry = requests === this.contested
+    if (this.contested.length > 0) this.contested = []
+    if (this.#hasEscalated)
+      for (const { name, mode } of requests) if (mode === 'exclusive') this.#taken.delete(name)
+    const tables = isRetry ? requests : this.#choose(actor, record, requests)
+    if (tables.length === 0) return take(requests, done)
+    if (mayWait && this.#invitesDeadlock(record, tables) && control.mayYieldLocks?.()) {
+      this.contested = tables
+      const failure = new SqlFailure('DEADLOCK', ['The statement needs a table that others are writing.'])
+      return done({ kind: 'sql', failure })
+    }
+    this.#hasEscalated = true
+    for (const lock of tables) if (!this.#holder.holds(lock)) this.#taken.add(lock.name)
+    take(tables, (error) => {
+      if (isDeadlock(error)) this.contested = tables
+      if (error !== null) done(error)
+      else
+        take(
+          requests.filter((request) => !this.#holder.holds(request)),
+          done,
+        )
+    })
+  }
+
+  /** A writer that the holder waits for would lose a deadlock as soon as it needed one of the holder's rows. */
+  #invitesDeadlock(record: HolderRecord | null, tables: readonly LockRequest[]): boolean {
+    const hasRows = record?.grants.some((lock) => tableIdOf(lock) !== null) === true
+    return hasRows && tables.some((lock) => this.#holder.isBlocked(lock))
+  }
+
+  /**
+   * Picks tables until the rest fits: those with the most locks first, but those that are only referenced last, because
+   * their locks block the writers of other tables too. All holders lock them in the same order.
+   */
+  #choose(
+    actor: Actor,
+    record: HolderRecord | null,
+    requests: readonly LockRequest[],
+  ): readonly LockRequest[] {
+    const { engineLevel, tables } = this.#holder.group.state
+    const { grants = [], bytes = 0 } = record ?? {}
+    const shareWith = (more: readonly LockRequest[]): number => shareOf(more, grants.length, bytes)
+    if (shareWith(requests) <= THRESHOLD || engineLevel < LARGE_COMMITS_LEVEL || !hasServiceLimits(actor))
+      return []
+    const all = [...grants, ...requests]
+    const candidates = [...new Set(requests.map((request) => this.#tableOf(request)))]
+      .filter(
+        (table): table is TableDefinition => table !== null && mayEscalate(actor, tables.definitions, table),
+      )
+      .map((table) => {
+        const locks = all.filter((lock) => tableIdOf(lock) === table.id)
+        const isWritten = shareOf(locks.filter(({ mode }) => mode !== 'key share')) >= MINOR_SHARE
+        return { table, share: shareOf(locks), isWritten }
+      })
+      .sort((a, b) => Number(b.isWritten) - Number(a.isWritten) || b.share - a.share)
+    const chosen: LockRequest[] = []
+    let rest = requests
+    for (const { table, share } of candidates) {
+      if (shareWith(rest) <= (share < MINOR_SHARE ? HOLDER_HEADROOM - MINOR_SHARE : THRESHOLD)) break
+      chosen.push(tableLock(table))
+      rest = rest.filter((lock) => tableIdOf(lock) !== table.id)
+    }
+    return chosen.sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  #tableOf(request: LockRequest): TableDefinition | null {
+    const id = tableIdOf(request)
+    return id === null ? null : this.#holder.group.state.tables.definitions.tableById(id)
+  }
+}
+
+/** The lock of a per-user table would block all of its owners (P13), and any stops a backfill that has no job (P21). */
+function mayEscalate(actor: Actor, definitions: Definitions, table: TableDefinition): boolean {
+  const stopsBackfill = isBeingChanged(table) && table.pending === undefined
+  return table.kind === 'shared' && !stopsBackfill && mayWrite(actor, definitions, table)
+}
+
+/** The share of a holder's limits that these locks take, together with `count` others of `bytes` bytes. */
+function shareOf(locks: readonly LockRequest[], count = 0, bytes = 0): number {
+  const total = locks.reduce((sum, { name }) => sum + CLAIM_BYTES + name.length, bytes)
+  return Math.max((count + locks.length) / limits.sqlHolderLocks, total / limits.sqlHolderLockBytes)
+}
+
+/** Null unless it is a row lock. */
+function tableIdOf({ name }: LockRequest): number | null {
+  return name[0] === LOCK_KINDS.row ? tableAt(name.slice(1)) : null
+}
+
+function tableLock({ oid }: TableDefinition): LockRequest {
+  return objectLock(must(oid, 'OID of a table'), 'exclusive')
+}
