@@ -27,16 +27,22 @@ export class CostLimitExceeded extends Error {
 export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'> &
   Partial<Pick<CostMeter, 'progress'>>
 
-/** This many GIN tokens or records take a few tens of milliseconds at most, in any phase of a write. */
+/** This many GIN tokens take a few tens of milliseconds at most, in any phase of a write. */
 export const PROGRESS_TOKENS = 8_192
-/** So does work of this cost. */
-const PROGRESS_COST = 10_000_000
+/** Looking for a record in vain, or storing one, takes as long as this many tokens. */
+export const RECORD_TOKENS = 8
+/** Charges count as progress in steps of this size. A slow machine can take five times as long as they say. */
+const PROGRESS_COST = 2_000_000
+/** The first step is longer, so that ordinary commands send no heartbeats. */
+const FIRST_PROGRESS_COST = 5_000_000
 
 export class CostMeter {
   /** F19, O16: called during a long write, so that the node can send heartbeats. It must not use the engine. */
   onProgress: (() => void) | null = null
   /** The limit that has ended the command, if any. */
   exceeded: Resource | null = null
+  /** O16: the command changes so many rows that it takes several times as long as its charges say. */
+  isUndercharged = false
   #cost = 0
   #progress = 0
   #heldBytes = 0
@@ -48,6 +54,7 @@ export class CostMeter {
   /** Starts a command, or another attempt at it. A meter that is not enforced only counts. */
   begin(isEnforced: boolean, costLimit: number = limits.commandCost): void {
     this.exceeded = null
+    this.isUndercharged = false
     this.#cost = 0
     this.#progress = 0
     this.#heldBytes = 0
@@ -73,7 +80,7 @@ export class CostMeter {
 
   /** From now on, the command's charges count as progress. */
   reportCharges(): void {
-    this.#nextStop = Math.min(this.#nextStop, this.#cost + PROGRESS_COST)
+    this.#nextStop = Math.min(this.#nextStop, this.#cost + FIRST_PROGRESS_COST)
   }
 
   /** Ends the command now if it cannot afford `units`, which it is certain to be charged later. */

@@ -17,6 +17,8 @@ const STEPS = 20
  * of the period left, so this covers a machine that takes two and a half times as long as the meter says.
  */
 const STEP_MS = 1_250
+/** O16: the rows of a large commit outgrow the CPU caches and the young generation. */
+const LARGE_COMMIT_FACTOR = 3
 
 export class BusyPeriod {
   untilMs = 0
@@ -28,9 +30,10 @@ export class BusyPeriod {
   }
 
   /** Counts a command that has ended. Replicas agree that one exceeds a limit, but not on how far it got. */
-  count({ cost, exceeded }: CostMeter, stampMs: number): void {
+  count({ cost, exceeded, isUndercharged }: CostMeter, stampMs: number): void {
     const stepCost = limits.commandCost / STEPS
-    this.#rest += exceeded === null ? cost : limits.commandCost
+    const counted = isUndercharged ? Math.min(LARGE_COMMIT_FACTOR * cost, limits.commandCost) : cost
+    this.#rest += exceeded === null ? counted : limits.commandCost
     if (this.#rest < stepCost) return
     const untilMs = Math.max(this.untilMs, stampMs) + STEP_MS * Math.floor(this.#rest / stepCost)
     this.untilMs = Math.min(untilMs, stampMs + limits.sqlHolderExtensionMs)

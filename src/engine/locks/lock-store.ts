@@ -9,6 +9,7 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { type Meter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { readClient, readRequest, writeClient, writeRequest } from './lock-codec.ts'
 import { LOCK_KINDS } from './lock-request.ts'
 import {
@@ -163,7 +164,11 @@ export class LockStore {
   }
 
   /** Removes the holders' waiting requests and the grants that `isReleased` selects. Returns the locks that had any. */
-  remove(holders: readonly StoredHolder[], isReleased: (grant: LockClaim) => boolean): Set<StoredLock> {
+  remove(
+    holders: readonly StoredHolder[],
+    isReleased: (grant: LockClaim) => boolean,
+    meter: Meter,
+  ): Set<StoredLock> {
     const removed: StoredClaim[] = []
     for (const holder of holders) {
       const { waiting, grants } = holder
@@ -177,6 +182,7 @@ export class LockStore {
     }
     const locks = new Set<StoredLock>()
     for (const claim of removed) {
+      meter.progress?.(1)
       locks.add(claim.lock)
       this.#count(claim, -1)
     }
@@ -184,6 +190,7 @@ export class LockStore {
       for (const claim of removed) this.#count(claim, 1)
     })
     for (const lock of locks) {
+      meter.progress?.(RECORD_TOKENS)
       const { grants, queue } = lock
       this.#setClaims(lock, grants.filter(isCounted), queue.length > 0 ? queue.filter(isCounted) : queue)
       if (lock.grants.length > 0 || lock.queue.length > 0) continue

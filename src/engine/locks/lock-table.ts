@@ -288,7 +288,7 @@ export class LockTable implements LocksView {
 
   #free(holders: readonly StoredHolder[], isReleased: (grant: LockClaim) => boolean): void {
     for (const { claims } of holders) this.#meter.charge(CLAIM_COST + claims * STEP_COST)
-    for (const lock of this.store.remove(holders, isReleased)) {
+    for (const lock of this.store.remove(holders, isReleased, this.#meter)) {
       this.#meter.charge(CLAIM_COST + sizeOf(lock) * STEP_COST)
       if (lock.queue.length > 0) this.grantWaiters(lock)
       if (lock.name[0] === LOCK_KINDS.privateTable)

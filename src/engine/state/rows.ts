@@ -6,7 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
-import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
+import { CostLimitExceeded, CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import { isHotRow } from '../keyspace/collections/hot-rows.ts'
@@ -182,6 +182,7 @@ export class Rows {
       } catch (error) {
         miss ??= error
         if (error instanceof CostLimitExceeded) break
+        this.#meter.progress(RECORD_TOKENS)
       }
     }
     if (miss !== null) throw miss
@@ -359,7 +360,7 @@ export class Rows {
       const store = this.#store
       if (store.putHot !== undefined && value !== null && isHotRow(key, value)) store.putHot(key, value)
       else store.put(key, value)
-      this.#meter.progress(1)
+      this.#meter.progress(RECORD_TOKENS)
     },
   }
 

@@ -61,6 +61,7 @@ export class StoredRows {
     this.miss = null
     this.cachedCost = 0
     this.#blockedMs = 0
+    this.#waitedFor = null
   }
 
   /** The attempt is over. */
@@ -134,6 +135,9 @@ export class StoredRows {
   }
 
   #wholeValue(key: ByteString): Buffer | null {
+    // The store would search its files only to miss again.
+    const known = this.#waitedFor?.get(key)
+    if (known !== undefined && !(known instanceof ValuePrefix)) return known
     try {
       return this.#store.get(key)
     } catch (error) {

@@ -3,6 +3,7 @@
  * to the same plan on every node, whether or not it was cached.
  */
 
+import type { ByteString } from '../../lib/bytes.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
 import { callSteps, callSurcharge, STEP_COST } from '../../sql/functions/costs.ts'
@@ -34,6 +35,8 @@ export interface CompiledTarget {
 }
 
 export interface CompiledConflict {
+  /** O16: the keys of the rows that earlier batches of the statement have written. */
+  readonly written?: ReadonlySet<ByteString>
   readonly arbiter: number
   readonly assignments: readonly CompiledAssignment[] | null
   readonly condition: Evaluate | null

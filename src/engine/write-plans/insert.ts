@@ -137,7 +137,7 @@ class Upsert {
 
   #update(key: ByteString, excluded: NewRow, assignments: readonly CompiledAssignment[]): void {
     const { shape, keyspace, meter } = this.#rows
-    if (this.#taken.has(key)) throw new SqlFailure('SECOND_CHANGE')
+    if (this.#taken.has(key) || this.#conflict.written?.has(key)) throw new SqlFailure('SECOND_CHANGE')
     this.#rows.lock(key, 'no key update')
     const bytes = this.#rows.get(key) as Buffer
     const { condition, defer } = this.#conflict

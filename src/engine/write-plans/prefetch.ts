@@ -4,6 +4,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
@@ -28,6 +29,8 @@ export function writePlanKeys(
   for (let at = 1; at < args.length; at += 2) {
     const template = decodeTemplate(args[at] as Buffer)
     const inputs = decodeInputs(args[at + 1] as Buffer)
+    // O16: no heartbeat can leave during a prefetch, so a large plan loads its rows as it runs.
+    if (inputs.keys.length + inputs.rows.length > limits.sqlChangedRows) continue
     const target = template.kind === 'insert' ? template.source : template.target
     const searched = target === null ? null : tables.definitions.tableById(target.table)
     if (searched !== null) {

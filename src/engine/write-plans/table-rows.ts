@@ -169,35 +169,32 @@ export class TableRows {
     return this.#expiredSeq > 0 && seqOf(bytes) <= this.#expiredSeq
   }
 
-  /** Loads the rows with these keys. All that are not in memory cause a single miss. */
-  need(keys: readonly ByteString[]): void {
-    if (keys.length > 1) this.#context.rows.need(keys.map((key) => this.keyspace.row(key)))
-  }
-
   /**
-   * The same for rows of unknown size: a sample determines how many more can be fetched together. All of them stay in
+   * Loads the rows with these keys: a sample determines how many more can be fetched together. All of them stay in
    * memory until the command ends, so their total size is limited.
    */
   needSome(keys: readonly ByteString[]): void {
     const first = sampleOf(keys)
-    this.need(first)
-    const firstBytes = this.#sizeOf(first)
+    const firstBytes = this.#load(first)
     if (first.length === keys.length) return this.#budget.takeFound(firstBytes)
     let rowBytes = firstBytes / first.length
     for (let at = 0; at < keys.length; ) {
       const most = MORE_ROWS * Math.max(at, FIRST_ROWS)
       const room = Math.floor(this.#budget.foundBytesLeft / (rowBytes + 1) / 2)
       const next = keys.slice(at, at + Math.max(FIRST_ROWS, Math.min(room, most)))
-      this.need(next)
-      const size = this.#sizeOf(next)
+      const size = this.#load(next)
       this.#budget.takeFound(size)
       at += next.length
       rowBytes = Math.max(rowBytes, size / next.length)
     }
   }
 
-  #sizeOf(keys: readonly ByteString[]): number {
-    return keys.reduce((sum, key) => sum + (this.#stored(key)?.length ?? 0), 0)
+  /** Returns the size of the rows. All that are not in memory cause a single miss. */
+  #load(keys: readonly ByteString[]): number {
+    const { rows } = this.#context
+    const storageKeys = keys.map((key) => this.keyspace.row(key))
+    if (keys.length > 1) rows.need(storageKeys)
+    return storageKeys.reduce((sum, key) => sum + (rows.get(key)?.length ?? 0), 0)
   }
 
   /**
@@ -235,11 +232,12 @@ export class TableRows {
     return found === null || (this.#expiredSeq > 0 && this.get(found) === null) ? null : found
   }
 
-  /** O16: a large local run takes longer than its charges say, and must not let the node's lock lease expire. */
+  /** O16: a large write takes longer than its charges say, and must not let lock leases expire. */
   expectRows(count: number): void {
     const { rowLimit, rows } = this.#budget
-    if (this.#context.replicated === null && isLargeCommit(rowLimit, rows + count))
-      this.meter.requireFullLimit()
+    if (!isLargeCommit(rowLimit, rows + count)) return
+    if (this.#context.replicated === null) this.meter.requireFullLimit()
+    else this.meter.isUndercharged = true
   }
 
   /**
@@ -389,6 +387,7 @@ export class TableRows {
     const needed: ByteString[] = []
     const hasTombstones = this.shape.hasKey && this.#readsTombstones
     for (const { before, after, key, left, entered } of steps) {
+      this.meter.progress(1)
       if (hasTombstones && after !== null && before?.key !== key) needed.push(this.keyspace.deleted(key))
       for (const entry of left) if (isShared(entry)) needed.push(entry.key)
       for (const entry of entered) if (entry.holder !== null) needed.push(entry.key)
@@ -403,8 +402,10 @@ export class TableRows {
    * conflicting row may be large and ends the statement anyway. Throws SqlFailure.
    */
   #needFree(steps: readonly Step[]): void {
+    const moved = steps.filter(({ before, after, key }) => after !== null && before?.key !== key)
+    if (moved.length === 0) return
     const left = new Set(steps.map(({ before }) => before?.key))
-    const entered = steps.filter(({ after, key }) => after !== null && !left.has(key))
+    const entered = moved.filter(({ key }) => !left.has(key))
     for (let at = 0, size = FIRST_ROWS; at < entered.length; at += size, size = MORE_ROWS * FIRST_ROWS) {
       const taken: Step[] = []
       this.#context.rows.needEach(entered.slice(at, at + size), (step) => {

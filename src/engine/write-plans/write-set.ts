@@ -5,7 +5,7 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { type CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { indexAt, keySuffix, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { NO_VALUE } from './gin-entries.ts'
 
@@ -135,6 +135,14 @@ export class WriteSet {
     return sum
   }
 
+  /** The memory of the tables whose records `other` does not share. */
+  bytesNotIn(other: WriteSet): number {
+    let sum = TABLE_BYTES * this.#tables.size
+    for (const [table, { records, heldBytes }] of this.#tables)
+      if (records !== other.writesOf(table).records) sum += heldBytes
+    return sum
+  }
+
   get(key: ByteString): WrittenRecord | undefined {
     return this.#tables.get(tableAt(key))?.records.get(key)
   }
@@ -153,7 +161,7 @@ export class WriteSet {
     if (records.length === 0) return this
     const tables = new Map(this.#tables)
     let supersededBytes = this.supersededBytes + PATH_BYTES * records.length + TABLE_BYTES * tables.size
-    for (const [table, added] of byTable(records)) {
+    for (const [table, added] of byTable(records, meter)) {
       let writes = this.writesOf(table)
       const all = writes.records.withAll([...added.keys()].sort(), (key, old) => {
         const given = added.get(key) as WrittenRecord
@@ -163,7 +171,7 @@ export class WriteSet {
           writes = counted(writes, key, old, -1)
         }
         writes = counted(writes, key, record, 1)
-        meter.progress(1)
+        meter.progress(RECORD_TOKENS)
         return record
       })
       tables.set(table, { ...writes, records: all })
@@ -213,11 +221,15 @@ export class WriteSet {
   }
 }
 
-function byTable(records: WrittenRecords): Map<number, Map<ByteString, WrittenRecord>> {
+function byTable(
+  records: WrittenRecords,
+  meter: Pick<CostMeter, 'progress'>,
+): Map<number, Map<ByteString, WrittenRecord>> {
   const tables = new Map<number, Map<ByteString, WrittenRecord>>()
   for (const [key, record] of records) {
     const table = tableAt(key)
     tables.set(table, (tables.get(table) ?? new Map()).set(key, record))
+    meter.progress(1)
   }
   return tables
 }

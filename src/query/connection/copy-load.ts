@@ -17,7 +17,6 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { reportOfFailure } from '../../sql/printer/error-report.ts'
 import { maskOf } from '../../sql/privileges/securable.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
@@ -35,7 +34,7 @@ import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { copyRefusal, mayBePrivate } from '../write-sets/private-tables.ts'
+import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { TableAppender } from '../write-sets/table-appender.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
@@ -309,14 +308,7 @@ export class CopyLoad {
 export function copyRowLimit(call: StatementCall, table: TableDefinition): RowLimitName {
   const { transaction, environment } = call
   if (transaction === null) return 'sqlChangedRows'
-  const run = workOf({ ...call, transaction })
-  const isCopyFree = transaction.state.writeSet.isPrivate(table.id) || call.tables.rowsOf(table.id) === 0
-  const appends =
-    isCopyFree &&
-    mayBePrivate(run, table) &&
-    copyRefusal(run, table) === null &&
-    fileColumnsOf(table).length === 0
-  return appends ? 'sqlChangedRows' : rowLimitOf(environment)
+  return isCopyCheap(workOf({ ...call, transaction }), table) ? 'sqlChangedRows' : rowLimitOf(environment)
 }
 
 /** Throws SqlFailure. */

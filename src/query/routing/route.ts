@@ -12,7 +12,7 @@ import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
-import { mayBeLarge } from '../write-sets/private-tables.ts'
+import { hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
 import { usesSession } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
 
@@ -98,6 +98,11 @@ export function planRowLimit(call: StatementCall): RowLimitName {
   return prefersOtherRoute ? 'sqlChangedRows' : rowLimitOf(call.environment)
 }
 
+/** O17: the same for a plan that is not part of a command. A large load goes on as a query, which can use a copy. */
+export function soleRowLimit(call: StatementCall, { table }: PreparedWrite): RowLimitName {
+  return mayBeLarge(call) && hasLittleToCopy(call, table) ? 'sqlChangedRows' : planRowLimit(call)
+}
+
 export function isDeclined(route: ChosenRoute | StatementError): route is 'transaction' | StatementError {
   return route === 'transaction' || typeof route !== 'string'
 }
@@ -176,7 +181,7 @@ function queryWrite({ clusterVersion, isRequest, transaction }: RoutingState): C
 }
 
 /** Batches cannot be taken back, but sequence and advisory lock functions make a query run several times. */
-function writesOnce({ relations, sequences, advisoryLocks }: StatementUses): boolean {
+export function writesOnce({ relations, sequences, advisoryLocks }: StatementUses): boolean {
   return !sequences && !advisoryLocks && relations.filter(({ use }) => use === 'write to').length === 1
 }
 

@@ -16,6 +16,17 @@ export class Stagings {
     return () => void this.#finished.add(writes)
   }
 
+  /** Like current(), but a version that is of no use loses its private records too, and remains of no use. */
+  withoutStaged(given: WriteSet): WriteSet {
+    const emptied = (writeSet: WriteSet, table: number): WriteSet => {
+      const writes = writeSet.writesOf(table)
+      return writes.heldBytes === 0
+        ? writeSet
+        : writeSet.withWrites(table, { ...writes, records: NO_WRITES.records, heldBytes: 0 })
+    }
+    return this.current(given) ?? given.privateIds.reduce(emptied, given)
+  }
+
   /** The same changes without the records that are stored by now. Null if the store has other changes too. */
   current(given: WriteSet): WriteSet | null {
     let writeSet = given

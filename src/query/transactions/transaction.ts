@@ -28,6 +28,7 @@ import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
 import { ReadLog } from './read-log.ts'
+import { type SavedState, Savepoints } from './savepoints.ts'
 import { TransactionSnapshot } from './snapshot.ts'
 import { Stagings } from './stagings.ts'
 import { TransactionSchema } from './transaction-schema.ts'
@@ -52,11 +53,7 @@ export interface TransactionState {
   readonly notifications: PendingNotifications
 }
 
-export interface TransactionSavepoint {
-  readonly state: TransactionState
-  /** The holder's last command. */
-  readonly command: number
-}
+export type TransactionSavepoint = Readonly<SavedState<TransactionState>>
 
 /** What a transaction needs of its session. */
 interface TransactionOwner {
@@ -96,7 +93,7 @@ export class Transaction implements ReadingTransaction {
   readonly rewrittenTables: TableDefinition[] = []
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
-  readonly #savepoints: TransactionSavepoint[] = []
+  readonly #savepoints = new Savepoints<TransactionState>()
   #state = INITIAL
   #snapshot: TransactionSnapshot | null = null
   #isStarted = false
@@ -145,7 +142,7 @@ export class Transaction implements ReadingTransaction {
   /** Whether staging now would make its last savepoint useless. */
   get hasWrittenSinceSavepoint(): boolean {
     const { writeSet } = this.#state
-    const saved = this.#savepoints.at(-1)?.state.writeSet
+    const saved = this.#savepoints.last?.writeSet
     const current = saved && this.stagings.current(saved)
     const hasChanged = (id: number): boolean =>
       current?.writesOf(id).records !== writeSet.writesOf(id).records
@@ -212,6 +209,17 @@ export class Transaction implements ReadingTransaction {
     if (this.#isEnded) return
     this.#state = { ...state, writeSet: this.stagings.current(state.writeSet) ?? state.writeSet }
     this.#memory.take(Math.min(0, this.#heldBytes(this.#state) - this.#memory.bytes), 'The transaction')
+  }
+
+  /** P23: frees the records that have been staged, also in the savepoints. */
+  forgetStaged(): void {
+    this.#savepoints.shrink((writeSet) => this.stagings.withoutStaged(writeSet))
+    this.restore(this.#state)
+  }
+
+  /** The memory that it can still take. */
+  get freeBytes(): number {
+    return limits.queryBytes - this.#heldBytes(this.#state)
   }
 
   /** Whether a read of the table may skip the snapshot, and use the applied state and the write set directly. */
@@ -287,20 +295,17 @@ export class Transaction implements ReadingTransaction {
 
   /** It keeps its version of the state in memory until it is released. */
   savepoint(): TransactionSavepoint {
-    const savepoint = { state: this.#state, command: this.#session.holder?.lastCommand ?? 0 }
-    this.#savepoints.push(savepoint)
-    return savepoint
+    return this.#savepoints.add(this.#state, this.#session.holder?.lastCommand ?? 0)
   }
 
   /** Forgets the savepoint and all later ones. */
   releaseSavepoint(savepoint: TransactionSavepoint): void {
-    const at = this.#savepoints.lastIndexOf(savepoint)
-    if (at >= 0) this.#savepoints.length = at
+    this.#savepoints.release(savepoint)
   }
 
   /** Restores the state and releases the later locks. The savepoint remains, but later ones are forgotten. */
   rollBackTo(savepoint: TransactionSavepoint, done: () => void): void {
-    this.#savepoints.length = this.#savepoints.lastIndexOf(savepoint) + 1
+    this.#savepoints.releaseAfter(savepoint)
     this.restore(savepoint.state)
     this.#releaseLocks(savepoint.command, done)
   }
@@ -343,7 +348,7 @@ export class Transaction implements ReadingTransaction {
     this.#isEnded = true
     this.schema.end(null)
     this.#state = INITIAL
-    this.#savepoints.length = 0
+    this.#savepoints.clear()
     this.#memory.release()
     this.#snapshot?.evict()
   }
@@ -354,20 +359,14 @@ export class Transaction implements ReadingTransaction {
     else holder.release(command, done)
   }
 
-  #heldBytes({ draft, notifications, writeSet }: TransactionState): number {
-    const oldest = this.#savepoints[0]?.state
+  #heldBytes(state: TransactionState): number {
     return (
-      NOTIFICATION_FACTOR * notifications.bytes +
-      this.#withVersions(writeSet, oldest?.writeSet) +
-      this.#withVersions(draft, oldest?.draft) +
+      NOTIFICATION_FACTOR * state.notifications.bytes +
+      state.writeSet.heldBytes +
+      state.draft.heldBytes +
+      this.#savepoints.bytesBesides(state) +
       (this.#snapshot?.reads?.heldBytes ?? 0)
     )
-  }
-
-  /** Savepoints may keep all that was replaced since the oldest of them. */
-  #withVersions<Part extends WriteSet | SchemaDraft>(part: Part, oldest = part): number {
-    const kept = this.#savepoints.length * Math.max(part.heldBytes, oldest.heldBytes)
-    return part.heldBytes + Math.min(kept, part.supersededBytes - oldest.supersededBytes)
   }
 }
 

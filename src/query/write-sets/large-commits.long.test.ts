@@ -1,7 +1,9 @@
 /** Large commits (O16, O17), with the limits on rows and locks at a hundredth of their size. */
+
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
@@ -165,7 +167,10 @@ test('O16: a statement that waits to escalate leaves its rows to the other write
 })
 
 test('O16: a holder escalates a table that it writes before one that it only references', async () => {
-  const a = await open('CREATE TABLE pair (id int PRIMARY KEY, x int REFERENCES t, y int REFERENCES t)')
+  const a = await open(
+    'CREATE TABLE pair (id int PRIMARY KEY, x int REFERENCES t, y int REFERENCES t)',
+    'INSERT INTO pair SELECT -generate_series(1, 20)',
+  )
   const pairs = 'INSERT INTO pair SELECT n, n, n + 200 FROM generate_series(1, 90) n'
   assert.equal(await run(a, 'BEGIN', pairs, TABLE_LOCKS), 'pair')
 })
@@ -262,4 +267,79 @@ test('O17: so does one whose deferred keys are too expensive', async (t) => {
   const a = await open(`CREATE TABLE c (${keys})`, 'INSERT INTO c DEFAULT VALUES')
   t.after(lowerLimits({ sqlChangedRows: 20, sqlCopiedRows: 1_000, commandCost: 12_000_000 }))
   assert.equal(await run(a, 'DELETE FROM t WHERE id > 200', 'SELECT count(*) FROM t'), '200')
+})
+
+test('O16: the batches of a statement behave as one statement', async () => {
+  const a = await open(
+    'CREATE TABLE tree (id int PRIMARY KEY, up int REFERENCES tree, at timestamptz DEFAULT now())',
+    'INSERT INTO tree SELECT -generate_series(1, 20)',
+  )
+  const rows = (row: (at: number) => string): string => `VALUES ${times(100, (at) => [`(${row(at)})`])}`
+  for (const [expected, ...statements] of [
+    [
+      '100,1',
+      `INSERT INTO tree ${rows((at) => `${at}, 99`)}`,
+      'SELECT count(*), count(DISTINCT at) FROM tree WHERE up = 99',
+    ],
+    ['23503', `INSERT INTO tree ${rows((at) => `${at}, ${at === 3 ? 100 : 99}`)}`],
+    ['23503', 'WITH w AS (INSERT INTO tree SELECT n, n - 1 FROM generate_series(1, 99) n) SELECT'],
+    ['23505', `INSERT INTO tree ${rows((at) => `${at % 99}`)}`],
+    ['21000', `INSERT INTO tree ${rows((at) => `${at % 99}`)} ON CONFLICT (id) DO UPDATE SET up = -1`],
+    ['23505', 'UPDATE t SET a = -(a % 99) WHERE id <= 100'],
+    [
+      '100',
+      'UPDATE t SET a = CASE WHEN id > 40 THEN 141 - a ELSE -a END WHERE id <= 100',
+      'SELECT a FROM t WHERE id = 41',
+    ],
+    [
+      '450',
+      `UPDATE t SET id = id + 50 WHERE id IN (${times(100, (at) => [`${351 + at}`])})`,
+      'SELECT max(id) FROM t',
+    ],
+  ]) {
+    assert.equal(await run(a, 'BEGIN', ...statements), expected, statements[0])
+    await run(a, 'ROLLBACK')
+  }
+})
+
+test('O16: no local run of a large statement does more than a batch', async (t) => {
+  const a = await open()
+  const runs = t.mock.method(TableRows.prototype, 'change')
+  for (const sql of [
+    insert(1_000, 200),
+    'UPDATE t SET a = -a WHERE id <= 200',
+    'DELETE FROM t USING t other WHERE t.id = 2 * other.id',
+  ])
+    assert.equal(await run(a, 'BEGIN', sql, 'ROLLBACK'), '')
+  assert.equal(Math.max(...runs.mock.calls.map(({ arguments: [changes] }) => changes.length)), 5)
+})
+
+test('O17: a load into an empty table uses a copy, unless the table has another writer', async () => {
+  for (const statements of [
+    [insert(1, 100)],
+    [`INSERT INTO t VALUES ${times(100, (at) => [`(${at + 1})`])}`],
+    ['BEGIN', insert(1, 50), insert(51, 50), 'COMMIT'],
+  ])
+    for (const hasRival of [false, true]) {
+      const a = new LocalSession()
+      await run(a, TABLE)
+      if (hasRival) await run(another(a), 'BEGIN', insert(0, 1))
+      const { id } = a.node.table('t')
+      assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '100')
+      assert.equal(a.node.table('t').id === id, hasRival)
+    }
+})
+
+test('O17: repeated large updates under savepoints turn to a copy before memory runs out', async (t) => {
+  const a = await open("UPDATE t SET v = repeat('x', 600) WHERE id <= 200")
+  t.after(lowerLimits({ sqlCopiedRows: 1_000, queryBytes: 670_000, sqlChangedBytes: 167_000 }))
+  const update = (rows: number): string => `UPDATE t SET a = a + 1000 WHERE id <= ${rows}`
+  const updates = [
+    update(200),
+    ...times(8, (at) => [`SAVEPOINT s${at}`, update(200)]),
+    ...times(20, () => ['SAVEPOINT small', update(20)]),
+  ]
+  const value = 'SELECT a FROM t WHERE id = 1'
+  assert.equal(await run(a, 'BEGIN', ...updates, 'ROLLBACK TO small', value), '28001')
+  assert.equal(await run(a, 'ROLLBACK TO s0', 'COMMIT', value), '1001')
 })

@@ -26,7 +26,7 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
-import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
@@ -37,10 +37,14 @@ import { hasTooManyTokens } from './size-errors.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 import { waitForTable } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
-import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
+import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep, workOf } from './work.ts'
 
 /** Without lock escalation, a holder with fewer free locks than this makes its tables private while it still can. */
 const SPARE_LOCKS = 256
+/** O17: a table is nearly empty with this share of sqlChangedRows, which is one batch of a copy. */
+const NEARLY_EMPTY = 0.2
+/** O17: the share of a transaction's memory that a copy needs for the records that it has yet to stage. */
+const COPY_MEMORY_SHARE = 0.375
 
 /** An account with the role `user` must not block the other writers of a table (P13). */
 export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environment' | 'actor'>): boolean {
@@ -64,6 +68,58 @@ function isEligible({ call }: TransactionWork, table: TableDefinition): boolean 
     table.kind === 'shared' &&
     linked.every((each) => mayWrite(call.actor, call.definitions, each))
   )
+}
+
+/** O17: whether the table is private already, or has hardly any committed rows. */
+export function hasLittleToCopy(
+  { transaction, tables }: StatementCall,
+  { id, kind }: TableDefinition,
+): boolean {
+  const writeSet = transaction?.state.writeSet
+  if (writeSet?.isPrivate(id)) return true
+  return (
+    kind === 'shared' &&
+    tables.rowsOf(id) - (writeSet?.addedRows(id) ?? 0) <= NEARLY_EMPTY * limits.sqlChangedRows
+  )
+}
+
+/** O17: such a copy waits for nobody, and spares all clients the stall of a large commit. */
+export function isCopyCheap(run: TransactionWork, table: TableDefinition): boolean {
+  const { host, call } = run
+  if (!hasLittleToCopy(call, table) || !isCopyPossible(run, table)) return false
+  const holder = holderOf(host, call.session)
+  return linkedTables(call.transaction.schema.newest, table).every(
+    ({ oid = 0 }) => !holder.isBlocked(objectLock(oid, 'exclusive')),
+  )
+}
+
+function isCopyPossible(run: TransactionWork, table: TableDefinition): boolean {
+  return mayBePrivate(run, table) && copyRefusal(run, table) === null && fileColumnsOf(table).length === 0
+}
+
+/**
+ * O17: a table to copy although the write set fits into a large commit. Either its copy is cheap, or memory is so short
+ * that a savepoint, which keeps the write set, would leave no room for a later copy.
+ */
+function tableToCopyEarly(call: TransactionWork['call']): TableDefinition | undefined {
+  const { transaction } = call
+  const { writeSet } = transaction.state
+  if (!isLargeCommit(transaction.rowLimit, writeSet.total('changedRows', false))) return undefined
+  const run = workOf(call)
+  const isShort = transaction.freeBytes < COPY_MEMORY_SHARE * limits.queryBytes
+  return largestTables(call).find((table, rank) =>
+    isShort && rank === 0
+      ? isCopyPossible(run, table)
+      : writeSet.addedRows(table.id) > NEARLY_EMPTY * limits.sqlChangedRows && isCopyCheap(run, table),
+  )
+}
+
+/** The written tables that are not private, largest first. */
+function largestTables({ transaction }: TransactionWork['call']): TableDefinition[] {
+  const { writeSet } = transaction.state
+  return [...writeSet.tableIds]
+    .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
+    .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
 }
 
 /** Why the table is not copied unasked; null if it is. The hint also allows the copies of `others`. */
@@ -105,20 +161,21 @@ function sourceRefusal({ call }: TransactionWork, table: TableDefinition): SqlFa
 export function makeRoom(run: TransactionWork): WorkStep {
   const { transaction } = run.call
   const step: WorkStep = (done) => {
-    const { writeSet } = transaction.state
+    const copy = ({ oid }: TableDefinition): void =>
+      inSequence([makePrivate(run, must(oid, 'OID of a table')), step])(done)
+    const early = tableToCopyEarly(run.call)
+    if (early !== undefined) return copy(early)
     const excess = transaction.excess
     if (excess === null && !needsLocks(run.call)) return stageIfDue(run)(done)
-    const candidates = [...writeSet.tableIds]
-      .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
-      .filter((table) => (needsLocks(run.call) ? mayBePrivate(run, table) : isEligible(run, table)))
-      .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
+    const candidates = largestTables(run.call).filter((table) =>
+      needsLocks(run.call) ? mayBePrivate(run, table) : isEligible(run, table),
+    )
     const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
     // The copy of a table fails if it has uploaded files.
     const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
     // The enclosing statement makes room when it ends. Until then, the limits on locks and memory bound the excess.
     if (chosen !== undefined && isOuterTarget(run, chosen)) return stageIfDue(run)(done)
-    if (chosen !== undefined)
-      return inSequence([makePrivate(run, must(chosen.oid, 'OID of a table')), step])(done)
+    if (chosen !== undefined) return copy(chosen)
     if (excess === null) return stageIfDue(run)(done)
     done(failed((candidates[0] && copyRefusal(run, candidates[0])) ?? excess))
   }
@@ -141,7 +198,12 @@ export function orInCopy(run: TransactionWork, table: TableDefinition, build: Wo
 
 /** Whether makeRoom() has anything to do. */
 export function needsRoom(call: TransactionWork['call']): boolean {
-  return call.transaction.excess !== null || needsLocks(call) || isStagingDue(call.transaction)
+  return (
+    call.transaction.excess !== null ||
+    needsLocks(call) ||
+    isStagingDue(call.transaction) ||
+    tableToCopyEarly(call) !== undefined
+  )
 }
 
 function needsLocks({ session: { holder }, environment }: StatementCall): boolean {

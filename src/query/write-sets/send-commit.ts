@@ -5,6 +5,7 @@ import { clusterError, type StatementError } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { lostRows } from '../../engine/write-plans/private-context.ts'
 import type { Command } from '../../protocol/commands.ts'
+import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { encodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
@@ -37,14 +38,20 @@ export function sendCommit(
   const { actor, control } = caller
   const command = commitCommand(caller, content, stored)
   if (command === null) return done('empty')
-  // The statements did not see what other transactions have added to the schema since.
-  const failure =
-    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
-  if (failure !== null) return done({ kind: 'sql', failure })
-  control.isWriting = true
-  // The schema section has the audit notes.
-  const sender = content.schema === null ? caller : withoutNote(caller)
-  sendWrite(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
+  const send = (): void => {
+    // The statements did not see what other transactions have added to the schema since.
+    const failure =
+      control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
+    if (failure !== null) return done({ kind: 'sql', failure })
+    control.isWriting = true
+    // The schema section has the audit notes.
+    const sender = content.schema === null ? caller : withoutNote(caller)
+    sendWrite(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
+  }
+  // O16: encoding a large commit takes a while, and so does sending it. Heartbeats can leave in between.
+  if (content.state.writeSet.total('changedRows', false) > limits.sqlChangedRows)
+    host.clock.defer(() => host.clock.defer(send))
+  else send()
 }
 
 /** Null if there is nothing to commit. */

@@ -22,11 +22,15 @@ export function stageAll(run: TransactionWork): WorkStep {
  */
 export function isStagingDue(transaction: Transaction): boolean {
   const { writeSet } = transaction.state
+  const bytes = writeSet.total('heldBytes', true)
+  if (bytes === 0) return false
   const share = Math.max(
     writeSet.total('changedRows', true) / limits.sqlChangedRows,
-    writeSet.total('heldBytes', true) / limits.sqlChangedBytes,
+    bytes / limits.sqlChangedBytes,
   )
-  return share > 1 || (share > 0.5 && !transaction.hasWrittenSinceSavepoint)
+  // If there is no room for another version of the records, earlier savepoints give up theirs.
+  const isUseful = share > 0.5 || bytes > transaction.freeBytes
+  return share > 1 || (isUseful && !transaction.hasWrittenSinceSavepoint)
 }
 
 export function stageIfDue(run: TransactionWork): WorkStep {
@@ -45,7 +49,7 @@ function stage(run: TransactionWork, table: number): WorkStep {
     )((failure) => {
       if (failure !== null) return done(failure)
       finish()
-      transaction.restore(transaction.state)
+      transaction.forgetStaged()
       done(null)
     })
   }

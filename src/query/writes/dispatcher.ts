@@ -3,10 +3,12 @@
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
+import { tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { checkRowSecurity } from '../authorization.ts'
 import type { RunStatement, RunTransaction, StatementCall, TransactionCall } from '../call.ts'
@@ -27,6 +29,7 @@ import {
   type ForeignUse,
   isDeclined,
   routingStateOf,
+  soleRowLimit,
 } from '../routing/route.ts'
 import { bytesOfParameters } from '../runtime/kept-values.ts'
 import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
@@ -258,7 +261,17 @@ export class SqlDispatcher {
     done: StatementCallback,
   ): void {
     const { plan } = planned
-    const part = writePart(deps, planned, call, context)
+    const rowLimit = soleRowLimit(call, plan)
+    if (plan.rows.length > limits[rowLimit]) {
+      // O17: replicas know only the higher limit.
+      const error = { kind: 'sql', failure: tooManyRows(rowLimit, plan.rows.length) } as const
+      const route = chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), {
+        route: 'write plan',
+        error,
+      })
+      if (typeof route === 'string') return this.#continueAsQuery(deps, route, call, done, error)
+    }
+    const part = writePart(deps, planned, call, context, rowLimit)
     holdValues(deps, call, context)
     sendCommand(deps, [part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'results')
@@ -280,7 +293,7 @@ export class SqlDispatcher {
   ): void {
     const lastCommand = call.session.holder?.lastCommand ?? 0
     const run = (own: TransactionCall, end: StatementCallback): void => {
-      const part = writePart(deps, planned, own, context)
+      const part = writePart(deps, planned, own, context, soleRowLimit(own, planned.plan))
       holdValues(deps, own, context)
       runPartLocally(deps, own, part, context.nowMs, planned.plan.afterEvent, end)
     }

@@ -17,7 +17,6 @@ import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { runSelect } from '../reads/select.ts'
-import { planRowLimit } from '../routing/route.ts'
 import { failed } from '../runtime/outcome.ts'
 import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
 
@@ -31,9 +30,17 @@ export class InsertSelectFinder implements InputFinder {
   readonly #call: StatementCall
   readonly #computed: ComputedRows
   readonly #context: StatementContext
+  readonly #limit: RowLimitName
   #rounds = 0
 
-  constructor(deps: WriteDeps, call: StatementCall, computed: ComputedRows, context: StatementContext) {
+  constructor(
+    deps: WriteDeps,
+    call: StatementCall,
+    computed: ComputedRows,
+    context: StatementContext,
+    limit: RowLimitName,
+  ) {
+    this.#limit = limit
     this.#deps = deps
     this.#call = call
     this.#computed = computed
@@ -50,7 +57,7 @@ export class InsertSelectFinder implements InputFinder {
     // The last `_seq` of a state that is no newer than the one that will be read.
     const seq = host.group.state.tables.lastSeq
     const changes = this.#changes()
-    const limit = planRowLimit(this.#call)
+    const limit = this.#limit
     // A large transaction takes over, so the number of rows is of no interest.
     const counted = hasLargeTransactions(this.#call.environment) ? limits[limit] : COUNTED_ROWS
     const rows = new InsertRowSink(this.#computed, this.#context, limit, counted)

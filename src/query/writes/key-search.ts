@@ -18,7 +18,6 @@ import { type RowLimitName, tooManyRows } from '../../sql/write-format/row-limit
 import type { SearchSnapshot } from '../../sql/write-format/write-plan.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import { planRowLimit } from '../routing/route.ts'
 import { failed } from '../runtime/outcome.ts'
 import { guardKeyspace, type ReadableState } from '../scans/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../scans/query-task.ts'
@@ -44,9 +43,15 @@ export class TargetKeySearch implements InputFinder {
   readonly #limit: RowLimitName
 
   /** `frame` has the values of the plan. */
-  constructor(deps: WriteDeps, call: StatementCall, access: TargetAccess, frame: EvalFrame, isRead = false) {
-    this.#isRead = isRead
-    this.#limit = isRead ? 'sqlChangedRows' : planRowLimit(call)
+  constructor(
+    deps: WriteDeps,
+    call: StatementCall,
+    access: TargetAccess,
+    frame: EvalFrame,
+    limit: RowLimitName | 'read',
+  ) {
+    this.#isRead = limit === 'read'
+    this.#limit = limit === 'read' ? 'sqlChangedRows' : limit
     this.#deps = deps
     this.#call = call
     this.#access = access

@@ -12,13 +12,15 @@ import type { Evaluate } from '../../sql/expression/expression.ts'
 import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
-import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { SearchSnapshot, WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
+import { PlanBatches, type RunPlanWork } from './plan-batches.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
 import { commitWithInsert, triggerEndedBy } from './triggers/final-insert.ts'
@@ -41,32 +43,43 @@ export function runWritePlanLocally(
   const plan = localPlan(compiledTemplate(template), inputs.found)
   const inputBytes = sizeOfInputs(inputs)
   call.control.heldBytes += inputBytes
-  runLocally(
-    call,
-    (context, statement) =>
-      hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions) ||
-      hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
-        ? null
-        : runStatement(
-            new WritePlanTables(context, header, new WriteBudget(rowLimitOf(call.environment))),
-            plan,
-            { ...inputs, found: null },
-            {
-              values: inputs.values,
-              context: nowMs === undefined ? statement : { ...statement, nowMicros: nowMs * 1000 },
-            },
-          ),
-    (outcome) => {
-      call.control.heldBytes -= inputBytes
-      if (outcome.kind !== 'done') return done(outcome)
-      if (outcome.value !== null) return done({ kind: 'done', value: outcome.value })
-      // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
-      call.control.outdatedPlans++
-      done({ kind: 'again' })
-    },
-    isFresh,
-    true,
-  )
+  const rowLimit = rowLimitOf(call.environment)
+  // A batch must not read what an earlier one has inserted.
+  const readsOwnTable = plan.kind === 'insert' && plan.source?.table === plan.table
+  const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !readsOwnTable
+  const fixedMs = nowMs ?? (isBatched ? new GatewayContext(call.transaction.host, call).nowMs : undefined)
+  const run: RunPlanWork = (work, then) =>
+    runLocally(
+      call,
+      (context, statement) => {
+        if (
+          hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions) ||
+          hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
+        )
+          return null
+        const value = work(new WritePlanTables(context, header, new WriteBudget(rowLimit)), {
+          values: inputs.values,
+          context: fixedMs === undefined ? statement : { ...statement, nowMicros: fixedMs * 1000 },
+        })
+        return { kind: 'done', value } as const
+      },
+      (outcome) => {
+        if (outcome.kind !== 'done') return then(outcome)
+        if (outcome.value !== null) return then(outcome.value)
+        // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
+        call.control.outdatedPlans++
+        then({ kind: 'again' })
+      },
+      isFresh,
+      true,
+    )
+  const end: typeof done = (outcome) => {
+    call.control.heldBytes -= inputBytes
+    done(outcome)
+  }
+  const local = { ...inputs, found: null }
+  if (isBatched) new PlanBatches(call, plan, local, run).run(end)
+  else run((tables, frame) => runStatement(tables, plan, local, frame), end)
 }
 
 /** A row that has not changed since the search still matches, and its condition can be a list of thousands of rows. */

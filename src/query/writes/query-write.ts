@@ -13,11 +13,11 @@ import type { StatementCall, TransactionCall } from '../call.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
-import { chooseRoute, routingStateOf } from '../routing/route.ts'
+import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { mayBePrivate } from '../write-sets/private-tables.ts'
+import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { exceedsCommit } from '../write-sets/size-errors.ts'
 import { workOf } from '../write-sets/work.ts'
 import { beginLargeWrite, cascadesOf } from './large-write.ts'
@@ -125,6 +125,13 @@ function runAtAnySize(
   else begin(deps, call, query, afterAttempt)
 }
 
+/** O17: whether the copy is cheap, and runAtAnySize() can turn to it. */
+function prefersCopy(call: TransactionCall, { plan: { write, uses } }: PreparedQuery['prepared']): boolean {
+  if (write === null || !writesOnce(uses) || uses.volatileRoutines || call.transaction.batchedTable !== null)
+    return false
+  return cascadesOf(call.definitions, write) !== null && isCopyCheap(workOf(call), write.table)
+}
+
 /** Polls and writes with triggers or policies are frequent and small, so they avoid a command for table locks. */
 function firstStep(deps: WriteDeps, prepared: PreparedQuery['prepared']): typeof lockTables {
   if (polls.has(prepared)) return lockTablesLate
@@ -192,6 +199,7 @@ function execute(
     transaction.restore(state)
     const store = new TransactionWriter(deps, call, frame.context, query, largeTable)
     current = new TriggerWriter(call, store, prepared.plan.uses)
+    current.prefersCopy = () => prefersCopy(call, prepared)
     if (onTooLate !== undefined)
       store.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), prepared.plan.locked)
     if (store.tableLocks?.isTooLate) throw new SqlFailure('CANCELED')

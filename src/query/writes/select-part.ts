@@ -45,7 +45,7 @@ export function selectPart(
       values: frame.values,
       inputs:
         access.keys === null
-          ? new TargetKeySearch(deps, call, access, frame, true)
+          ? new TargetKeySearch(deps, call, access, frame, 'read')
           : { rows: [], keys: keysOf(access, frame), found: null },
       output: { columns: prepared.plan.columns, plan: query, frame },
       rows: [],

@@ -6,11 +6,7 @@
 import type { StatementError } from '../../api/sql.ts'
 import { type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
-import type {
-  CompiledAssignment,
-  CompiledInsert,
-  DeferredConflict,
-} from '../../engine/write-plans/compiled.ts'
+import type { CompiledInsert, DeferredConflict } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
@@ -21,7 +17,7 @@ import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { actionsRunCode, eventsOfOperation, withTriggerAssignments } from '../../sql/binder/fired-triggers.ts'
-import type { RowOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
+import type { RowOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowConflict, TargetRow, Waits } from '../../sql/executor/operators/row-writer.ts'
 import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
@@ -49,6 +45,8 @@ import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
+import { assignmentsOf } from './cell-assignments.ts'
+import { writeInBatches } from './in-place-batches.ts'
 import { endLargeWrite } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
 import { proposalShape } from './row-completer.ts'
@@ -145,6 +143,11 @@ export class TransactionWriter {
 
   get isLarge(): boolean {
     return this.#largeTable !== null
+  }
+
+  /** The newest schema, which local runs use. */
+  get definitions(): Definitions {
+    return this.#call.transaction.schema.newest
   }
 
   get hasRivals(): boolean {
@@ -306,7 +309,7 @@ export class TransactionWriter {
     rows: readonly TargetRow[],
     oldRows?: Map<ByteString, Tuple>,
   ): Waits<readonly (Tuple | null)[]> {
-    return this.#inParts(rows, (part) => this.#change(write, part, oldRows))
+    return this.#inParts(rows, (part) => this.#change(write, part, oldRows), write.verb !== 'delete')
   }
 
   /**
@@ -388,8 +391,17 @@ export class TransactionWriter {
   *#inParts<Row, Outcome>(
     rows: readonly Row[],
     write: (part: readonly Row[]) => Waits<readonly Outcome[]>,
+    isUpdate = false,
   ): Waits<readonly Outcome[]> {
     this.#offeredRows = Math.max(this.#offeredRows, rows.length)
+    const { transaction, environment } = this.#call
+    if (!this.isLarge && isLargeCommit(rowLimitOf(environment), rows.length)) {
+      const outcome = yield* writeInBatches(transaction, rows.length, isUpdate, (from, to) =>
+        this.#outcomeOf(write(rows.slice(from, to))),
+      )
+      if (outcome.kind === 'done') return outcome.value.flat()
+      throw this.requests.stop(outcome)
+    }
     try {
       return yield* write(rows)
     } catch (error) {
@@ -399,6 +411,18 @@ export class TransactionWriter {
         ...(yield* this.#inParts(rows.slice(0, half), write)),
         ...(yield* this.#inParts(rows.slice(half), write)),
       ]
+    }
+  }
+
+  /** Returns the failure of a request, instead of ending the query with it. */
+  *#outcomeOf<T>(work: Waits<T>): Waits<LocalOutcome<T>> {
+    try {
+      return { kind: 'done', value: yield* work }
+    } catch (error) {
+      const { failure } = this.requests
+      if (failure === null) throw error
+      this.requests.failure = null
+      return failure
     }
   }
 
@@ -560,21 +584,4 @@ export class TransactionWriter {
     if (answer.kind === 'done') return answer.value
     throw this.requests.stop(answer)
   }
-}
-
-/** `valuesOf` finds the values that the query has computed for the row that is being written. */
-function assignmentsOf(
-  cells: readonly WrittenCell[],
-  valuesOf: (row: Tuple, frame: EvalFrame) => readonly Value[],
-): readonly CompiledAssignment[] {
-  return cells.map(({ column, index, field }) => ({
-    column,
-    value:
-      index === null
-        ? null
-        : (row, frame) => {
-            const value = valuesOf(row, frame)[index] as Value
-            return field === undefined ? value : ((value as readonly Value[] | null)?.[field] ?? null)
-          },
-  }))
 }

@@ -5,10 +5,12 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
+import type { RowLimitName } from '../../sql/write-format/row-limit.ts'
 import { projection } from '../../sql/write-plan/encode-result-query.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { BoundPlan } from '../plan-cache.ts'
+import { planRowLimit } from '../routing/route.ts'
 import type { SqlReadOutcome } from '../scans/reads.ts'
 import { InsertSelectFinder } from './insert-select.ts'
 import { TargetKeySearch } from './key-search.ts'
@@ -20,6 +22,7 @@ export function writePart(
   { plan, inputs }: BoundPlan<PreparedWrite>,
   call: StatementCall,
   context: StatementContext,
+  rowLimit: RowLimitName = planRowLimit(call),
 ): StatementPart {
   const given = { values: inputs.values, context }
   const wantsRows = plan.returning.length > 0
@@ -30,7 +33,7 @@ export function writePart(
     step: {
       template: plan.template,
       values,
-      inputs: inputsOf(deps, plan, call, given, values),
+      inputs: inputsOf(deps, plan, call, given, values, rowLimit),
       output,
       rows: plan.rows,
     },
@@ -76,13 +79,14 @@ function inputsOf(
   call: StatementCall,
   given: EvalFrame,
   values: readonly Value[],
+  rowLimit: RowLimitName,
 ): WriteStep['inputs'] {
   const { access, computed } = plan
   const { context } = given
-  if (computed !== null) return new InsertSelectFinder(deps, call, computed, context)
+  if (computed !== null) return new InsertSelectFinder(deps, call, computed, context, rowLimit)
   // P17: with one snapshot, a row that is named by its key may still be invisible.
   if (access !== null && (access.keys === null || call.transaction?.snapshot != null))
-    return new TargetKeySearch(deps, call, access, { values, context })
+    return new TargetKeySearch(deps, call, access, { values, context }, rowLimit)
   const rows = mapRows(plan.rows, (row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
   return { rows, keys: access === null ? [] : keysOf(access, { values, context }), found: null }
 }

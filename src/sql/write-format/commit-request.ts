@@ -60,8 +60,12 @@ export interface CommittedAnswer {
 
 const NOTHING = Buffer.alloc(0)
 
-export function encodeSection(kind: keyof typeof SECTIONS, write: (writer: ByteWriter) => void): Buffer {
-  const writer = new ByteWriter()
+export function encodeSection(
+  kind: keyof typeof SECTIONS,
+  write: (writer: ByteWriter) => void,
+  memory?: Buffer,
+): Buffer {
+  const writer = new ByteWriter(memory)
   writer.u8(SECTIONS[kind])
   write(writer)
   return writer.finish()
@@ -71,8 +75,16 @@ export function sectionReader(section: Buffer): ByteReader {
   return new ByteReader(section.subarray(1))
 }
 
+/** The lengths and the `_seq` of a row. The head of its section takes less. */
+const FRAMING_BYTES = 16
+
 export function encodeCommittedTable({ table, rows, lost }: CommittedTable): Buffer {
-  return encodeSection('rows', (writer) => {
+  // A buffer that grows would copy the rows of a large commit several times.
+  const size = rows.reduce(
+    (sum, { key, bytes }) => sum + FRAMING_BYTES + key.length + (bytes?.length ?? 0),
+    FRAMING_BYTES,
+  )
+  const write = (writer: ByteWriter): void => {
     writer.u32(table)
     writer.list(rows, ({ key, replacedSeq, bytes }) => {
       writer.byteString(key)
@@ -84,7 +96,8 @@ export function encodeCommittedTable({ table, rows, lost }: CommittedTable): Buf
       writer.byteString(key)
       writer.bytes(bytes)
     })
-  })
+  }
+  return encodeSection('rows', write, Buffer.allocUnsafe(size))
 }
 
 export function readCommittedTable(reader: ByteReader): CommittedTable {

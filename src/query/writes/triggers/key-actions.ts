@@ -13,11 +13,25 @@ import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { withoutValues } from '../../privileges/hidden-values.ts'
 import { failed } from '../../runtime/outcome.ts'
+import { keyBatches } from '../in-place-batches.ts'
 import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
 
 export function* enforceKeys(store: TransactionWriter, writer: RowWriter, waiter: Waiter): Pauses {
   const { unchecked } = store
-  if (unchecked.length === 0) return
+  const [first] = unchecked
+  if (first === undefined) return
+  if (unchecked.length === 1) {
+    // O16: these batches can only need checks. The last one takes the general path.
+    const { table } = first.write
+    const batches = keyBatches(store.definitions, table, first.changes).slice(0, -1)
+    for (const changes of batches) {
+      yield* store.run((tables, { context }) => {
+        tables.open(table.id, table.version).onChange?.(changes)
+        tables.keys?.endStatement(context)
+      })
+      first.changes.splice(0, changes.length)
+    }
+  }
   // The last attempt has locked every table that it acts on, so it sees a trigger that was created meanwhile.
   const isEnforced = yield* store.run((tables, { context }) => {
     if (unchecked.some(({ write }) => cascadesToTriggers(tables.definitions, write))) return false

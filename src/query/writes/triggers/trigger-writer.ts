@@ -47,6 +47,8 @@ export class TriggerWriter implements RowWriter {
   readonly #events = new Map<RowOperation, readonly EventCode[]>()
   /** An upsert updates its conflicts after its inserts, but their events must be in the order of the input. */
   readonly #reserved = new Map<ByteString, QueuedEvent>()
+  /** O17: whether the statement should start again on a copy, rather than become a large commit. */
+  prefersCopy: (() => boolean) | null = null
   /** The row whose BEFORE triggers are running, or else those that are being inserted. It locates an error. */
   current: readonly NewRowValues[] = []
 
@@ -66,7 +68,7 @@ export class TriggerWriter implements RowWriter {
   }
 
   get rowLimit(): RowLimitName {
-    return rowLimitOf(this.#call.environment)
+    return this.prefersCopy?.() ? 'sqlChangedRows' : rowLimitOf(this.#call.environment)
   }
 
   get hasRivals(): boolean {

@@ -37,7 +37,7 @@ export type RowCheck = (row: Tuple) => Pauses
 export interface RowWriter {
   /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
   readonly isLarge: boolean
-  /** For a statement that is not large. */
+  /** For a statement that is not large. It is asked only once the rows reach the lower limit. */
   readonly rowLimit: RowLimitName
   /** F7: a routine in the statement may use tables, so each row is stored before the next is computed. */
   readonly isRowByRow: boolean

@@ -14,7 +14,7 @@ import type { EvalFrame } from '../../expression/expression.ts'
 import type { WriteNode } from '../../planner/plan.ts'
 import { ROW_KEY_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import { tooManyRows } from '../../write-format/row-limit.ts'
+import { type RowLimitName, tooManyRows } from '../../write-format/row-limit.ts'
 import { sizeOfValues } from '../pipeline/retained-values.ts'
 import { BatchBuilder, ROW_BY_ROW } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
@@ -112,7 +112,9 @@ function compileInput(
 ): (operator: OperatorRun, writer: RowWriter) => Generator<InputRow[] | PauseReason, void, void> {
   const keyAt = key === null ? null : layout.positionOf(key.column)
   const newValues = compileNewValues(write, layout)
-  return function* (operator, { isLarge, isRowByRow, rowLimit }) {
+  return function* (operator, writer) {
+    const { isLarge, isRowByRow } = writer
+    let rowLimit: RowLimitName = 'sqlChangedRows'
     let rows: InputRow[] = []
     let bytes = 0
     let count = 0
@@ -127,6 +129,7 @@ function compileInput(
       if (keyAt !== null && keys.has(key)) return
       const found = { ...newValues(row, operator.frame), key, kept: kept.map((at) => row.at(at)) }
       const size = 2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept)
+      if (count === limits.sqlChangedRows) rowLimit = writer.rowLimit
       if (!isLarge && count++ === limits[rowLimit]) throw tooManyRows(rowLimit)
       operator.take(size, WRITE_OPERATOR)
       bytes += size

@@ -1,0 +1,85 @@
+/**
+ * In-place batches (O16): a statement with many rows adds them to the write set in several local runs, between which
+ * the node serves other clients. Its foreign keys are enforced after the last batch.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import { linksOf } from '../../engine/write-plans/key-link.ts'
+import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { Transaction } from '../transactions/transaction.ts'
+import type { LocalOutcome } from '../write-sets/local-run.ts'
+import { isResourceError } from '../write-sets/size-errors.ts'
+
+const UNIQUE_VIOLATION = '23505'
+
+/** They take a few tens of milliseconds. */
+function rowsPerRun(): number {
+  return Math.ceil(limits.sqlChangedRows / 10)
+}
+
+/**
+ * Calls `write` for consecutive ranges of `count` rows, and returns its results. A later row of an update may vacate
+ * the key that a batch finds taken, as in `SET id = id + 1`, so all remaining rows are then written as one set.
+ */
+export function* writeInBatches<Pause, Result>(
+  transaction: Transaction,
+  count: number,
+  isUpdate: boolean,
+  write: (from: number, to: number) => Generator<Pause, LocalOutcome<Result>, void>,
+): Generator<Pause, LocalOutcome<Result[]>, void> {
+  const results: Result[] = []
+  for (let from = 0, size = rowsPerRun(); from < count; ) {
+    const outcome = yield* write(from, from + size)
+    if (outcome.kind === 'again') return outcome
+    if (outcome.kind === 'done') {
+      if (transaction.excess !== null) return failed(excessError(transaction, count))
+      results.push(outcome.value)
+      from += size
+    } else if (isUpdate && from + size < count && isDuplicate(outcome.error)) size = count
+    else return failureOfBatch(outcome, from, count)
+  }
+  return { kind: 'done', value: results }
+}
+
+/** A size error, so that the statement starts again on a copy if it can. */
+function excessError({ state: { writeSet } }: Transaction, count: number): SqlFailure {
+  const [rows, bytes] = [writeSet.total('changedRows', false), writeSet.total('changedBytes', false)]
+  if (rows > limits.sqlCommitRows) return tooManyRows('sqlCommitRows')
+  if (bytes <= limits.sqlChangedBytes) return tooExpensive(count)
+  return new SqlFailure('TOO_MANY_BYTES', [`${bytes}`, `${limits.sqlChangedBytes}`])
+}
+
+function isDuplicate(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.form.state === UNIQUE_VIOLATION
+}
+
+/** The batch has begun at row `from` of the statement's `count` rows. */
+export function failureOfBatch(outcome: FailedOutcome, from: number, count: number): FailedOutcome {
+  const { error } = outcome
+  if (isResourceError(error)) return failed(tooExpensive(count))
+  if (error.kind !== 'sql' || from === 0) return outcome
+  const { code, values, at, row } = error.failure
+  // The error of a single row has no row number.
+  if (row < 0 && from === count - 1) return failed(error.failure.inRow(from))
+  return row < 0 ? outcome : failed(new SqlFailure(code, values, at, from + row))
+}
+
+/** Splits changes for the enforcement of their foreign keys. Those that may cause actions must remain one set. */
+export function keyBatches(
+  definitions: Definitions,
+  table: TableDefinition,
+  changes: readonly KeyedChange[],
+): readonly (readonly KeyedChange[])[] {
+  if (changes.length <= limits.sqlChangedRows) return [changes]
+  const isReferenced = linksOf(definitions, table, true).incoming.length > 0
+  if (isReferenced && changes.some(({ before }) => before !== null)) return [changes]
+  const size = rowsPerRun()
+  return Array.from({ length: Math.ceil(changes.length / size) }, (_, at) =>
+    changes.slice(at * size, (at + 1) * size),
+  )
+}
