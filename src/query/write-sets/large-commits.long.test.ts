@@ -168,10 +168,10 @@ test('O16: a statement that waits to escalate leaves its rows to the other write
 
 test('O16: a holder escalates a table that it writes before one that it only references', async () => {
   const a = await open(
-    'CREATE TABLE pair (id int PRIMARY KEY, x int REFERENCES t, y int REFERENCES t)',
+    'CREATE TABLE pair (id int PRIMARY KEY, x int REFERENCES t, y int REFERENCES t, z int REFERENCES t, w int REFERENCES t)',
     'INSERT INTO pair SELECT -generate_series(1, 20)',
   )
-  const pairs = 'INSERT INTO pair SELECT n, n, n + 200 FROM generate_series(1, 90) n'
+  const pairs = 'INSERT INTO pair SELECT n, n, n + 100, n + 200, n + 300 FROM generate_series(1, 48) n'
   assert.equal(await run(a, 'BEGIN', pairs, TABLE_LOCKS), 'pair')
 })
 
@@ -316,16 +316,16 @@ test('O16: no local run of a large statement does more than a batch', async (t) 
 
 test('O17: a load into an empty table uses a copy, unless the table has another writer', async () => {
   for (const statements of [
-    [insert(1, 100)],
-    [`INSERT INTO t VALUES ${times(100, (at) => [`(${at + 1})`])}`],
-    ['BEGIN', insert(1, 50), insert(51, 50), 'COMMIT'],
+    [insert(1, 60)],
+    [`INSERT INTO t VALUES ${times(60, (at) => [`(${at + 1})`])}`],
+    ['BEGIN', insert(1, 50), insert(51, 10), 'COMMIT'],
   ])
     for (const hasRival of [false, true]) {
       const a = new LocalSession()
       await run(a, TABLE)
       if (hasRival) await run(another(a), 'BEGIN', insert(0, 1))
       const { id } = a.node.table('t')
-      assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '100')
+      assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '60')
       assert.equal(a.node.table('t').id === id, hasRival)
     }
 })
