@@ -34,6 +34,7 @@ export const REWRITES = [
   'window order',
   'row number limits',
   'aggregate shortcuts',
+  'distinct keys',
 
   // Subqueries and conditions
   'inlined WITH',

@@ -6,6 +6,7 @@ import { callsVolatileRoutine } from '../expression/compile.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { isVolatile, maySuspend } from '../expression-binder/hoist.ts'
 import { isMovable, partition } from './conjuncts.ts'
+import { distinctItems } from './distinct-keys.ts'
 import { planFrom, withLateJoins } from './from-clause.ts'
 import { planGroups } from './grouping.ts'
 import { isPlainPage, splitLateJoins } from './late-joins.ts'
@@ -32,7 +33,7 @@ interface Outputs {
 export function planResult(query: BoundQuery, relation: number, scope: PlanScope): PlanNode {
   const { planning } = scope
   const { items, grouping, distinct, isVolatile } = query
-  const outputs = outputsOf(query, relation)
+  const outputs = outputsOf(query, relation, planning)
   const order = query.order.map(({ item, ...direction }) => ({
     expression: items[item] as Expression,
     ...direction,
@@ -80,7 +81,7 @@ export function planResult(query: BoundQuery, relation: number, scope: PlanScope
   return result
 }
 
-function outputsOf(query: BoundQuery, relation: number): Outputs {
+function outputsOf(query: BoundQuery, relation: number, planning: Planning): Outputs {
   const { items, distinct, order, limit, offset, withTies, marks, write, expandsLast } = query
   const columnOf = (item: number): ColumnExpression =>
     columnAt((items[item] as Expression).type, columnNumber(relation, item))
@@ -101,7 +102,7 @@ function outputsOf(query: BoundQuery, relation: number): Outputs {
     early,
     late,
     keys: order.map(({ item, ...direction }) => ({ expression: columnOf(item), ...direction })),
-    distinct: distinct?.items.map(columnOf) ?? [],
+    distinct: distinctItems(query, planning).map(columnOf),
     top: isTop ? { limit, offset } : null,
   }
 }
