@@ -100,6 +100,17 @@ export class MessageWriter {
     this.#setInt32(at, this.length - at - 4)
   }
 
+  /** Like sizedText() for the decimal digits, but the usual values need no string. */
+  sizedInteger(value: number | bigint): void {
+    if (typeof value !== 'number' || value < 0 || value !== (value | 0)) return this.sizedText(String(value))
+    let digits = 1
+    for (let power = 10; power <= value; power *= 10) digits++
+    this.int32(digits)
+    const at = this.#grow(digits)
+    for (let rest = value | 0; digits > 0; rest = (rest / 10) | 0)
+      this.#bytes[at + --digits] = 0x30 + (rest % 10)
+  }
+
   /** Writes a whole message that consists of these strings. */
   message(type: number, ...strings: readonly string[]): void {
     const at = this.begin(type)

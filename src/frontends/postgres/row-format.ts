@@ -119,7 +119,7 @@ function writerOf({ kind }: SqlType, binary: boolean): WriteValue {
     out.sizedText(text(value as NonNullable<Value>, type, timeZone, intervalStyle))
 }
 
-const writeInteger: WriteValue = (out, value) => out.sizedText(String(value))
+const writeInteger: WriteValue = (out, value) => out.sizedInteger(value as number | bigint)
 const writeText: WriteValue = (out, value, type, settings) =>
   out.sizedText(postgresText(value, type, settings.timeZone, settings.intervalStyle))
 

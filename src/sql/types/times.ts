@@ -140,17 +140,27 @@ function infinityText(value: Integer): string {
 }
 
 export function dateText(days: number): string {
-  if (!isFiniteDate(days)) return infinityText(days)
+  return isFiniteDate(days) ? dateWith(days, '') : infinityText(days)
+}
+
+/** `time` stands between the day and the era. */
+function dateWith(days: number, time: string): string {
   const { year, month, day } = dateOf(days)
   const shown = year > 0 ? year : 1 - year
-  const era = year > 0 ? '' : ' BC'
-  return `${String(shown).padStart(4, '0')}-${twoDigits(month)}-${twoDigits(day)}${era}`
+  const digits = shown < 1_000 ? `${shown}`.padStart(4, '0') : `${shown}`
+  return `${digits}${twoFields('-', month, day)}${time}${year > 0 ? '' : ' BC'}`
+}
+
+/** Two numbers below 100, each after the separator. One call is much faster than joining their strings. */
+function twoFields(separator: string, a: number, b: number): string {
+  const code = separator.charCodeAt(0)
+  return String.fromCharCode(code, 0x30 + a / 10, 0x30 + (a % 10), code, 0x30 + b / 10, 0x30 + (b % 10))
 }
 
 export function timeText(micros: number): string {
   const seconds = Math.floor(micros / SECOND)
   const minutes = Math.floor(seconds / 60)
-  const clock = `${twoDigits(Math.floor(minutes / 60))}:${twoDigits(minutes % 60)}:${twoDigits(seconds % 60)}`
+  const clock = `${twoDigits(Math.floor(minutes / 60))}${twoFields(':', minutes % 60, seconds % 60)}`
   return `${clock}${fractionText(micros % SECOND)}`
 }
 
@@ -163,10 +173,7 @@ export function fractionText(micros: number): string {
 export function timestampText(value: Integer, zone: string): string {
   if (!isFiniteTimestamp(value)) return infinityText(value)
   const { days, micros } = splitMicros(value)
-  const date = dateText(days)
-  return date.endsWith(' BC')
-    ? `${date.slice(0, -3)} ${timeText(micros)}${zone} BC`
-    : `${date} ${timeText(micros)}${zone}`
+  return dateWith(days, ` ${timeText(micros)}${zone}`)
 }
 
 export function twoDigits(value: number): string {
