@@ -89,11 +89,10 @@ export class GroupTables {
     const group = this.table.numberOf(key)
     if (group === undefined) {
       this.#ofNewGroups ??= new ExternalSort(this.#owner, [ASCENDING, ...node.presorted, ASCENDING])
-      const order = presorted.map((position) => retainValue(row.at(position)))
-      const head: Value[] = [this.#set]
-      this.#ofNewGroups.add(
-        head.concat(order, [hashOfKey(key), keys.map(retainValue), this.#argumentsOf(row)]),
-      )
+      const sorted: Value[] = [this.#set, hashOfKey(key), keys.map(retainValue), this.#argumentsOf(row)]
+      if (presorted.length > 0)
+        sorted.splice(1, 0, ...presorted.map((position) => retainValue(row.at(position))))
+      this.#ofNewGroups.add(sorted)
     } else if (grouped.grows) {
       this.#ofResidentGroups ??= new ExternalSort(this.#owner, [ASCENDING, ASCENDING])
       this.#ofResidentGroups.add([this.#set, group, null, this.#argumentsOf(row)])

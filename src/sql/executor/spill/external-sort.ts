@@ -19,7 +19,8 @@ export const ASCENDING: SortDirection = { isDescending: false, nullsFirst: false
 
 /** The memory of a row's abbreviated keys and of its entries in the arrays of the sort. */
 const ENTRY_BYTES = 40
-const MAX_BLOCK_BYTES = 60 * 1024
+/** Each transfer wakes another thread, which costs more than copying a small block. */
+const MAX_BLOCK_BYTES = 252 * 1024
 /** With little memory, blocks shrink so that a merge can still read this many runs at once. */
 const MIN_FAN_IN = 16
 
