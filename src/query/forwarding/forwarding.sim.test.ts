@@ -367,7 +367,7 @@ test('M26: no request fails or waits for a second while replicas leave and retur
   assert.equal(near.request('SELECT n FROM notes'), `${writes}`)
 })
 
-test('M26: files and exports pass through any node, and a download outlasts its replica', () => {
+test('M26: files and exports pass through any node, and a download outlasts its replica and a stall', (t) => {
   const { cluster, clients, far, place } = setUp()
   const content = Buffer.alloc(700_000, 'abcdefg')
   const open = (client: ClusterSqlClient, id: string, user?: string) =>
@@ -412,6 +412,15 @@ test('M26: files and exports pass through any node, and a download outlasts its 
     read(far, open(far, far.request('SHOW EXPORT').replace(/\|.*/, ''))).toString('latin1', 0, 2),
     'PK',
   )
+  const remote = groupOfOwner('root', 3) - 1
+  const stalled = open(far, must(ids[remote], 'id'), USERS[remote])
+  const stall: ReturnType<typeof nodeOf>['tunnels']['call'] = (_request, { deadlineMs }, done) =>
+    void far.machine.sim.process.schedule(deadlineMs + 100 - far.machine.nowMs(), 'stall', () =>
+      done({ kind: 'cluster', code: 'NOT_READY', detail: '' }),
+    )
+  const { mock } = t.mock.method(nodeOf(far).tunnels, 'call', stall, { times: 1 })
+  assert.ok(read(far, stalled).equals(content))
+  assert.equal(mock.callCount(), 1)
   place(3)
   const downloads = clients.map((client) => [client, open(client, must(ids[0], 'id'), USERS[0])] as const)
   place(1)
