@@ -19,8 +19,10 @@ export const ASCENDING: SortDirection = { isDescending: false, nullsFirst: false
 
 /** The memory of a row's abbreviated keys and of its entries in the arrays of the sort. */
 const ENTRY_BYTES = 40
-/** Each transfer wakes another thread, which costs more than copying a small block. */
-const MAX_BLOCK_BYTES = 252 * 1024
+const BLOCK_BYTES = 60 * 1024
+/** Each transfer wakes a thread, so the first runs get larger blocks. With many such runs, one merge would not do. */
+const FIRST_RUNS = 8
+const FIRST_BLOCK_BYTES = 252 * 1024
 /** With little memory, blocks shrink so that a merge can still read this many runs at once. */
 const MIN_FAN_IN = 16
 
@@ -123,7 +125,8 @@ export class ExternalSort {
   *#write(rows: SortedRows): Pauses<SpilledRun> {
     const { operator, node } = this.#owner
     const run = new SpilledRun(operator)
-    yield* run.write(rows, Math.min(MAX_BLOCK_BYTES, Math.ceil(this.#memory.limit / MIN_FAN_IN)))
+    const maxBytes = this.#runs.length < FIRST_RUNS ? FIRST_BLOCK_BYTES : BLOCK_BYTES
+    yield* run.write(rows, Math.min(maxBytes, Math.ceil(this.#memory.limit / MIN_FAN_IN)))
     const counts = operator.execution.counts?.get(node)
     if (counts !== undefined) counts.spilledBytes = (counts.spilledBytes ?? 0) + run.fileBytes
     return run
