@@ -1,7 +1,7 @@
-/** Tests of copyToKeep(), which makes long-lived copies. */
+/** Tests of the copies and views of buffers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { copyToKeep } from './bytes.ts'
+import { copyToKeep, viewOf } from './bytes.ts'
 
 test('large copies take as much memory as they have bytes, and small ones between them share theirs', () => {
   const source = Buffer.alloc(10_000, 'kvorum')
@@ -15,4 +15,14 @@ test('large copies take as much memory as they have bytes, and small ones betwee
     }
   }
   assert.ok(small.size <= 2, `${small.size} pieces for 1 600 bytes`)
+})
+
+test('a view is the same buffer as a subarray, and never reaches beyond its source', () => {
+  const source = Buffer.from('0123456789').subarray(3, 7)
+  for (const start of [0, 1, 4, 6]) {
+    for (const end of [undefined, 0, 2, 4, 6]) {
+      assert.deepEqual(viewOf(source, start, end), source.subarray(start, end))
+      assert.equal(viewOf(source, start, end).buffer, source.buffer)
+    }
+  }
 })

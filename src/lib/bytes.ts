@@ -56,8 +56,16 @@ export function align8(size: number): number {
   return Math.ceil(size / 8) * 8
 }
 
+/** What toString('latin1') calls once it has found the encoding. */
+const latin1Slice: (start: number, end: number) => string = Buffer.prototype.latin1Slice
+
 export function toByteString(bytes: Buffer): ByteString {
-  return bytes.toString('latin1')
+  return leadingByteString(bytes, bytes.length)
+}
+
+/** The first `length` bytes, all of which must exist. */
+export function leadingByteString(bytes: Buffer, length: number): ByteString {
+  return latin1Slice.call(bytes, 0, length)
 }
 
 /** The UTF-8 bytes of a text, one in each character. */
@@ -69,6 +77,26 @@ export function fromByteString(text: ByteString): Buffer {
   const bytes = Buffer.allocUnsafe(text.length)
   writeByteString(bytes, 0, text)
   return bytes
+}
+
+/**
+ * In Node.js 20, V8's background optimizer resolves no property that a typed array inherits, except for its length.
+ * Each use of another one is a generic lookup, so the hottest helpers call these functions directly.
+ */
+const BufferView: new (memory: ArrayBufferLike, at: number, length: number) => Buffer = Reflect.get(
+  Buffer,
+  Symbol.species,
+)
+const GETTERS = Object.getOwnPropertyDescriptors(Object.getPrototypeOf(Uint8Array.prototype) as Uint8Array)
+const memoryOf = GETTERS.buffer.get as () => ArrayBufferLike
+const offsetOf = GETTERS.byteOffset.get as () => number
+const setBytes = Uint8Array.prototype.set
+
+/** A faster subarray(), for offsets that are not negative. */
+export function viewOf(bytes: Buffer, start: number, end = bytes.length): Buffer {
+  const to = Math.min(end, bytes.length)
+  const from = Math.min(start, to)
+  return new BufferView(memoryOf.call(bytes), offsetOf.call(bytes) + from, to - from)
 }
 
 /** Up to these sizes a loop is quicker than a native call: for bytes, and for the characters of a string. */
@@ -84,7 +112,7 @@ export function writeByteString(to: Buffer, at: number, text: ByteString): void 
 
 /** Copies all of `from` to `at`; Buffer.copy() does the same and costs more. */
 export function copyInto(to: Buffer, at: number, from: Buffer): void {
-  if (from.length > LOOP_BYTES) to.set(from, at)
+  if (from.length > LOOP_BYTES) setBytes.call(to, from, at)
   else for (let i = 0; i < from.length; i++) to[at + i] = from[i] as number
 }
 
@@ -132,7 +160,7 @@ export function copyToKeep(source: Buffer, start: number, end: number): Buffer {
     slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
     slabOffset = 0
   }
-  const copy = slab.subarray(slabOffset, slabOffset + length)
+  const copy = viewOf(slab, slabOffset, slabOffset + length)
   copyRange(copy, 0, source, start, end)
   slabOffset += length
   return copy

@@ -20,6 +20,8 @@ export function checkCommand({ spec, args }: Command): Buffer | null {
 
 /** Whether the command may have `count` arguments besides its name. */
 export function hasArity({ name, arity }: CommandSpec, count: number): boolean {
+  // Enough arguments for a name of one word need no search of the name.
+  if (arity < 0 && count + 1 >= -arity) return true
   const words = count + nameWords(name)
   return arity < 0 ? words >= -arity : words === arity
 }

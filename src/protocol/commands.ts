@@ -12,7 +12,7 @@
  *       12    -  the authorization stamp, if there is one, then each argument: u32 length, bytes
  */
 import { assert } from '../lib/assert.ts'
-import { copyInto, readU16, readU32, writeU16, writeU32 } from '../lib/bytes.ts'
+import { copyInto, readU16, readU32, viewOf, writeU16, writeU32 } from '../lib/bytes.ts'
 import {
   arityOf,
   type KeyOption,
@@ -168,7 +168,7 @@ export function decodeCommand(bytes: Buffer, offset: number): DecodedCommand {
   for (let i = 0; i < count; i++) {
     const length = readU32(bytes, at)
     at += 4
-    args[i] = bytes.subarray(at, at + length)
+    args[i] = viewOf(bytes, at, at + length)
     at += length
   }
   assert(at === end, () => `Command at ${offset} has ${end - at} stray bytes`)
@@ -183,5 +183,5 @@ export function commandCodeAt(bytes: Buffer, offset: number): number {
 }
 
 function authStampAt(bytes: Buffer, at: number): Buffer {
-  return bytes.subarray(at + 4, at + 4 + readU32(bytes, at))
+  return viewOf(bytes, at + 4, at + 4 + readU32(bytes, at))
 }

@@ -1,6 +1,6 @@
 /** ReplyWriter: builds a reply of many elements in a single buffer, in the format of reply.ts. */
 
-import { copyInto, copyRange } from '../lib/bytes.ts'
+import { copyInto, copyRange, viewOf } from '../lib/bytes.ts'
 
 const CR = 0x0d
 const LF = 0x0a
@@ -75,7 +75,7 @@ export class ReplyWriter {
 
   /** Returns the reply. The writer must not be used afterwards. */
   finish(): Buffer {
-    return this.#bytes.subarray(0, this.#size)
+    return viewOf(this.#bytes, 0, this.#size)
   }
 
   #line(type: number, count: number): void {

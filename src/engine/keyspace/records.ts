@@ -20,6 +20,7 @@ import {
   readU16,
   readU32,
   readU64,
+  viewOf,
   writeU16,
   writeU32,
   writeU64,
@@ -115,7 +116,7 @@ export class KeyRecord implements Readonly<RecordHeader> {
   /** A view of the record: valid and unchanged for as long as it is referenced. */
   get value(): Buffer {
     assert(this.bytes.length === this.size, 'Only the header of the record was read')
-    return this.bytes.subarray(this.valueAt)
+    return viewOf(this.bytes, this.valueAt)
   }
 
   get valueLength(): number {
@@ -124,7 +125,7 @@ export class KeyRecord implements Readonly<RecordHeader> {
 
   /** The bytes of the content type that came with the value, or null; a view of the record. */
   get contentType(): Buffer | null {
-    return this.bytes[0] === PLAIN ? null : this.bytes.subarray(RECORD_HEADER_SIZE + 1, this.valueAt)
+    return this.bytes[0] === PLAIN ? null : viewOf(this.bytes, RECORD_HEADER_SIZE + 1, this.valueAt)
   }
 
   /** Where the value begins in `bytes`. */

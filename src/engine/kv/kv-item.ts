@@ -1,4 +1,5 @@
 /** Conversion of a record into the KvItem that replies, listings and watches report. */
+import { viewOf } from '../../lib/bytes.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { HEAD_START_SIZE, membersOf } from '../keyspace/collections/head.ts'
 import { type KeyHeader, KeyRecord, RecordType, typeOf } from '../keyspace/records.ts'
@@ -30,5 +31,5 @@ export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: W
 /** Trims an encoded record to what itemOf() reads, by dropping the inline entries of a collection. */
 export function withoutEntries(bytes: Buffer): Buffer {
   if (typeOf(bytes) === RecordType.string) return bytes
-  return bytes.subarray(0, new KeyRecord(bytes).valueAt + HEAD_START_SIZE)
+  return viewOf(bytes, 0, new KeyRecord(bytes).valueAt + HEAD_START_SIZE)
 }

@@ -137,8 +137,8 @@ function wordsOf({ machine, context }: ScriptRun, { values }: LuaArguments): Byt
 
 /** The words after the command's name, which has `nameWords` of them. */
 function argumentsOf(words: readonly ByteString[], nameWords: number): Buffer[] {
-  const args: Buffer[] = []
-  for (let i = nameWords; i < words.length; i++) args.push(fromByteString(words[i] as ByteString))
+  const args: Buffer[] = new Array(words.length - nameWords)
+  for (let i = nameWords; i < words.length; i++) args[i - nameWords] = fromByteString(words[i] as ByteString)
   return args
 }
 

@@ -35,6 +35,8 @@ const LEXED_BYTES = 512
 interface CachedScript {
   readonly script: CompiledScript
   readonly source: Buffer
+  /** The stored texts that were found equal to it. Their bytes never change. */
+  readonly equalSources: WeakSet<Buffer>
   /** It may use the result of PUBLISH. */
   readonly usesReceivers: boolean
 }
@@ -47,7 +49,11 @@ let cacheBytes = 0
 export function compiledScript(source: Buffer, digest = ''): CompiledScript {
   const cached = byDigest.get(digest)
   // Two texts can have the same SHA-1.
-  if (cached?.source.equals(source)) return cached.script
+  if (cached?.equalSources.has(source)) return cached.script
+  if (cached?.source.equals(source)) {
+    cached.equalSources.add(source)
+    return cached.script
+  }
   const text = source.toString('latin1')
   const known = byText.get(text)
   if (known !== undefined) return known
@@ -56,6 +62,7 @@ export function compiledScript(source: Buffer, digest = ''): CompiledScript {
   byDigest.set(script.sha, {
     script,
     source: copyToKeep(source, 0, source.length),
+    equalSources: new WeakSet(),
     usesReceivers: script.main !== null && usesReceivers(text),
   })
   cacheBytes += script.heapBytes + text.length

@@ -1,4 +1,5 @@
 /** Conversion of command replies into Lua values, as Redis does it for scripts. */
+import { toByteString } from '../../lib/bytes.ts'
 import { OBJECT_BYTES } from '../../lua/budget.ts'
 import type { LuaMachine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'
@@ -99,7 +100,7 @@ class ReplyReader {
 
   /** Reads `length` bytes and the line end after them. */
   #take(length: number): string {
-    this.#text ??= this.#bytes.toString('latin1')
+    this.#text ??= toByteString(this.#bytes)
     const text = this.#text.slice(this.#at, this.#at + length)
     this.#at += length + 2
     return text

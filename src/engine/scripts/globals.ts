@@ -1,4 +1,5 @@
 /** The globals of a script. Reading an undefined one is an error, and none can be added or changed. */
+import { toByteString } from '../../lib/bytes.ts'
 import { native } from '../../lua/arguments.ts'
 import { openBase } from '../../lua/lib-base.ts'
 import { bitLibrary } from '../../lua/lib-bit.ts'
@@ -70,7 +71,7 @@ export function listOf(machine: LuaMachine, items: readonly Buffer[]): LuaTable 
     items.map((item): LuaValue => {
       machine.budget.allocate(item.length)
       machine.budget.charge(ARGUMENT_COST)
-      return item.toString('latin1')
+      return toByteString(item)
     }),
   )
 }

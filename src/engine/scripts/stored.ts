@@ -23,6 +23,10 @@ const ROW_COST = 128
 const SHA_DIGITS = /^[0-9a-f]{40}$/i
 const SHA_BYTES = 20
 const scratchKey = Buffer.from(SCRIPT_PREFIX.padEnd(SCRIPT_PREFIX.length + SHA_BYTES), 'latin1')
+/** The last result of scriptRow(). Clients tend to send one script many times in a row. */
+let last: { readonly sha: string; readonly key: ByteString | null } = { sha: '', key: null }
+/** One row gives one buffer of its text, so that compiledScript() compares it only once. */
+const texts = new WeakMap<Buffer, Buffer>()
 
 interface Counters {
   first: number
@@ -33,8 +37,13 @@ interface Counters {
 /** The text of a script by its case-insensitive hexadecimal digest; null if it is not stored. */
 export function storedScript(context: CommandContext, sha: string): Buffer | null {
   const key = scriptRow(sha)
-  const row = key === null ? null : context.rows.get(key)
-  return row === null ? null : row.subarray(8)
+  if (key === null) return null
+  // Only one row is remembered, and the write of an account has used that for the account's row.
+  const isRepeated = context.spec.kind === 'write' && context.account === ''
+  const row = isRepeated ? context.rows.getRepeated(key) : context.rows.get(key)
+  if (row === null) return null
+  if (!texts.has(row)) texts.set(row, row.subarray(8))
+  return texts.get(row) as Buffer
 }
 
 /** Stores the script, unless it is stored already. */
@@ -91,9 +100,11 @@ function writeCounters(context: CommandContext, { first, next, bytes }: Counters
 }
 
 function scriptRow(sha: string): ByteString | null {
+  if (sha === last.sha) return last.key
   if (!SHA_DIGITS.test(sha)) return null
   scratchKey.write(sha, SCRIPT_PREFIX.length, 'hex')
-  return toByteString(scratchKey)
+  last = { sha, key: toByteString(scratchKey) }
+  return last.key
 }
 
 function sequenceRow(sequence: number): ByteString {

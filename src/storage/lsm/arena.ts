@@ -14,7 +14,7 @@
 import type { RecordBytes } from '../../engine/state/store.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { align8, copyRange, readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
+import { align8, copyRange, readU32, viewOf, writeU32, writeU64 } from '../../lib/bytes.ts'
 import type { RowSpan } from '../../lib/row-span.ts'
 import type { RowView } from './row-view.ts'
 
@@ -269,7 +269,7 @@ function recordValue(chunk: Buffer, offset: number): Buffer | null {
   const size = readU32(chunk, offset + 12)
   if (size === DELETED) return null
   const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
-  return chunk.subarray(start, start + size)
+  return viewOf(chunk, start, start + size)
 }
 
 /** V8's set() copies to and from shared memory byte by byte unless both sides are aligned, but fill() uses memcpy. */

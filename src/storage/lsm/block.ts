@@ -9,7 +9,7 @@
  */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { readU32 } from '../../lib/bytes.ts'
+import { readU32, viewOf } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
 import { hashKeyBytes } from './hash.ts'
@@ -66,7 +66,7 @@ export class BlockBuilder {
 /** The checksum of a block read from a file, or null if it does not match the block's trailer. */
 export function blockChecksum(bytes: Buffer): number | null {
   if (bytes.length < TRAILER_SIZE) return null
-  const crc = crc32(bytes.subarray(0, bytes.length - 4))
+  const crc = crc32(viewOf(bytes, 0, bytes.length - 4))
   return crc === readU32(bytes, bytes.length - 4) ? crc : null
 }
 
@@ -120,7 +120,7 @@ export class SSTableBlock implements SortedKeys {
   value(position: number): Buffer | null {
     this.#varint(this.#afterKey(position))
     const size = this.#varint(this.#at)
-    return size === 0 ? null : this.bytes.subarray(this.#at, this.#at + size - 1)
+    return size === 0 ? null : viewOf(this.bytes, this.#at, this.#at + size - 1)
   }
 
   /** Points `view` at the record. Returns false if it is a tombstone. */

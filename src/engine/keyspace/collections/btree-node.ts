@@ -7,7 +7,7 @@
  * A child's keys are at or above its separator, and those of earlier children are below it. The first child has an
  * empty separator, as do all children in a list.
  */
-import { copyInto, copyRange } from '../../../lib/bytes.ts'
+import { copyInto, copyRange, viewOf } from '../../../lib/bytes.ts'
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { compareBytes } from './ordered-entries.ts'
 
@@ -102,7 +102,7 @@ export function childrenOf(node: Buffer): BTreeChild[] {
 }
 
 export function separatorIn(node: Buffer, { separatorAt, end }: BTreeChild): Buffer {
-  return separatorAt === end ? NOTHING : node.subarray(separatorAt, end)
+  return separatorAt === end ? NOTHING : viewOf(node, separatorAt, end)
 }
 
 /** A copy of `node` in which `children` replace bytes [start, end). */

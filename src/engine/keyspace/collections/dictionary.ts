@@ -6,7 +6,9 @@
  * The load is the total size of the entries, with a cap per entry. Entries are in insertion order, and an update keeps
  * an entry's position. An empty bucket has no row.
  */
+
 import type { ByteString } from '../../../lib/bytes.ts'
+import { viewOf } from '../../../lib/bytes.ts'
 import { varintSize } from '../../../lib/varint.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import type { CollectionIds } from './collection-ids.ts'
@@ -288,7 +290,7 @@ export class Dictionary {
     const go: Buffer[] = []
     eachEntry(from.entries, this.#form, (all, nameAt, nameEnd, end) => {
       const isGoing = bucketOf(this.#ids.hash.hash(all, nameAt, nameEnd), number + 1) === number
-      ;(isGoing ? go : stay).push(all.subarray(nameAt - varintSize(2 * (nameEnd - nameAt)), end))
+      ;(isGoing ? go : stay).push(viewOf(all, nameAt - varintSize(2 * (nameEnd - nameAt)), end))
     })
     if (go.length === 0) return
     this.#change(from, Buffer.concat(stay))
@@ -323,7 +325,7 @@ export class Dictionary {
     const parts = Array.from({ length: head.buckets }, (): Buffer[] => [])
     eachEntry(entries, this.#form, (all, nameAt, nameEnd, end) => {
       const number = bucketOf(this.#ids.hash.hash(all, nameAt, nameEnd), head.buckets)
-      parts[number]?.push(all.subarray(nameAt - varintSize(2 * (nameEnd - nameAt)), end))
+      parts[number]?.push(viewOf(all, nameAt - varintSize(2 * (nameEnd - nameAt)), end))
     })
     // Cache the empty buckets too, since they are known to have no rows.
     this.#buckets ??= new Map()
@@ -398,6 +400,6 @@ export class Dictionary {
 
   #rest(entries: Buffer, at: number, name: Buffer): Buffer {
     const nameEnd = at + textSize(name.length)
-    return entries.subarray(nameEnd, this.#form.end(entries, nameEnd))
+    return viewOf(entries, nameEnd, this.#form.end(entries, nameEnd))
   }
 }

@@ -11,7 +11,7 @@
  * Names are never rows.
  */
 import { must } from '../../../lib/assert.ts'
-import { copyInto, copyRange, joined } from '../../../lib/bytes.ts'
+import { copyInto, copyRange, joined, viewOf } from '../../../lib/bytes.ts'
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { readU48, writeU48 } from '../records.ts'
 import type { CollectionRows } from './collection-rows.ts'
@@ -68,7 +68,7 @@ export function readText(entries: Buffer, at: number): EntryText {
   const start = at + varintSize(tag)
   const length = Math.floor(tag / 2)
   if (tag % 2 === 1) return { length, bytes: null, row: readU48(entries, start) }
-  return { length, bytes: entries.subarray(start, start + length), row: 0 }
+  return { length, bytes: viewOf(entries, start, start + length), row: 0 }
 }
 
 /** The number of the row that holds the text at `at`; 0 if the text is inline. */

@@ -20,8 +20,9 @@
  *                (ordered-collection.ts)
  *        -    4  size of the front end, which follows; then the back end
  */
+
 import { assert } from '../../../lib/assert.ts'
-import { copyInto, fromHalves, readU32, readU64, writeU32, writeU64 } from '../../../lib/bytes.ts'
+import { copyInto, fromHalves, readU32, readU64, viewOf, writeU32, writeU64 } from '../../../lib/bytes.ts'
 import { type KeyHeader, RecordType, readU48, writeU48 } from '../records.ts'
 
 /** The numbers are part of the format. */
@@ -115,13 +116,13 @@ export function decodeHead(type: RecordType, value: Buffer, start = 0): Collecti
     head.expiring = readU48(value, at)
     at += EXPIRING_SIZE
   } else if (type === RecordType.stream) {
-    head.lastId = value.subarray(at, at + STREAM_ID_SIZE)
-    head.highestDeletedId = value.subarray(at + STREAM_ID_SIZE, at + 2 * STREAM_ID_SIZE)
+    head.lastId = viewOf(value, at, at + STREAM_ID_SIZE)
+    head.highestDeletedId = viewOf(value, at + STREAM_ID_SIZE, at + 2 * STREAM_ID_SIZE)
     head.added = readU64(value, at + 2 * STREAM_ID_SIZE)
     if (form === GROUPED) head.groupsId = readU64(value, at + STREAM_SIZE)
     at += form === GROUPED ? STREAM_SIZE + GROUPS_SIZE : STREAM_SIZE
   }
-  head.entries = form === SMALL ? value.subarray(at) : null
+  head.entries = form === SMALL ? viewOf(value, at) : null
   if (form === SMALL) return head
   if (hasBuckets(type)) {
     head.buckets = readU32(value, at)
@@ -131,8 +132,8 @@ export function decodeHead(type: RecordType, value: Buffer, start = 0): Collecti
   if (hasOrder(type)) {
     head.root = readU48(value, at)
     const backAt = at + ORDER_SIZE + readU32(value, at + 6)
-    head.front = value.subarray(at + ORDER_SIZE, backAt)
-    head.back = value.subarray(backAt)
+    head.front = viewOf(value, at + ORDER_SIZE, backAt)
+    if (backAt < value.length) head.back = viewOf(value, backAt)
   }
   return head
 }

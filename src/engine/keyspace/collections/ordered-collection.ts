@@ -4,7 +4,9 @@
  * there is a tree, neither end is empty, so the ends determine where an entry belongs. A small sorted set uses only one
  * end. Ranks start at 0. flush() writes the changes.
  */
+
 import { assert } from '../../../lib/assert.ts'
+import { viewOf } from '../../../lib/bytes.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import { CONTENT_AT } from './btree-node.ts'
@@ -84,7 +86,7 @@ export class OrderedCollection {
     assert(rank >= 0 && rank < this.length, () => `There is no rank ${rank} of ${this.length}`)
     let found: Buffer = NOTHING
     this.each(rank, 1, (entries, at, end) => {
-      found = entries.subarray(at, end)
+      found = viewOf(entries, at, end)
     })
     return found
   }
@@ -334,13 +336,15 @@ export class OrderedCollection {
   /** Takes `count` entries out of an end. */
   #cut(end: End, at: number, count: number): void {
     const until = skipEntries(this.#form, end.bytes, at, count)
-    this.#countRemoved({ bytes: end.bytes.subarray(at, until), count })
+    this.#countRemoved({ bytes: viewOf(end.bytes, at, until), count })
     end.bytes = spliced(end.bytes, at, until, NOTHING)
     end.count -= count
   }
 
   #cutEach(end: End, positions: readonly number[]): void {
     if (positions.length === 0) return
+    if (positions.length === 1)
+      return this.#cut(end, skipEntries(this.#form, end.bytes, 0, positions[0] as number), 1)
     const { left, gone } = removeEntries(this.#form, end.bytes, 0, positions)
     this.#countRemoved(gone)
     setEnd(end, { bytes: left, count: end.count - gone.count })
@@ -387,7 +391,7 @@ export class OrderedCollection {
     if (isByText || gone < rebuildFrom || gone < this.length / 2) return false
     this.#work.objects(this.length - gone)
     const stays: Buffer[] = []
-    const keep = (entries: Buffer, at: number, end: number) => stays.push(entries.subarray(at, end))
+    const keep = (entries: Buffer, at: number, end: number) => stays.push(viewOf(entries, at, end))
     for (const [from, to] of parts) this.each(from, to - from, keep)
     const long = stays.filter((entry) => rowOfText(entry, prefix) !== 0)
     // Rebuilding is the only way to delete more entries than one command may change.
@@ -398,7 +402,7 @@ export class OrderedCollection {
     let next = 0
     const entries = stays.map((entry) => {
       if (rowOfText(entry, prefix) === 0) return entry
-      return Buffer.concat([entry.subarray(0, prefix), longText(this.#rows, values[next++] as Buffer)])
+      return Buffer.concat([viewOf(entry, 0, prefix), longText(this.#rows, values[next++] as Buffer)])
     })
     this.fill(Buffer.concat(entries), entries.length)
     return true

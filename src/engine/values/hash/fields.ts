@@ -89,7 +89,8 @@ export function makeHash(
   const hash = new Collection(context, key, RecordType.hash, null)
   hash.head.encoding = encoding ?? encodingOf(context, fields)
   context.work.objects(3 * fields.length)
-  const different = new Map(fields.map((field) => [context.work.keyOf(field.name), field]))
+  const different = new Map<string, HashField>()
+  for (const field of fields) different.set(context.work.keyOf(field.name), field)
   const entries: Buffer[] = []
   for (const { name, value, expiresAt } of different.values()) {
     entries.push(encodeEntry(name, changeRest(context, hash, name, null, value, expiresAt)))

@@ -1,4 +1,5 @@
 /** HINCRBY and HINCRBYFLOAT: arithmetic on hash fields. The field keeps its TTL. */
+import { fromByteString } from '../../../lib/bytes.ts'
 import { NOT_AN_INTEGER, OVERFLOW, refuseLongNames } from '../../../protocol/arguments.ts'
 import { addIntegers, parseInteger } from '../../../protocol/integers.ts'
 import { bulkReply, errorReply, integerReply } from '../../../protocol/reply.ts'
@@ -56,7 +57,7 @@ function change<T extends number | bigint | string>(
   const field = findField(context, hash, name as Buffer)
   const after = next(field === null ? null : bytesOfValue(hash, field.value))
   if (Buffer.isBuffer(after)) return after
-  const words = [name as Buffer, Buffer.from(String(after), 'latin1')]
+  const words = [name as Buffer, fromByteString(`${after}`)]
   storeFields(context, hash, words, field?.expiresAt)
   return after
 }

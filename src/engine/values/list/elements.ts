@@ -1,4 +1,5 @@
 /** List element operations: opening a list, reading, searching, pushing and bulk loading. */
+import { viewOf } from '../../../lib/bytes.ts'
 import { readVarint } from '../../../lib/varint.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
@@ -51,7 +52,7 @@ export function readElements(
   const entries: Buffer[] = []
   let bytes = 0
   const visit = (all: Buffer, at: number, end: number): boolean => {
-    entries.push(all.subarray(at, end))
+    entries.push(viewOf(all, at, end))
     bytes += readText(all, at).length
     return bytes <= limits.multipleReplyBytes
   }
@@ -65,7 +66,7 @@ export function allElements({ order, rows, work }: Collection): Buffer[] {
   work.objects(order.length)
   const entries: Buffer[] = []
   order.each(0, order.length, (all, at, end) => {
-    entries.push(all.subarray(at, end))
+    entries.push(viewOf(all, at, end))
   })
   return textsOf(rows, entries, 0)
 }

@@ -1,5 +1,7 @@
 /** LMOVE and RPOPLPUSH: move an element to another list, or to an end of the same list. */
+
 import { must } from '../../../lib/assert.ts'
+import { sameBytes } from '../../../lib/bytes.ts'
 import { SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { bulkReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
@@ -34,7 +36,7 @@ export function moveElement(
 ): Buffer | null {
   const list = openList(context, source)
   if (list === null || Buffer.isBuffer(list)) return list
-  const isSame = source.equals(destination)
+  const isSame = sameBytes(source, destination)
   const found = isSame ? list : openList(context, destination)
   if (Buffer.isBuffer(found)) return found
   const target = found ?? newList(context, destination)

@@ -106,7 +106,8 @@ class OptionParser {
   #readStrategy(word: 'MAXLEN' | 'MINID'): Buffer | null {
     if (this.#strategy !== null) return ONE_STRATEGY
     const next = this.#args[this.at + 1] as Buffer
-    const sign = next.length === 1 && this.at + 2 < this.#args.length ? next.toString('latin1') : ''
+    const sign =
+      next.length === 1 && this.at + 2 < this.#args.length ? String.fromCharCode(next[0] as number) : ''
     const isApproximate = sign === '~'
     this.at += isApproximate || sign === '=' ? 2 : 1
     const value = this.#args[this.at] as Buffer
