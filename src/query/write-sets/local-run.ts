@@ -43,7 +43,7 @@ import type { TransactionState } from '../transactions/transaction.ts'
 import { NeededLocks } from './needed-locks.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
-const KEPT_BYTES = 32 * 1024
+export const KEPT_BYTES = 32 * 1024
 /** O15: only short transactions draw with their locks, because a wrong prediction sends all requests twice. */
 const DRAWING_LOCKS_MAX = 256
 
@@ -62,8 +62,11 @@ interface LocalRunOptions<T> extends ReadDeps {
   readonly done: (outcome: LocalOutcome<T>) => void
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
-  /** The work depends on nothing that can change, except for the schema and the records that it reads. */
-  readonly isReusable: boolean
+  /**
+   * The most memory that a reused attempt may have. It must be null if the work depends on anything that can change,
+   * except for the schema and the records that it reads.
+   */
+  readonly keptBytes: number | null
 }
 
 interface LocalAttempt<T> {
@@ -83,7 +86,7 @@ export function runLocally<T>(
   work: LocalWork<T>,
   end: (outcome: LocalOutcome<T>) => void,
   isFresh = false,
-  isReusable = false,
+  keptBytes: number | null = null,
 ): void {
   const { transaction } = call
   const { host, reads } = transaction
@@ -94,7 +97,7 @@ export function runLocally<T>(
     const isOutdated = outcome.kind === 'again' && transaction.snapshot !== null
     end(isOutdated ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
   }
-  new LocalRun({ host, reads, call, work, done, isFresh, isReusable }).begin()
+  new LocalRun({ host, reads, call, work, done, isFresh, keptBytes }).begin()
 }
 
 export class LocalRun<T> {
@@ -154,7 +157,7 @@ export class LocalRun<T> {
   }
 
   #attempt(base: CommandContext): LocalAttempt<T> {
-    const { host, call, work, isReusable } = this.options
+    const { host, call, work, keptBytes } = this.options
     const state = call.transaction.privateState(({ oid }) => call.control.isOuterTarget(oid))
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
@@ -176,11 +179,11 @@ export class LocalRun<T> {
           : { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
     }
     const isKept =
-      isReusable &&
+      keptBytes !== null &&
       outcome.kind === 'done' &&
       !locks.hasAffectedAttempt &&
       state.snapshot === null &&
-      base.meter.heldBytes <= KEPT_BYTES
+      base.meter.heldBytes <= keptBytes
     const records = isKept ? context.finish() : null
     const catalog = host.hosts.tables.definitions
     return { outcome, context, locks, sequences, state: call.transaction.state, catalog, records }

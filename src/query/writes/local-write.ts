@@ -19,8 +19,8 @@ import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
-import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
-import { PlanBatches, type RunPlanWork } from './plan-batches.ts'
+import { KEPT_BYTES, type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
+import { keptBatchBytes, PlanBatches, type RunPlanWork } from './plan-batches.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
 import { commitWithInsert, triggerEndedBy } from './triggers/final-insert.ts'
@@ -71,7 +71,7 @@ export function runWritePlanLocally(
         then({ kind: 'again' })
       },
       isFresh,
-      true,
+      isBatched ? keptBatchBytes() : KEPT_BYTES,
     )
   const end: typeof done = (outcome) => {
     call.control.heldBytes -= inputBytes

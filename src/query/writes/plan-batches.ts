@@ -13,7 +13,7 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../call.ts'
-import { failed } from '../runtime/outcome.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { LocalOutcome } from '../write-sets/local-run.ts'
 import { failureOfBatch, keyBatches, writeInBatches } from './in-place-batches.ts'
@@ -26,6 +26,11 @@ type LocalRuns<T> = Generator<(resume: () => void) => void, LocalOutcome<T>, voi
 
 /** The memory of a row that is kept until the last batch, apart from its bytes. */
 const ROW_BYTES = 200
+
+/** O15: the memory that is set aside so that a batch need not be computed again once it has its locks. */
+export function keptBatchBytes(): number {
+  return limits.queryBytes / 16
+}
 
 export class PlanBatches {
   readonly #call: TransactionCall
@@ -66,6 +71,8 @@ export class PlanBatches {
     const plan = this.#plan
     if (plan.kind === 'insert' && plan.conflict === null && this.#inputs.rows.length > limits.sqlCommitRows)
       return failed(tooManyRows('sqlCommitRows', this.#count))
+    const refusal = this.#hold(keptBatchBytes())
+    if (refusal !== null) return refusal
     const written = yield* writeInBatches(transaction, this.#count, plan.kind === 'update', (from, to) =>
       this.#write(from, to),
     )
@@ -111,15 +118,18 @@ export class PlanBatches {
     const { effect, changes } = outcome.value
     for (const { key } of effect.changed) written.add(key)
     for (const { before, after, key } of changes) this.#unchecked.push({ before, after, key })
+    const bytes = sizeOfRows(effect.returned) + sizeOfRows(effect.replaced ?? []) + ROW_BYTES * changes.length
+    return this.#hold(bytes) ?? { kind: 'done', value: effect }
+  }
+
+  #hold(bytes: number): FailedOutcome | null {
     try {
-      const bytes =
-        sizeOfRows(effect.returned) + sizeOfRows(effect.replaced ?? []) + ROW_BYTES * changes.length
       this.#memory.take(bytes, 'The written rows')
+      return null
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return failed(tooExpensive(this.#count))
     }
-    return { kind: 'done', value: effect }
   }
 
   *#local<T>(work: PlanWork<T>): LocalRuns<T> {

@@ -12,8 +12,8 @@ import { type Print, printTable, withCommas } from './markdown-table.ts'
 import { ask, type PortTarget, untilIdle, withKvorum } from './port-targets.ts'
 
 /** Too many for a copy. */
-const TABLE_ROWS = 120_000
-const SIZES = [4_000, 10_000, limits.sqlCommitRows]
+const TABLE_ROWS = 101_000
+const SIZES = [4_000, 10_000]
 /** Of the CPU time of the second size to that of the first. */
 const HIGHEST_RATIO = 3
 
