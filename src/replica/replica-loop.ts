@@ -27,6 +27,9 @@ interface LoopMember {
 
 type BatchPhase = (replica: Replica, nowMs: number) => number
 
+/** O16: a drain that has taken this long sends heartbeats between its phases, each of which copies a large command. */
+const LONG_DRAIN_MS = 20
+
 const forward: BatchPhase = (replica, nowMs) => replica.forward(nowMs)
 const cut: BatchPhase = (replica, nowMs) => replica.cut(nowMs)
 
@@ -116,14 +119,21 @@ export class ReplicaLoop {
     const nowMs = this.#clock.monotonicMs()
     for (const replica of due) replica.begin(nowMs)
     this.#sendBatches(due, this.forwards, forward, nowMs)
+    this.#keepAlive(nowMs)
     this.#sendBatches(due, this.proposals, cut, nowMs)
+    this.#keepAlive(nowMs)
     for (const replica of due) replica.replicate(nowMs)
     if (this.#members.length === 0) return
     transport.flush()
     log.flush()
+    this.#keepAlive(nowMs)
     this.applySlice.renew()
     for (const replica of due) replica.apply()
     transport.flush()
+  }
+
+  #keepAlive(sinceMs: number): void {
+    if (this.#clock.monotonicMs() - sinceMs >= LONG_DRAIN_MS) this.sendHeartbeats()
   }
 
   /** When a group sends a batch, the groups that had just decided to wait send theirs too. */

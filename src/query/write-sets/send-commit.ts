@@ -1,10 +1,13 @@
 /** Builds the `commit` command of a transaction, sends it and decodes the reply (P11, P20). */
 
+import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
+import { localRead } from '../../engine/commands/local-read.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import { lostRows } from '../../engine/write-plans/private-context.ts'
+import { LOCAL_RUN, lostRows } from '../../engine/write-plans/private-context.ts'
 import type { Command } from '../../protocol/commands.ts'
+import { type Meter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -36,9 +39,8 @@ export function sendCommit(
   done: (outcome: 'committed' | 'empty' | StatementError) => void,
 ): void {
   const { actor, control } = caller
-  const command = commitCommand(caller, content, stored)
-  if (command === null) return done('empty')
-  const send = (): void => {
+  const send = (command: Command | null): void => {
+    if (command === null) return done('empty')
     // The statements did not see what other transactions have added to the schema since.
     const failure =
       control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
@@ -48,10 +50,20 @@ export function sendCommit(
     const sender = content.schema === null ? caller : withoutNote(caller)
     sendWrite(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
   }
-  // O16: encoding a large commit takes a while, and so does sending it. Heartbeats can leave in between.
-  if (content.state.writeSet.total('changedRows', false) > limits.sqlChangedRows)
-    host.clock.defer(() => host.clock.defer(send))
-  else send()
+  if (content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows)
+    return send(commitCommand(caller, content, stored))
+  // O16: in a read, the encoding lets heartbeats leave. The read also extends the lease (P18), which no renewal can
+  // while the commit is on its way, or while the leader applies it before this node has it.
+  let command: Command | null = null
+  const encoding = localRead(LOCAL_RUN, ({ meter }) => {
+    meter.requireFullLimit()
+    command = commitCommand(caller, content, stored, meter)
+  })
+  host.group.execute(encoding, { ...withoutNote(caller).options, consistency: 'stale' }, (result) => {
+    const refusal = errorOfResult(result)
+    if (refusal === null) send(command)
+    else done(refusal)
+  })
 }
 
 /** Null if there is nothing to commit. */
@@ -59,12 +71,13 @@ export function commitCommand(
   caller: HolderCaller,
   content: CommitContent,
   stored: CommittedAnswer | null,
+  meter?: Meter,
 ): Command | null {
   const { actor, environment } = caller
   const { writeSet } = content.state
   const changes = [
     ...writeSet.privateIds.map((table) => encodePrivateTable({ table, rows: writeSet.addedRows(table) })),
-    ...committedTables(content, actor.owner).map(encodeCommittedTable),
+    ...committedTables(content, actor.owner, meter).map((table) => encodeCommittedTable(table, meter)),
   ]
   const { messages } = content.state.notifications
   if (messages.length > 0) {
@@ -105,6 +118,7 @@ export function outcomeOfCommit(
 export function committedTables(
   { state: { writeSet, draft }, tables }: Pick<CommitContent, 'state' | 'tables'>,
   owner: string,
+  meter?: Meter,
 ): CommittedTable[] {
   const committed: CommittedTable[] = []
   for (const id of writeSet.tableIds) {
@@ -120,6 +134,7 @@ export function committedTables(
     const rows: CommittedRow[] = []
     for (const { key, value } of writeSet.range(from, to)) {
       const { replacedSeq, bytes } = value
+      meter?.progress?.(RECORD_TOKENS)
       if (bytes !== null || replacedSeq > 0) rows.push({ key: keySuffix(key), replacedSeq, bytes })
     }
     const lost = draft.isEmpty ? [] : lostRows(writeSet, keyspace)

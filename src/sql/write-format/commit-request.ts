@@ -6,6 +6,7 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { type Meter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { decodeIdempotency, encodeIdempotency } from '../../protocol/once.ts'
 import type { StorageKeyRange } from '../rows/storage-keys.ts'
@@ -78,7 +79,7 @@ export function sectionReader(section: Buffer): ByteReader {
 /** The lengths and the `_seq` of a row. The head of its section takes less. */
 const FRAMING_BYTES = 16
 
-export function encodeCommittedTable({ table, rows, lost }: CommittedTable): Buffer {
+export function encodeCommittedTable({ table, rows, lost }: CommittedTable, meter?: Meter): Buffer {
   // A buffer that grows would copy the rows of a large commit several times.
   const size = rows.reduce(
     (sum, { key, bytes }) => sum + FRAMING_BYTES + key.length + (bytes?.length ?? 0),
@@ -90,6 +91,7 @@ export function encodeCommittedTable({ table, rows, lost }: CommittedTable): Buf
       writer.byteString(key)
       writer.u64(replacedSeq)
       writer.bytes(bytes ?? NOTHING)
+      meter?.progress?.(RECORD_TOKENS)
     })
     if (lost.length === 0) return
     writer.list(lost, ({ key, bytes }) => {
