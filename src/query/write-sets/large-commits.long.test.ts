@@ -311,7 +311,7 @@ test('O16: no local run of a large statement does more than a batch', async (t) 
     'DELETE FROM t USING t other WHERE t.id = 2 * other.id',
   ])
     assert.equal(await run(a, 'BEGIN', sql, 'ROLLBACK'), '')
-  assert.equal(Math.max(...runs.mock.calls.map(({ arguments: [changes] }) => changes.length)), 5)
+  assert.equal(Math.max(...runs.mock.calls.map(({ arguments: [changes] }) => changes.length)), 10)
 })
 
 test('O17: a load into an empty table uses a copy, unless the table has another writer', async () => {

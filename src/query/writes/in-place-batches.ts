@@ -17,9 +17,9 @@ import { isResourceError } from '../write-sets/size-errors.ts'
 
 const UNIQUE_VIOLATION = '23505'
 
-/** They take a few tens of milliseconds. */
+/** Smaller batches would pause the node for less time, but each needs a command for its locks. */
 function rowsPerRun(): number {
-  return Math.ceil(limits.sqlChangedRows / 10)
+  return Math.ceil(limits.sqlChangedRows / 5)
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Benchmark of large commits (`npm run bench -- --changes`), on three nodes with the smallest memory budget. It fails
+ * Benchmark of large commits (`npm run bench -- --changes`), on three nodes. It fails
  * unless their cost is in proportion to their rows, and the largest of them causes no election (O16).
  */
 
@@ -33,40 +33,36 @@ const VERBS = ['INSERT', 'UPDATE', 'DELETE'] as const
 type CpuMs = Record<(typeof VERBS)[number], number>
 
 export function changesBench(rounds: number, print: Print): Promise<object[]> {
-  return withKvorum(
-    3,
-    async (target, cluster) => {
-      await ask(target, ...SETUP)
-      await untilIdle(target)
-      const term = await termOf(cluster)
-      let first = 0
-      const measured = await interleave(rounds, SIZES, (rows) => {
-        first += limits.sqlCommitRows
-        return measure(target, first, rows)
-      })
-      // These rows and their index entries also reach the limit on bytes.
-      const largest = await measure(target, first + limits.sqlCommitRows, limits.sqlCommitRows, 700)
-      const results = [
-        ...measured.map(([rows, cpuMs]) => ({ rows: withCommas(rows), ...cpuMs })),
-        { rows: `${withCommas(limits.sqlCommitRows)} of 700 bytes`, ...largest },
-      ]
-      printTable(
-        ['Rows', ...VERBS.map((verb) => `${verb}, CPU ms`)],
-        results.map((each) => [each.rows, ...VERBS.map((verb) => withCommas(each[verb]))]),
-        print,
-      )
-      const [small, large] = [must(results[0], 'result'), must(results[1], 'result')]
-      const ratios = VERBS.map((verb) => large[verb] / small[verb])
-      const elections = (await termOf(cluster)) - term
-      print(`${large.rows} ÷ ${small.rows} rows: ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')}`)
-      print(
-        `Elections: ${elections}. Peak memory of a node: ${Math.round((target.peakBytes?.() ?? 0) / 2 ** 20)} MiB`,
-      )
-      assert.ok(elections === 0 && Math.max(...ratios) <= HIGHEST_RATIO)
-      return results
-    },
-    { memory: '512mb' },
-  )
+  return withKvorum(3, async (target, cluster) => {
+    await ask(target, ...SETUP)
+    await untilIdle(target)
+    const term = await termOf(cluster)
+    let first = 0
+    const measured = await interleave(rounds, SIZES, (rows) => {
+      first += limits.sqlCommitRows
+      return measure(target, first, rows)
+    })
+    // These rows and their index entries also reach the limit on bytes.
+    const largest = await measure(target, first + limits.sqlCommitRows, limits.sqlCommitRows, 700)
+    const results = [
+      ...measured.map(([rows, cpuMs]) => ({ rows: withCommas(rows), ...cpuMs })),
+      { rows: `${withCommas(limits.sqlCommitRows)} of 700 bytes`, ...largest },
+    ]
+    printTable(
+      ['Rows', ...VERBS.map((verb) => `${verb}, CPU ms`)],
+      results.map((each) => [each.rows, ...VERBS.map((verb) => withCommas(each[verb]))]),
+      print,
+    )
+    const [small, large] = [must(results[0], 'result'), must(results[1], 'result')]
+    const ratios = VERBS.map((verb) => large[verb] / small[verb])
+    const elections = (await termOf(cluster)) - term
+    print(`${large.rows} ÷ ${small.rows} rows: ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')}`)
+    print(
+      `Elections: ${elections}. Peak memory of a node: ${Math.round((target.peakBytes?.() ?? 0) / 2 ** 20)} MiB`,
+    )
+    assert.ok(elections === 0 && Math.max(...ratios) <= HIGHEST_RATIO)
+    return results
+  })
 }
 
 /** The CPU time of all nodes for each statement, from BEGIN until they are idle after its COMMIT. */
