@@ -5,8 +5,11 @@ import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import type { Planning } from './planning.ts'
 
 /** The indexes of the items that must be compared. */
-export function distinctItems({ distinct, items, from }: BoundQuery, planning: Planning): readonly number[] {
+export function distinctItems(query: BoundQuery, planning: Planning): readonly number[] {
+  const { distinct, items, from, grouping } = query
   if (distinct === null) return []
+  // A grouping set replaces some columns of a row with NULL, so the key does not determine them.
+  if (grouping?.sets) return distinct.items
   const columnOf = (item: number): number | null =>
     items[item]?.kind === 'column' ? items[item].column : null
   const compared = new Set(distinct.items.map(columnOf))

@@ -216,6 +216,13 @@ describe('merged views', () => {
       assert.equal(await rowsOf(`SELECT DISTINCT p.id FROM ${from}`), '1')
   })
 
+  test('DISTINCT keeps the subtotals of grouping sets, which share a primary key or have none', async () => {
+    for (const distinct of ['DISTINCT', 'DISTINCT ON (id, kind)']) {
+      const text = `SELECT ${distinct} id, kind FROM posts WHERE id = 1 GROUP BY CUBE (id, kind) ORDER BY 1, 2`
+      assert.equal(await rowsOf(text), '1,1 1, ,1 ,')
+    }
+  })
+
   test('O7: a computed column is NULL for a row that an outer join fills in', async () => {
     const text = 'SELECT one FROM posts LEFT JOIN (SELECT id, 1 AS one FROM scored) s USING (id) ORDER BY id'
     assert.equal(await rowsOf(text), '1 1 ')
