@@ -98,9 +98,14 @@ export function planRowLimit(call: StatementCall): RowLimitName {
   return prefersOtherRoute ? 'sqlChangedRows' : rowLimitOf(call.environment)
 }
 
-/** O17: the same for a plan that is not part of a command. A large load goes on as a query, which can use a copy. */
-export function soleRowLimit(call: StatementCall, { table }: PreparedWrite): RowLimitName {
-  return mayBeLarge(call) && hasLittleToCopy(call, table) ? 'sqlChangedRows' : planRowLimit(call)
+/**
+ * O17: the same for a plan that is not part of a command. A large load goes on as a query, which can use a copy, and
+ * whose batches read one snapshot. A statement that calls sequence functions does not, because it would skip values.
+ */
+export function soleRowLimit(call: StatementCall, { table, template, uses }: PreparedWrite): RowLimitName {
+  const readsLocally = call.transaction !== null && template.kind === 'insert' && template.source !== null
+  const prefersQuery = mayBeLarge(call) && !uses.sequences && (readsLocally || hasLittleToCopy(call, table))
+  return prefersQuery ? 'sqlChangedRows' : planRowLimit(call)
 }
 
 export function isDeclined(route: ChosenRoute | StatementError): route is 'transaction' | StatementError {

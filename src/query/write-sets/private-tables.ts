@@ -87,6 +87,9 @@ export function hasLittleToCopy(
 export function isCopyCheap(run: TransactionWork, table: TableDefinition): boolean {
   const { host, call } = run
   if (!hasLittleToCopy(call, table) || !isCopyPossible(run, table)) return false
+  // P17: with a snapshot, any concurrent change of the table would fail the copy.
+  const { snapshot, state } = call.transaction
+  if (snapshot !== null && !state.writeSet.isPrivate(table.id)) return false
   const holder = holderOf(host, call.session)
   return linkedTables(call.transaction.schema.newest, table).every(
     ({ oid = 0 }) => !holder.isBlocked(objectLock(oid, 'exclusive')),
@@ -110,7 +113,7 @@ function tableToCopyEarly(call: TransactionWork['call']): TableDefinition | unde
   return largestTables(call).find((table, rank) =>
     isShort && rank === 0
       ? isCopyPossible(run, table)
-      : writeSet.addedRows(table.id) > NEARLY_EMPTY * limits.sqlChangedRows && isCopyCheap(run, table),
+      : writeSet.addedRows(table.id) > limits.sqlChangedRows && isCopyCheap(run, table),
   )
 }
 
@@ -260,7 +263,10 @@ export function makePrivate(run: TransactionWork, oid: number): WorkStep {
 }
 
 /** The table itself and those that foreign keys link it to, in one order for all transactions. */
-function linkedTables(definitions: Definitions, table: TableDefinition): readonly TableDefinition[] {
+function linkedTables(definitions: Definitions, planned: TableDefinition): readonly TableDefinition[] {
+  // The planned definition may be older, and have keys that `definitions` cannot resolve.
+  const table = definitions.tableByOid(planned.oid ?? 0)
+  if (table === null) return [planned]
   const { outgoing, incoming } = linksOf(definitions, table)
   const tables = new Set([
     table,

@@ -5,9 +5,11 @@
 
 import type { StatementError } from '../../api/sql.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
-import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
+import type { KeyedChange, TableRows } from '../../engine/write-plans/table-rows.ts'
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
@@ -67,6 +69,26 @@ export function failureOfBatch(outcome: FailedOutcome, from: number, count: numb
   // The error of a single row has no row number.
   if (row < 0 && from === count - 1) return failed(error.failure.inRow(from))
   return row < 0 ? outcome : failed(new SqlFailure(code, values, at, from + row))
+}
+
+/**
+ * Returns the list that from now on gets the changes whose foreign keys must be enforced. It keeps the new rows
+ * encoded, because their values can take many times as much memory.
+ */
+export function postponeKeys(rows: TableRows): KeyedChange[] {
+  const changes: KeyedChange[] = []
+  if (rows.onChange === null) return changes
+  rows.onChange = (more) => {
+    for (const { before, after, key } of more) {
+      const bytes = after && must(rows.get(key), 'written row')
+      changes.push({
+        before,
+        key,
+        after: bytes && new StoredRow().set(rows.shape.table, rows.keyspace.row(key), bytes),
+      })
+    }
+  }
+  return changes
 }
 
 /** Splits changes for the enforcement of their foreign keys. Those that may cause actions must remain one set. */

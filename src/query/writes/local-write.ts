@@ -44,9 +44,9 @@ export function runWritePlanLocally(
   const inputBytes = sizeOfInputs(inputs)
   call.control.heldBytes += inputBytes
   const rowLimit = rowLimitOf(call.environment)
-  // A batch must not read what an earlier one has inserted.
-  const readsOwnTable = plan.kind === 'insert' && plan.source?.table === plan.table
-  const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !readsOwnTable
+  // Source rows are not locked, so they must all be read from one state.
+  const hasSource = plan.kind === 'insert' && plan.source !== null
+  const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !hasSource
   const fixedMs = nowMs ?? (isBatched ? new GatewayContext(call.transaction.host, call).nowMs : undefined)
   const run: RunPlanWork = (work, then) =>
     runLocally(

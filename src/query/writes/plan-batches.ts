@@ -16,7 +16,7 @@ import type { TransactionCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { LocalOutcome } from '../write-sets/local-run.ts'
-import { failureOfBatch, keyBatches, writeInBatches } from './in-place-batches.ts'
+import { failureOfBatch, keyBatches, postponeKeys, writeInBatches } from './in-place-batches.ts'
 
 type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 /** Starts one local run of the statement. */
@@ -104,20 +104,17 @@ export class PlanBatches {
         ? { ...given, conflict: { ...given.conflict, written } }
         : given
     // An earlier batch may have moved a row to a key that is listed, but had no row.
-    const keys = this.#inputs.keys
-      .slice(from, to)
-      .filter((key) => plan.kind === 'insert' || !written.has(key))
+    const keys = this.#inputs.keys.slice(from, to).filter((key) => !written.has(key))
     const inputs = { ...this.#inputs, rows: this.#inputs.rows.slice(from, to), keys }
     const outcome = yield* this.#local((tables, frame) => {
       const rows = tables.open(this.#table.table, this.#table.version)
-      const changes: (readonly KeyedChange[])[] = []
-      if (rows.onChange !== null) rows.onChange = (more) => void changes.push(more)
-      return { effect: changeRows(tables, plan, inputs, frame), changes: changes.flat() }
+      const changes = postponeKeys(rows)
+      return { effect: changeRows(tables, plan, inputs, frame), changes }
     })
     if (outcome.kind !== 'done') return outcome
     const { effect, changes } = outcome.value
     for (const { key } of effect.changed) written.add(key)
-    for (const { before, after, key } of changes) this.#unchecked.push({ before, after, key })
+    for (const change of changes) this.#unchecked.push(change)
     const bytes = sizeOfRows(effect.returned) + sizeOfRows(effect.replaced ?? []) + ROW_BYTES * changes.length
     return this.#hold(bytes) ?? { kind: 'done', value: effect }
   }

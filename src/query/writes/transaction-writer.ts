@@ -46,7 +46,7 @@ import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
 import { assignmentsOf } from './cell-assignments.ts'
-import { writeInBatches } from './in-place-batches.ts'
+import { postponeKeys, writeInBatches } from './in-place-batches.ts'
 import { endLargeWrite } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
 import { proposalShape } from './row-completer.ts'
@@ -537,9 +537,8 @@ export class TransactionWriter {
     const { table } = write
     const { value, changes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
-      const changes: KeyedChange[] = []
       const isImmediate = table.id === this.#largeTable && !cascadesToTriggers(tables.definitions, write)
-      if (rows.onChange !== null && !isImmediate) rows.onChange = (more) => void changes.push(...more)
+      const changes = isImmediate ? [] : postponeKeys(rows)
       const value = work(tables, frame)
       if (isImmediate) tables.keys?.endStatement(frame.context)
       return { value, changes }

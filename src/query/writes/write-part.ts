@@ -5,7 +5,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { RowLimitName } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { projection } from '../../sql/write-plan/encode-result-query.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
@@ -88,5 +88,13 @@ function inputsOf(
   if (access !== null && (access.keys === null || call.transaction?.snapshot != null))
     return new TargetKeySearch(deps, call, access, { values, context }, rowLimit)
   const rows = mapRows(plan.rows, (row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
-  return { rows, keys: access === null ? [] : keysOf(access, { values, context }), found: null }
+  const keys = access === null ? [] : keysOf(access, { values, context })
+  // O16: batches run on different states, so one search must decide which of the listed rows match.
+  if (
+    access !== null &&
+    call.transaction !== null &&
+    isLargeCommit(rowLimitOf(call.environment), keys.length)
+  )
+    return new TargetKeySearch(deps, call, access, { values, context }, rowLimit)
+  return { rows, keys, found: null }
 }
