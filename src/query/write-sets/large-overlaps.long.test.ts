@@ -5,6 +5,7 @@ import { after, before, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 let restoreLimits = (): void => {}
 before(() => {
@@ -85,4 +86,19 @@ test('O17: a load that needs a copy copes with foreign keys that have changed si
     assert.equal(await run(b, change), '')
     assert.equal(await run(a, load(1, 201), 'COMMIT', 'SELECT count(*) FROM d'), expected, change)
   }
+})
+
+test('O16: batches ignore a pending foreign key of their snapshot whose parent has been dropped', async () => {
+  const node = new SqlNode()
+  const [a, b] = [new LocalSession(node), new LocalSession(node, { processId: 2 })]
+  await run(a, 'CREATE TABLE gone (id int PRIMARY KEY)')
+  await run(a, 'CREATE TABLE d (id int PRIMARY KEY, v int REFERENCES d)', load(1, 60))
+  void run(b, 'ALTER TABLE d ADD FOREIGN KEY (id) REFERENCES gone')
+  while (!node.executor.engine.tables.definitions.tables.some(({ pending }) => pending)) await setImmediate()
+  await run(a, SNAPSHOT)
+  // The next schema change starts the validation, which fails.
+  const c = new LocalSession(node.withBackfill(), { processId: 3 })
+  await run(c, 'CREATE TABLE other (id int)')
+  assert.equal(await run(c, 'DROP TABLE gone'), '')
+  assert.equal(await run(a, 'UPDATE d SET v = 1', 'COMMIT', 'SELECT sum(v) FROM d'), '60')
 })

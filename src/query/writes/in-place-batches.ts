@@ -4,7 +4,6 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
-import { linksOf } from '../../engine/write-plans/key-link.ts'
 import type { KeyedChange, TableRows } from '../../engine/write-plans/table-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -98,7 +97,8 @@ export function keyBatches(
   changes: readonly KeyedChange[],
 ): readonly (readonly KeyedChange[])[] {
   if (changes.length <= limits.sqlChangedRows) return [changes]
-  const isReferenced = linksOf(definitions, table, true).incoming.length > 0
+  // The planned definition may be older, and have keys that `definitions` cannot resolve.
+  const isReferenced = definitions.tablesReferencing(table.oid ?? 0).length > 0
   if (isReferenced && changes.some(({ before }) => before !== null)) return [changes]
   const size = rowsPerRun()
   return Array.from({ length: Math.ceil(changes.length / size) }, (_, at) =>
