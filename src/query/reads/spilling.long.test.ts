@@ -233,3 +233,9 @@ test('O13: other queries do not make a subquery spill its hash table in every ru
   assert.match(plan, /for all runs/)
   assert.doesNotMatch(plan, /spilled/)
 })
+
+test('O14: a join that would need many chunks spills before it scans the other side again', async (t) => {
+  t.after(forceSpilling(2_000))
+  const text = 'SELECT count(a.s || b.s) FROM t a JOIN t b ON a.id + 1 = b.id - 1'
+  assert.deepEqual(await session.assertReads(text, 2.5 * 240), [['238']])
+})

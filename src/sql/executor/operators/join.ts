@@ -42,6 +42,8 @@ const CHUNKS_BYTES = 16 * 1024 * 1024
 const HASH_CHUNK_BYTES = 32 * 1024 * 1024
 /** The cost of spilling a row, in scans of a row. */
 const SPILL_COST = 4
+/** The factor by which the estimate of a build side may be too high without causing a needless spill. */
+const ESTIMATE_MARGIN = 2
 /** A cheaper probe side is not worth key filters. */
 const MIN_FILTERED_COST = 1_000
 const MAX_KEY_FILTERS = 2
@@ -144,7 +146,8 @@ function* hashJoin(operator: OperatorRun, join: CompiledJoin): Steps {
 
 /**
  * Returns the rows of the build side that remain to be joined. If the probe side can be scanned again, a full table is
- * joined at once, as a chunk. That is quadratic, so the join spills once those scans cost more than spilling would.
+ * joined at once, as a chunk. That is quadratic, so the join spills once those scans cost more than spilling would,
+ * or from the start if they are expected to cost far more.
  */
 function* readBuildSide(
   operator: OperatorRun,
@@ -155,7 +158,7 @@ function* readBuildSide(
   const memory = isReused
     ? new WorkMemory(operator, SHARES.reused, operator.execution.memory)
     : new WorkMemory(operator, SHARES.whole)
-  const probed = node.builds === 'left' ? node.right : node.left
+  const [built, probed] = node.builds === 'left' ? [node.left, node.right] : [node.right, node.left]
   const keyOf = keyReader(operator, build.keys, join.keyOf)
   const keepsNulls = keepsUnmatched(node, 'build')
   const row = new BatchRow(operator)
@@ -174,7 +177,9 @@ function* readBuildSide(
   }
   function* emptyTable(): Steps {
     scanBudget += SPILL_COST * table.count - probed.cost
-    if (node.mayChunk && scanBudget >= 0) {
+    const expectedCost = (built.rows / table.count) * probed.cost
+    const isFarTooLarge = expectedCost > ESTIMATE_MARGIN * SPILL_COST * (built.rows + probed.rows)
+    if (node.mayChunk && scanBudget >= 0 && !isFarTooLarge) {
       const filters = filtersOf(join, table)
       yield* probeTable(operator, join, table, operator.open(probe.input, operator.wanted, { filters }))
     } else {
