@@ -1,6 +1,6 @@
 /**
- * Benchmark of large commits (`npm run bench -- --changes`), on three nodes. It fails
- * unless their cost is in proportion to their rows, and the largest of them causes no election (O16).
+ * Benchmark of large commits (`npm run bench -- --changes`), on three nodes. It fails unless their cost is in
+ * proportion to their rows, and they cause no election (O16).
  */
 
 import assert from 'node:assert/strict'
