@@ -9,6 +9,8 @@ const IMPORTS = /^(?:import .*;\n)*/
 const IMPORT = /^import (?:(?:\* as (\S+)|(\{.*\})) from )?(".*");$/gm
 const EXPORTS = /^export \{(.*)\}(?: from (".*"))?;\s*(?![\s\S])/m
 const COMMONJS_EXPORT = /^export default (require_\w+\(\));$/m
+/** The bundler declares classes with `var`, which V8 must load and check at each use. */
+const CLASS_VARIABLE = /^var (?=[\w$]+ = class\b)/gm
 
 export const chunkScripts = {
   name: 'chunk-scripts',
@@ -22,6 +24,7 @@ export const chunkScripts = {
 function scriptOf(code) {
   const body = code
     .replace(IMPORTS, (lines) => lines.replace(IMPORT, importStatement))
+    .replace(CLASS_VARIABLE, 'const ')
     .replace(COMMONJS_EXPORT, 'return { default: $1 };')
     .replace(EXPORTS, (_line, list, from) => returnStatement(code, list, from))
     .replace(/(?<![\w.])import\((?="[^"]+"\))/g, '__load(')

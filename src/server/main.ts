@@ -27,6 +27,7 @@ import { ownPeerAddress } from './config-compat.ts'
 import { ConfigFile } from './config-rewrite.ts'
 import { dnsNameIn } from './config-values.ts'
 import { allocateYoung, collectWithin, letHeapGrow } from './gc-tuning.ts'
+import { optimizeSmallFunctions } from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
@@ -233,6 +234,7 @@ class NodeProcess {
       this.#frontends = frontends
       // Once a flag has changed, V8 rejects the bytecode built into Node.js, which doubles the cost of a new thread.
       allocateYoung()
+      optimizeSmallFunctions()
       if (this.#config.memory === 0) letHeapGrow()
       node.setAddresses(
         advertiseRedis || `${bracketed(host)}:${frontends.redisPort}`,
