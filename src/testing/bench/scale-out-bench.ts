@@ -14,6 +14,8 @@ import { STATEMENTS } from './shards-bench.ts'
 
 /** For each node, whose code takes this long to be optimized. */
 const WARM_UP_REQUESTS = 8_000
+/** For each cluster. A light load has smaller batches than a full one, and thus makes other code hot. */
+const PACED_WARM_UP_REQUESTS = 12_000
 /**
  * Inserts per second, the rows of each, and the relative length of a run. Two cores must be enough for six nodes at
  * these rates. In a short run of small writes, the busiest node is whichever has compiled code or collected garbage.
@@ -37,18 +39,24 @@ export async function scaleOutBench(rounds: number, share: number, print: Print)
     printTable([...heads, 'Ratio'], cells, print)
   }
   const ms = 5_000 * share
+  const warmUp = (target: ScaleCluster, work: keyof typeof STATEMENTS): Promise<unknown> =>
+    target.sql(work, 'any node', { requests: share * WARM_UP_REQUESTS * target.pids.length })
   try {
     for (const size of [3, 6]) targets.push(await ScaleCluster.open(size))
     for (const target of targets) {
       await target.prepare()
-      const requests = share * WARM_UP_REQUESTS * target.pids.length
-      for (const work of ['INSERT', 'SELECT'] as const) await target.sql(work, 'any node', { requests })
+      await warmUp(target, 'INSERT')
+      await target.sql('INSERT', 'any node', {
+        perSecond: EQUAL_LOADS[0][0],
+        requests: share * PACED_WARM_UP_REQUESTS,
+      })
     }
     for (const [perSecond, rowsEach, length] of EQUAL_LOADS)
       show(
         [`Busiest node at ${perSecond} × ${rowsEach} inserted rows per second`, '3 nodes', '6 nodes'],
         await equalLoad(targets, [perSecond, rowsEach], rounds, length * ms),
       )
+    await warmUp(targets[1] as ScaleCluster, 'SELECT')
     show(
       ['CPU time of all nodes per statement, µs', 'Local', 'Tunneled'],
       await tunnels(targets[1] as ScaleCluster, rounds, ms),
