@@ -475,3 +475,38 @@ test('duplicates and reordering of appends and acknowledgements change nothing',
   script.stabilize()
   for (const id of [2, 3]) assert.equal(script.node(id).log, '1: 1:a 1:b 1:c')
 })
+
+/** The followers that get a periodic heartbeat at the end of the next interval. */
+function nextHeartbeats(script: ScriptedCluster): number[] {
+  script.tick(1, script.core(1).ticksToHeartbeat)
+  return script.ready(1).sent.flatMap(({ kind, to }) => (kind === 'heartbeat' ? to : []))
+}
+
+/** An entry has been sent in the current heartbeat interval. */
+function afterAppend(electionTicks = 16): ScriptedCluster {
+  const script = electedCluster()
+  script.core(1).setElectionTicks(electionTicks)
+  nextHeartbeats(script)
+  script.propose(1, 'a')
+  script.ready(1)
+  return script
+}
+
+test('an append that is acknowledged within its interval replaces one heartbeat', () => {
+  const script = afterAppend()
+  script.stabilize(1, 2)
+  assert.deepEqual(nextHeartbeats(script), [3])
+  script.stabilize()
+  assert.deepEqual(nextHeartbeats(script), [2, 3], 'a late acknowledgement says nothing about this interval')
+})
+
+test('no heartbeat is skipped if the election timeout is short, or if a ReadIndex round may be lost', () => {
+  const [impatient, reading] = [afterAppend(15), afterAppend()]
+  impatient.stabilize()
+  assert.deepEqual(nextHeartbeats(impatient), [2, 3])
+  reading.stabilize()
+  reading.core(1).readIndex()
+  reading.ready(1)
+  reading.drop()
+  assert.deepEqual(nextHeartbeats(reading), [2, 3])
+})

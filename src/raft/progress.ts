@@ -40,6 +40,8 @@ export class Progress {
   space = 0
   /** `match` at the last heartbeat tick. If it is unchanged at the next one, appends may have been lost. */
   matchAtTick: Index = 0
+  /** The leader's last index at that tick. Later entries were sent since then. */
+  lastIndexAtTick: Index = Number.MAX_SAFE_INTEGER
   /** Set by a heartbeat tick, and cleared by the response that triggers the check for lost appends. */
   checkDue = false
   readonly inflights: Inflights
@@ -58,6 +60,7 @@ export class Progress {
     this.sentCommit = 0
     this.recentActive = false
     this.matchAtTick = 0
+    this.lastIndexAtTick = Number.MAX_SAFE_INTEGER
     this.checkDue = false
   }
 

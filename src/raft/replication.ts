@@ -11,6 +11,8 @@ import type { CoreState } from './state.ts'
 import { type Index, NO_PEER } from './types.ts'
 
 const NO_ENTRIES: readonly Entry[] = []
+/** A skipped heartbeat can double a follower's wait, so the election timeout must span this many intervals. */
+const INTERVALS_TO_SKIP = 8
 
 /** R4: while heartbeats are withheld, messages go only to the target of a leadership transfer. */
 function maySendTo(state: CoreState, progress: Progress): boolean {
@@ -110,12 +112,24 @@ function repeatOffer(state: CoreState, progress: Progress, ticks: number): void 
 export function broadcastHeartbeats(state: CoreState, onTick: boolean): void {
   for (const progress of state.tracker.others) {
     if (onTick) {
+      const isRedundant = isKeptAliveByAppends(state, progress)
+      progress.lastIndexAtTick = state.log.lastIndex
       progress.checkDue = progress.match === progress.matchAtTick
       progress.matchAtTick = progress.match
       repeatOffer(state, progress, state.heartbeatTicks)
+      if (isRedundant) continue
     }
     sendHeartbeat(state, progress, false)
   }
+}
+
+/**
+ * Whether an append and its acknowledgement have both traveled since the last heartbeat tick. Periodic heartbeats also
+ * repair a lost ReadIndex round, which appends cannot do.
+ */
+function isKeptAliveByAppends(state: CoreState, progress: Progress): boolean {
+  if (state.reads.inFlight || state.electionTicks < INTERVALS_TO_SKIP * state.heartbeatTicks) return false
+  return progress.match > progress.lastIndexAtTick
 }
 
 function sendHeartbeat(state: CoreState, progress: Progress, isCommitOnly: boolean): void {

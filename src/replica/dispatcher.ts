@@ -168,7 +168,9 @@ export class Dispatcher {
 
   #submitWrite(write: PendingWrite): void {
     this.#replica.clients.forwarder.submit(write)
-    this.#supervisor.wake()
+    // At a shard's leader, a client's write needs no timeout for a lost frame, and starts no job that anyone waits for.
+    if (this.hold !== null && write.session !== null && this.#replica.leading) this.#replica.schedule()
+    else this.#supervisor.wake()
   }
 
   /** The deadline on the client side's clock, capped by the hold limit (R15). */

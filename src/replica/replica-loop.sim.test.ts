@@ -106,3 +106,15 @@ test("M4: a stalled group delays the others by a batch's wait at most, and soon 
   assert.equal(groupOn(machine, 1).replica?.clients.forwarder.unresolvedCount, 100)
   assert.ok(medianMs() < usualMs + 1)
 })
+
+test("M4: occasional writes at a shard's leader do not make the node tick at the full rate", (t) => {
+  const cluster = clusterOf(4)
+  const machine = cluster.leaderOf(1)
+  const tick = t.mock.method(must(groupOn(machine, 0).replica, 'meta replica'), 'tick')
+  const sinceMs = machine.nowMs()
+  while (machine.nowMs() < sinceMs + 1_000) {
+    closedLoop(cluster, [{ machine, group: 1 }], 1)
+    cluster.pass(15)
+  }
+  assert.ok(tick.mock.callCount() <= 30, `${tick.mock.callCount()} ticks`)
+})
