@@ -405,4 +405,13 @@ export class RaftCore {
   heartbeatNow(): void {
     if (this.#state.isLeader) broadcastHeartbeats(this.#state, false)
   }
+
+  /**
+   * Leader: the followers may be blocked for `ticks`, which is no reason to step down. Once a quorum check has failed,
+   * the time is not extended, so a leader that is cut off always steps down.
+   */
+  expectSilence(ticks: number): void {
+    const state = this.#state
+    if (!state.hasMissedQuorum) state.quorumGraceTicks = Math.max(state.quorumGraceTicks, ticks)
+  }
 }

@@ -30,9 +30,11 @@ export function becomeLeader(state: CoreState): void {
 export function tickLeader(state: CoreState): void {
   state.electionElapsed++
   state.reads.tick()
+  if (state.quorumGraceTicks > 0) state.quorumGraceTicks--
   if (state.electionElapsed >= state.electionTicks) {
     state.electionElapsed = 0
-    if (!state.tracker.takeQuorumActive()) {
+    state.hasMissedQuorum = !state.tracker.takeQuorumActive()
+    if (state.hasMissedQuorum && state.quorumGraceTicks === 0) {
       becomeFollower(state, state.term, NO_PEER)
       return
     }

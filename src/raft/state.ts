@@ -78,6 +78,10 @@ export class CoreState {
   /** Randomized again on every change of role. */
   electionTimeout = 0
   heartbeatElapsed = 0
+  /** Leader: for this many more ticks, it survives a failed quorum check. */
+  quorumGraceTicks = 0
+  /** Leader: the last quorum check has failed. */
+  hasMissedQuorum = false
 
   /** Leader: the target of a leadership transfer, or NO_PEER. Cleared on every change of role. */
   transferTarget: PeerId = NO_PEER

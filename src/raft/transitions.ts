@@ -23,6 +23,8 @@ export function enterRole(state: CoreState, role: Role, term: Term): void {
   state.leader = role === 'leader' ? state.peerId : NO_PEER
   state.votes.clear()
   state.heartbeatElapsed = 0
+  state.quorumGraceTicks = 0
+  state.hasMissedQuorum = false
   waitForElection(state)
   state.transferTarget = NO_PEER
   state.transferElapsed = 0

@@ -35,7 +35,7 @@ import { bufferShare } from './shards/buffer-share.ts'
 import { CatalogOrder } from './shards/catalog-order.ts'
 import { ShardTransport } from './shards/shard-transport.ts'
 import { LogTime } from './time/log-time.ts'
-import { coreTicks } from './timing.ts'
+import { blockedFollowerTicks, coreTicks } from './timing.ts'
 import { Wire, type WireHandlers } from './wire.ts'
 
 const nothing = (): null => null
@@ -116,13 +116,13 @@ export class Replica {
 
   /** R6: space is short, so deleted data must leave the disk. */
   sealEarly(): void {
-    if (this.#maySeal) this.#retention.sealEarly(this.applier.index)
+    if (this.#maySeal()) this.#retention.sealEarly(this.applier.index)
   }
 
   /** Whether a durable manifest holds the applied state up to `index`. If not, starts a flush when possible. */
   isPersisted(index: number): boolean {
     if (this.#options.store.manifestIndex >= index) return true
-    if (this.#maySeal) this.#retention.sealUpTo(index, this.applier.index)
+    if (this.#maySeal()) this.#retention.sealUpTo(index, this.applier.index)
     return false
   }
 
@@ -143,7 +143,7 @@ export class Replica {
     }
   }
 
-  get #maySeal(): boolean {
+  #maySeal(): boolean {
     return this.applier.atBoundary && !this.installer.isInstalling
   }
 
@@ -159,7 +159,7 @@ export class Replica {
     this.leaderSide.sender.tick(nowMs)
     this.leaderSide.upgrader.tick(nowMs)
     this.installer.receiver.tick(nowMs, this.applier.index)
-    this.#retention.freeSegments(this.applier.index, this.#maySeal)
+    this.#retention.freeSegments(this.applier.index, this.#maySeal())
   }
 
   stop(): void {
@@ -178,7 +178,7 @@ export class Replica {
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {
     if (this.#stopped) return
     this.#wire.receive(from, type, payload)
-    if (type !== FrameType.raft || this.#isDue) this.schedule()
+    if (type !== FrameType.raft || this.#isDue()) this.schedule()
   }
 
   /** Frames to `peer` use a new connection from now on. */
@@ -231,8 +231,8 @@ export class Replica {
   }
 
   /** The core has a Ready, or its role has changed. */
-  get #isDue(): boolean {
-    return this.core.hasReady() || this.#hasNewRole
+  #isDue(): boolean {
+    return this.core.hasReady() || this.#hasNewRole()
   }
 
   /** Takes every Ready: sends its messages and queues its entries for the log. */
@@ -257,13 +257,13 @@ export class Replica {
     this.#noteRole()
   }
 
-  get #hasNewRole(): boolean {
+  #hasNewRole(): boolean {
     const { core } = this
     return core.role !== this.#role || core.leader !== this.#leader || core.term !== this.#term
   }
 
   #noteRole(): void {
-    if (!this.#hasNewRole) return
+    if (!this.#hasNewRole()) return
     const { core } = this
     const leads = core.role === 'leader'
     assert(core.term >= this.#term, () => `The term decreased from ${this.#term} to ${core.term}`)
@@ -290,7 +290,7 @@ export class Replica {
     if (this.#stopped) return
     this.stages.onSynced(lastIndex, this.#options.clock.monotonicMs())
     this.core.persisted(number)
-    if (this.#isDue) this.schedule()
+    if (this.#isDue()) this.schedule()
   }
 
   #applied(index: number): void {
@@ -302,7 +302,7 @@ export class Replica {
     this.leaderSide.leaderState.applied(index)
     this.clients.applied(index)
     // Commands and reads may have waited for this.
-    if (this.leading || !this.clients.isIdle || this.#isDue) this.schedule()
+    if (this.leading || !this.clients.isIdle || this.#isDue()) this.schedule()
   }
 
   #sendMessage(message: Message): void {
@@ -465,6 +465,7 @@ export class Replica {
   /** The event loop was blocked: for `appliedMs` by a command that the other nodes run too, or (0) by a read. */
   afterOverrun(appliedMs: number): void {
     if (appliedMs > 0) this.reachability.expectSilence(this.#options.clock.monotonicMs(), appliedMs)
+    this.core.expectSilence(blockedFollowerTicks(appliedMs))
     this.core.heartbeatNow()
     this.schedule()
   }
@@ -501,7 +502,7 @@ export class Replica {
     })
     store.onBudget(() => {
       if (this.#stopped) return
-      if (this.#maySeal) this.#retention.afterEntry(this.applier.index)
+      if (this.#maySeal()) this.#retention.afterEntry(this.applier.index)
       this.applier.resume()
       // A checkpoint may have been unable to seal.
       this.clients.waiters.applied()

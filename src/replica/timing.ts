@@ -45,6 +45,11 @@ export function electionMsForRtt({ electionMs }: Timing, rttMs: number): number 
 /** One tick of the core. */
 export const TICK_MS = 10
 
+/** R1: followers may begin a slow command only when the leader has finished it, and may take twice as long. */
+export function blockedFollowerTicks(appliedMs: number): number {
+  return Math.ceil(Math.min(2 * appliedMs, timing.repeatMs) / TICK_MS)
+}
+
 /** The timeouts in ticks, for the Raft core. */
 export function coreTicks({ electionMs, heartbeatMs }: Timing): {
   readonly electionTicks: number
