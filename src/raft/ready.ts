@@ -42,26 +42,26 @@ export class ReadyBuilder {
       log.hasUntaken ||
       outbox.hasUntagged ||
       this.#state.sendDue ||
-      this.#mustSyncState ||
-      this.#mustSyncCommit ||
-      this.#nextApplyTo > this.#applyTo ||
+      this.#mustSyncState() ||
+      this.#mustSyncCommit() ||
+      this.#nextApplyTo() > this.#applyTo ||
       reads.hasNews ||
       this.#offered !== this.#state.installing ||
       readRoundIsDue(this.#state)
     )
   }
 
-  get #mustSyncState(): boolean {
+  #mustSyncState(): boolean {
     return this.#state.term !== this.#given.term || this.#state.votedFor !== this.#given.votedFor
   }
 
-  get #mustSyncCommit(): boolean {
+  #mustSyncCommit(): boolean {
     const { log } = this.#state
     return log.configAfter(this.#syncedCommit, log.commitIndex) !== null
   }
 
   /** Nothing is applied while a snapshot is being installed. */
-  get #nextApplyTo(): Index {
+  #nextApplyTo(): Index {
     return this.#state.installing === null ? this.#state.log.applicable() : this.#applyTo
   }
 
@@ -69,7 +69,7 @@ export class ReadyBuilder {
     const { log, outbox, persistence, reads, peerId } = this.#state
     const ready = this.#ready
     ready.entries = log.take()
-    ready.mustSync = ready.entries.length > 0 || this.#mustSyncState || this.#mustSyncCommit
+    ready.mustSync = ready.entries.length > 0 || this.#mustSyncState() || this.#mustSyncCommit()
     ready.hardState = this.#takeHardState(ready.mustSync)
     ready.number = persistence.issue(ready.mustSync, ready.entries.at(-1)?.index ?? 0, log.commitIndex)
     outbox.tag(persistence.lastSync)
@@ -78,7 +78,7 @@ export class ReadyBuilder {
       assert(own.length === 0, 'A message to this node itself must wait for a write to disk')
     }
     ready.messages = outbox.take()
-    this.#applyTo = this.#nextApplyTo
+    this.#applyTo = this.#nextApplyTo()
     ready.applyTo = this.#applyTo
     ready.reads = reads.takeConfirmed()
     ready.readsLostTo = reads.takeLost()
@@ -93,7 +93,7 @@ export class ReadyBuilder {
   #takeHardState(mustSync: boolean): HardState | null {
     const { term, votedFor, log } = this.#state
     const { commitIndex } = log
-    const changed = this.#mustSyncState || commitIndex !== this.#given.commitIndex
+    const changed = this.#mustSyncState() || commitIndex !== this.#given.commitIndex
     if (!changed && !(mustSync && commitIndex !== this.#syncedCommit)) return null
     this.#given = { term, votedFor, commitIndex }
     if (mustSync) this.#syncedCommit = commitIndex

@@ -86,7 +86,7 @@ export class ApplySlice {
 
   /** Returns false if the caller must wait(). */
   begin(): boolean {
-    if (this.#isRunning || !this.#hasTime) return false
+    if (this.#isRunning || !this.#hasTime()) return false
     this.#isRunning = true
     this.#slice.begin(this.#leftMs)
     return true
@@ -106,7 +106,7 @@ export class ApplySlice {
     this.#schedule()
   }
 
-  get #hasTime(): boolean {
+  #hasTime(): boolean {
     return this.#leftMs > 0 && !this.#slice.isPaused
   }
 
@@ -119,7 +119,7 @@ export class ApplySlice {
   readonly #continue = (): void => {
     this.#isScheduled = false
     this.#leftMs = SLICE_MS
-    while (this.#waiting.length > 0 && this.#hasTime) this.#waiting.shift()?.()
+    while (this.#waiting.length > 0 && this.#hasTime()) this.#waiting.shift()?.()
     if (this.#waiting.length > 0) this.#schedule()
   }
 }

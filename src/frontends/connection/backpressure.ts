@@ -58,10 +58,10 @@ export class Backpressure {
   get isCongested(): boolean {
     const { length, bytes, held } = this.#replies
     if (length >= limits.pipelineCommands || bytes > limits.replyQueueBytes) return true
-    return this.#isFlightFull || (held > 0 && this.#budget.isTight)
+    return this.#isFlightFull() || (held > 0 && this.#budget.isTight)
   }
 
-  get #isFlightFull(): boolean {
+  #isFlightFull(): boolean {
     return this.#principal === null ? this.#inFlight.isFull : this.#inFlight.isFullFor(this.#principal)
   }
 
@@ -85,7 +85,7 @@ export class Backpressure {
   /** Pauses or resumes reading. On resumption `pump` first processes buffered input, and may pause again. */
   regulate(mustWait: boolean, pump: () => void): void {
     if (mustWait || this.isCongested) {
-      if (this.#isFlightFull) this.#inFlight.awaitRoom(this.#waiter)
+      if (this.#isFlightFull()) this.#inFlight.awaitRoom(this.#waiter)
       return this.stop()
     }
     if (!this.#isPaused) return

@@ -305,7 +305,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   report(error: ErrorReport): void {
     if (this.#stage !== 'open') return
-    if (error.code === CANNOT_RUN_NOW && this.#mustReconnect) return this.#endForShard()
+    if (error.code === CANNOT_RUN_NOW && this.#mustReconnect()) return this.#endForShard()
     this.#frontend.stats.postgres.errors.add(error.code)
     this.out.report(error)
     if (error.severity === 'FATAL') this.#closeAfterOutput()
@@ -418,7 +418,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       !this.#isYielding &&
       this.#mayHandle(input.nextType)
     ) {
-      if (protocol.isReady && this.#mustReconnect && this.#sql?.status === 'idle') return this.#endForShard()
+      if (protocol.isReady && this.#mustReconnect() && this.#sql?.status === 'idle')
+        return this.#endForShard()
       const type = input.nextType
       if (type >= 0 && !MESSAGE_TYPES.has(type))
         throw protocolViolation(`invalid frontend message type ${type}`)
@@ -441,7 +442,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   /** M26: the session uses a shard that this node does not keep, and which a new connection would reach. */
-  get #mustReconnect(): boolean {
+  #mustReconnect(): boolean {
     if (this.#sql?.usesOwnShard !== true) return false
     const { shardMap } = this.#frontend.executor
     const state = shardMap.localState(this.shard)

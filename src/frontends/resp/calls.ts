@@ -89,7 +89,7 @@ export class RespCalls implements SlowClient {
   /** Implements RedisClient.execute(). */
   execute(command: Command): void {
     if (this.#captor !== null) return this.ask(command, this.#captor)
-    const pending = this.#replies.open(this.#client.protocol, this.#isSilent)
+    const pending = this.#replies.open(this.#client.protocol, this.#isSilent())
     this.#measure(pending)
     this.#gate.submit(command, this.#options, pending, this.#trackReads(command, pending.done))
   }
@@ -106,7 +106,7 @@ export class RespCalls implements SlowClient {
   /** Implements RedisClient.deferReply(). */
   deferReply(): DeferredReply {
     if (this.#captor !== null) return { answer: this.#captor, drop: () => {} }
-    const pending = this.#replies.open(this.#client.protocol, this.#isSilent)
+    const pending = this.#replies.open(this.#client.protocol, this.#isSilent())
     this.#measure(pending)
     return pending
   }
@@ -125,10 +125,10 @@ export class RespCalls implements SlowClient {
 
   /** Sends a reply without counting it. */
   sendReply(reply: Buffer): void {
-    this.#replies.reply(reply, this.#client.protocol, this.#isSilent)
+    this.#replies.reply(reply, this.#client.protocol, this.#isSilent())
   }
 
-  get #isSilent(): boolean {
+  #isSilent(): boolean {
     return this.replyMode !== 'on'
   }
 

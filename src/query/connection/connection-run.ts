@@ -115,7 +115,7 @@ export class ConnectionRun implements StatementRun {
     return this.#at < this.#statements.length - 1
   }
 
-  get #staysOpen(): boolean {
+  #staysOpen(): boolean {
     return this.#kind === 'open' || this.#kind === 'pipeline'
   }
 
@@ -276,7 +276,7 @@ export class ConnectionRun implements StatementRun {
     }
     this.#isChange = false
     const isInBlock = block.status !== 'idle' || this.#statements.length > 1 || session.transaction !== null
-    if (isInBlock || this.#staysOpen || statement.kind === 'begin') this.#fixTime()
+    if (isInBlock || this.#staysOpen() || statement.kind === 'begin') this.#fixTime()
     if (statement.kind === 'begin') {
       if (block.status !== 'idle')
         state.notice(warning('25001', 'there is already a transaction in progress'))
@@ -310,7 +310,7 @@ export class ConnectionRun implements StatementRun {
       return true
     }
     const isNeeded = session.transaction === null && needsTransaction(parsed)
-    if (session.transaction === null && (isInBlock || isNeeded || this.#staysOpen)) {
+    if (session.transaction === null && (isInBlock || isNeeded || this.#staysOpen())) {
       const outline = this.#outline()
       let grouping = hasTransactions
         ? groupingOf(outline, session.needsOneSnapshot, hasQueried, () => this.#lookahead())
@@ -338,7 +338,7 @@ export class ConnectionRun implements StatementRun {
   #copiesInBatches({ statement }: ConnectionStatement): boolean {
     const { session, block } = this.#state
     if (!session.allowsBatches || statement.kind !== 'copy from') return false
-    const isLast = !this.#staysOpen && this.#at === this.#statements.length - 1
+    const isLast = !this.#staysOpen() && this.#at === this.#statements.length - 1
     return isLast && block.status === 'idle' && session.transaction === null
   }
 
@@ -364,7 +364,7 @@ export class ConnectionRun implements StatementRun {
     if (this.#at < this.#stepwiseUntil) return { rest, end: null }
     const ending = statements[end]?.statement.kind
     if (ending !== undefined) return { rest, end: ending === 'commit' ? 'commit' : 'rollback' }
-    return { rest, end: !this.#staysOpen && this.#state.block.status === 'idle' ? 'commit' : null }
+    return { rest, end: !this.#staysOpen() && this.#state.block.status === 'idle' ? 'commit' : null }
   }
 
   #warnIfLocal(change: SettingChange | undefined): void {

@@ -236,7 +236,7 @@ export class Holder implements RegisteredHolder {
 
   review(): void {
     if (this.#client?.session.closed === true) this.close()
-    else if (this.#isDemoted)
+    else if (this.#isDemoted())
       this.#terminate('because its account has lost privileges', sqlError('PRIVILEGES_CHANGED'))
     else if (this.#isBusy) this.#wake?.()
     else if (this.#isCreated && this.#record === null) this.#onRecordGone()
@@ -268,7 +268,7 @@ export class Holder implements RegisteredHolder {
   }
 
   /** Whether it has locks that its account may no longer take. */
-  get #isDemoted(): boolean {
+  #isDemoted(): boolean {
     const role = (this.#client && actorOf(this.#client.principal))?.role ?? this.#role
     return !isAtLeast(role, this.#role) && (this.#record?.grants.length ?? 0) > 0
   }

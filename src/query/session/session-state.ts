@@ -190,26 +190,26 @@ export class SessionState implements GatewaySession {
   }
 
   get intervalStyle(): IntervalStyle {
-    return this.#common.intervalStyle
+    return this.#common().intervalStyle
   }
 
   get applicationName(): string {
-    return this.#common.applicationName
+    return this.#common().applicationName
   }
 
   /** F24: the role of SET ROLE; undefined if that is the account's own. */
   get role(): string | undefined {
-    const { role } = this.#common
+    const { role } = this.#common()
     return role === undefined || role === 'none' || role === actorOf(this.principal)?.user ? undefined : role
   }
 
   get timeZone(): string {
-    return this.#common.timeZone
+    return this.#common().timeZone
   }
 
   /** 0 if there is none. */
   get statementTimeoutMs(): number {
-    return this.#common.statementTimeoutMs
+    return this.#common().statementTimeoutMs
   }
 
   /** 0 if there is none. */
@@ -219,11 +219,11 @@ export class SessionState implements GatewaySession {
 
   /** log_min_duration_statement; -1 if nothing is logged. */
   get logFromMs(): number {
-    return this.#common.logFromMs ?? this.#node.logFromMs
+    return this.#common().logFromMs ?? this.#node.logFromMs
   }
 
   get isReadOnly(): boolean {
-    return this.#common.isReadOnly
+    return this.#common().isReadOnly
   }
 
   /** Whether all statements of the transaction must see one snapshot. */
@@ -232,7 +232,7 @@ export class SessionState implements GatewaySession {
   }
 
   get isolation(): Isolation {
-    return this.#common.isolation
+    return this.#common().isolation
   }
 
   /** Whether an UPDATE or DELETE that exceeds the size limit of one write runs in batches. */
@@ -242,12 +242,12 @@ export class SessionState implements GatewaySession {
 
   /** Undefined unless the session has chosen one. */
   get consistency(): Consistency | undefined {
-    return this.#common.consistency
+    return this.#common().consistency
   }
 
   /** 0 if there is none. */
   idleTimeoutMs(isInBlock: boolean): number {
-    if (!isInBlock) return this.#common.idleSessionTimeoutMs
+    if (!isInBlock) return this.#common().idleSessionTimeoutMs
     return Number(this.#values.get('idle_in_transaction_session_timeout') ?? IDLE_IN_TRANSACTION_MS)
   }
 
@@ -483,7 +483,7 @@ export class SessionState implements GatewaySession {
     if (text !== '') throw new SqlFailure('TRANSACTION_MODE_FIXED', [text])
   }
 
-  get #common(): CommonSettings {
+  #common(): CommonSettings {
     const { values, defaults } = this.#lastCommon
     if (values !== this.#values || defaults !== this.#afterRollback)
       this.#lastCommon = commonSettings(this.#values, this.#afterRollback)

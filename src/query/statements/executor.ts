@@ -536,7 +536,7 @@ export class StatementExecutor implements SessionExecutor {
   ): StatementCall {
     const { session, namespace, options } = this
     const { isRootOpen = false, isSecure = false } = this.#scope.client
-    const tables = this.#tables
+    const tables = this.#tables()
     if (fileTargets !== undefined) checkFileTargets(fileTargets, this.resolution)
     const note = statementNote(effective, this, this.#scope.client.address ?? '')
     return {
@@ -565,19 +565,19 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   get definitions(): NameResolution['definitions'] {
-    return this.#tables.definitions
+    return this.#tables().definitions
   }
 
   get newestDefinitions(): NameResolution['definitions'] {
     return this.transaction?.schema.newest ?? this.#host.hosts.tables.definitions
   }
 
-  get #tables(): CatalogView {
+  #tables(): CatalogView {
     return this.routine?.snapshot?.tables ?? this.transaction?.tables ?? this.#host.hosts.tables
   }
 
   #resolutionIn(namespace: string): NameResolution {
-    return { definitions: this.#tables.definitions, namespace, environment: this.#environment(namespace) }
+    return { definitions: this.#tables().definitions, namespace, environment: this.#environment(namespace) }
   }
 
   #environment(namespace: string): SqlEnvironment {

@@ -321,16 +321,16 @@ class LsmTree implements Store {
     const helps = this.#state.sealed.length === 0 && this.#index > this.manifestIndex
     return (
       this.#resources.memtables.isDue(this.#share, helps ? logBytes : 0, helps ? appliedMs : 0) ||
-      this.#isOverfull
+      this.#isOverfull()
     )
   }
 
   get stalled(): boolean {
-    return this.#state.sealed.length >= SEALED_MAX || this.#isOverfull
+    return this.#state.sealed.length >= SEALED_MAX || this.#isOverfull()
   }
 
   /** The node's memtables are full, or one entry made a memtable far larger than planned. Applying awaits a flush. */
-  get #isOverfull(): boolean {
+  #isOverfull(): boolean {
     if (this.#resources.memtables.mustStall()) return true
     const most = this.#options.memtableBytes + OVERSHOOT_BYTES
     return this.#state.sealed.some(({ memtable }) => memtable.bytes > most)
