@@ -6,7 +6,6 @@ import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { Suspension } from '../../expression/suspension.ts'
 import type { Value } from '../../types/value.ts'
 import type { OperatorRun, Pauses } from '../operators/operator-run.ts'
-import { sizeOfValues } from '../pipeline/retained-values.ts'
 import type { CompareRows } from '../pipeline/row-order.ts'
 import { readSpilled, writeSpilled } from './spill-codec.ts'
 import type { SpilledBlock, SpillSpace } from './spill-space.ts'
@@ -16,6 +15,8 @@ export type SortRow = readonly Value[]
 
 /** A cursor for the steps of OperatorRun.drive(). */
 export interface SortedRows {
+  /** The memory of the largest row. */
+  readonly largestRow: number
   /** The current row, or null at the end. It throws Suspension to wait for the disk, so a step must call it first. */
   peek(): SortRow | null
   /** Consumes the row that peek() has returned. */
@@ -24,17 +25,21 @@ export interface SortedRows {
 
 /** A block ends with the row that fills it. Its buffer has this much room for that row, and grows for a longer one. */
 const SLACK_BYTES = 4 * 1024
+/** Time slices weigh rows by their memory, which is about this many times their encoded size. */
+const ENCODED_WEIGHT = 2
 
 export class SpilledRun implements SortedRows {
   fileBytes = 0
+  largestRow = 0
   readonly #operator: OperatorRun
   readonly #space: SpillSpace
   /** Those that have not been read. */
   readonly #blocks: { readonly block: SpilledBlock; readonly rows: number }[] = []
   #largestBlock = 0
-  #largestRow = 0
   #reader: ByteReader | null = null
   #rowsInReader = 0
+  /** The mean of the block. A very long row is the last of its block, so a pause follows it anyway. */
+  #rowWeight = 0
   #row: SortRow | null = null
 
   constructor(operator: OperatorRun) {
@@ -47,22 +52,22 @@ export class SpilledRun implements SortedRows {
 
   /** The memory that reading it needs. */
   get bufferBytes(): number {
-    return this.#largestBlock + this.#largestRow
+    return this.#largestBlock + this.largestRow
   }
 
   *write(source: SortedRows, blockBytes: number): Pauses {
     const { execution } = this.#operator
     const buffer = Buffer.allocUnsafe(blockBytes + SLACK_BYTES)
+    this.largestRow = source.largestRow
     for (;;) {
       const writer = new ByteWriter(buffer)
       let rows = 0
       yield* this.#operator.drive(null, () => {
         const row = source.peek()
         if (row === null) return false
-        const bytes = sizeOfValues(row)
-        execution.slice.weigh?.(bytes)
-        this.#largestRow = Math.max(this.#largestRow, bytes)
+        const start = writer.size
         writeSpilled(writer, row)
+        execution.slice.weigh?.(ENCODED_WEIGHT * (writer.size - start))
         rows++
         source.advance()
         return writer.size < blockBytes
@@ -81,7 +86,7 @@ export class SpilledRun implements SortedRows {
       throw new Suspension(this.#readBlock())
     }
     this.#row = readSpilled(this.#reader)
-    this.#operator.execution.slice.weigh?.(sizeOfValues(this.#row))
+    this.#operator.execution.slice.weigh?.(this.#rowWeight)
     if (--this.#rowsInReader === 0) this.#reader = null
     return this.#row
   }
@@ -94,6 +99,7 @@ export class SpilledRun implements SortedRows {
     const { block, rows } = must(this.#blocks.shift(), 'block of a run')
     this.#reader = new ByteReader(yield* this.#space.read(block))
     this.#rowsInReader = rows
+    this.#rowWeight = Math.ceil((ENCODED_WEIGHT * block.length) / rows)
     this.#space.free(block)
   }
 }
@@ -120,6 +126,10 @@ export class MergedRuns implements SortedRows {
     this.#onEnd = onEnd
     this.#heap.length = runs.length
     this.#unopened = runs.length
+  }
+
+  get largestRow(): number {
+    return this.#runs.reduce((most, run) => Math.max(most, run.largestRow), 0)
   }
 
   peek(): SortRow | null {
