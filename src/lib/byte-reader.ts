@@ -1,6 +1,6 @@
 /** ByteReader: decodes what ByteWriter encodes, and asserts that no bytes are missing or left over. */
 import { AssertionError, assert } from './assert.ts'
-import { type ByteString, readU32, readU64 } from './bytes.ts'
+import { type ByteString, byteStringAt, readU32, readU64, textAt, viewOf } from './bytes.ts'
 
 /** Up to this length, a loop decodes ASCII faster than the native call. */
 const LOOP_LENGTH = 8
@@ -59,7 +59,7 @@ export class ByteReader {
   /** The next `size` bytes. */
   raw(size: number): Buffer {
     const at = this.#take(size)
-    return this.#bytes.subarray(at, at + size)
+    return viewOf(this.#bytes, at, at + size)
   }
 
   /** All bytes that have not been read. */
@@ -81,7 +81,7 @@ export class ByteReader {
         text += String.fromCharCode(bytes[i] as number)
       if (text.length === size) return text
     }
-    return bytes.toString(encoding, at, at + size)
+    return encoding === 'latin1' ? byteStringAt(bytes, at, at + size) : textAt(bytes, at, at + size)
   }
 
   #take(size: number): number {

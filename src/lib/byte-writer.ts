@@ -1,5 +1,5 @@
 /** ByteWriter: builds little-endian messages of unknown length from fixed-width integers and length-prefixed bytes. */
-import { type ByteString, copyInto, copyRange, writeU32, writeU64 } from './bytes.ts'
+import { type ByteString, copyInto, copyRange, viewOf, writeByteString, writeU32, writeU64 } from './bytes.ts'
 
 const FIRST_SIZE = 256
 /** Up to this length, a loop copies a string faster than the native call. */
@@ -57,9 +57,7 @@ export class ByteWriter {
   byteString(value: ByteString): void {
     this.u32(value.length)
     const at = this.#grow(value.length)
-    const bytes = this.#bytes
-    if (value.length > LOOP_LENGTH) bytes.write(value, at, 'latin1')
-    else for (let i = 0; i < value.length; i++) bytes[at + i] = value.charCodeAt(i)
+    writeByteString(this.#bytes, at, value)
   }
 
   /** Writes UTF-8 text of at most 255 bytes, prefixed with a u8 length. */
@@ -89,7 +87,7 @@ export class ByteWriter {
 
   /** Everything written; the writer must not be used afterwards. */
   finish(): Buffer {
-    return this.#bytes.subarray(0, this.#size)
+    return viewOf(this.#bytes, 0, this.#size)
   }
 
   /** Like finish(), but the result does not refer to the memory that the constructor was given. */

@@ -56,16 +56,23 @@ export function align8(size: number): number {
   return Math.ceil(size / 8) * 8
 }
 
-/** What toString('latin1') calls once it has found the encoding. */
+/** What toString() and write() call once they have checked their arguments and found the encoding. */
 const latin1Slice: (start: number, end: number) => string = Buffer.prototype.latin1Slice
+const utf8Slice: typeof latin1Slice = Buffer.prototype.utf8Slice
+const latin1Write: (text: string, at: number, length: number) => number = Buffer.prototype.latin1Write
 
 export function toByteString(bytes: Buffer): ByteString {
-  return leadingByteString(bytes, bytes.length)
+  return byteStringAt(bytes, 0, bytes.length)
 }
 
-/** The first `length` bytes, all of which must exist. */
-export function leadingByteString(bytes: Buffer, length: number): ByteString {
-  return latin1Slice.call(bytes, 0, length)
+/** All bytes of the range must exist. */
+export function byteStringAt(bytes: Buffer, start: number, end: number): ByteString {
+  return latin1Slice.call(bytes, start, end)
+}
+
+/** Decodes UTF-8. All bytes of the range must exist. */
+export function textAt(bytes: Buffer, start: number, end: number): string {
+  return utf8Slice.call(bytes, start, end)
 }
 
 /** The UTF-8 bytes of a text, one in each character. */
@@ -101,12 +108,13 @@ export function viewOf(bytes: Buffer, start: number, end = bytes.length): Buffer
 
 /** Up to these sizes a loop is quicker than a native call: for bytes, and for the characters of a string. */
 const LOOP_BYTES = 32
-const LOOP_CHARACTERS = 96
+const LOOP_CHARACTERS = 48
 /** The native copy of a part of a buffer has to create a view first. */
 const LOOP_PART_BYTES = 80
 
+/** The text must fit. */
 export function writeByteString(to: Buffer, at: number, text: ByteString): void {
-  if (text.length > LOOP_CHARACTERS) to.write(text, at, 'latin1')
+  if (text.length > LOOP_CHARACTERS) latin1Write.call(to, text, at, text.length)
   else for (let i = 0; i < text.length; i++) to[at + i] = text.charCodeAt(i)
 }
 

@@ -13,7 +13,7 @@
  *       24    8  index
  *       32    -  payload, zero-padded to a multiple of 8
  */
-import { align8, copyInto, readU16, readU32, readU64, writeU32, writeU64 } from '../lib/bytes.ts'
+import { align8, copyInto, readU16, readU32, readU64, viewOf, writeU32, writeU64 } from '../lib/bytes.ts'
 import { crc32 } from '../lib/crc32.ts'
 
 /** The numbers are part of the format; 6 is reserved for `changes` (effects shipped instead of commands). */
@@ -53,13 +53,13 @@ export function encodeEntry(
     offset += chunk.length
   }
   for (let at = offset; at < frame.length; at++) frame[at] = 0
-  writeU32(frame, 4, crc32(frame.subarray(8, offset)))
+  writeU32(frame, 4, crc32(viewOf(frame, 8, offset)))
   return { term, index, kind, frame }
 }
 
 /** The payload as a view of the frame. */
 export function entryPayload(entry: Entry): Buffer {
-  return entry.frame.subarray(ENTRY_HEADER_SIZE, ENTRY_HEADER_SIZE + readU32(entry.frame, 0))
+  return viewOf(entry.frame, ENTRY_HEADER_SIZE, ENTRY_HEADER_SIZE + readU32(entry.frame, 0))
 }
 
 /** The checksum in its header. */
@@ -81,9 +81,9 @@ export function entryFrameSize(bytes: Buffer, offset: number): number {
 export function decodeEntry(bytes: Buffer, offset: number): Entry | null {
   const size = entryFrameSize(bytes, offset)
   if (size < 0 || offset + size > bytes.length) return null
-  const frame = bytes.subarray(offset, offset + size)
+  const frame = viewOf(bytes, offset, offset + size)
   const length = readU32(frame, 0)
-  if (crc32(frame.subarray(8, ENTRY_HEADER_SIZE + length)) !== readU32(frame, 4)) return null
+  if (crc32(viewOf(frame, 8, ENTRY_HEADER_SIZE + length)) !== readU32(frame, 4)) return null
   const kind = frame[8] as number
   if (frame[9] !== FRAME_VERSION || readU16(frame, 10) !== 0 || !isEntryKind(kind)) return null
   return { term: readU64(frame, 16), index: readU64(frame, 24), kind, frame }

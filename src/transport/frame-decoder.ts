@@ -4,7 +4,7 @@
  * and a claimed length costs nothing until its bytes arrive. Payloads stay valid while they are referenced.
  */
 import { assert } from '../lib/assert.ts'
-import { readU16, readU32 } from '../lib/bytes.ts'
+import { readU16, readU32, viewOf } from '../lib/bytes.ts'
 import { crc32 } from '../lib/crc32.ts'
 import { CHECKED_FROM, checkedSize, FRAME_HEADER_SIZE, LENGTH_SIZE } from './frame.ts'
 
@@ -94,7 +94,7 @@ export class FrameDecoder {
     this.#gatheredSize += take
     this.#at += take
     if (this.#gatheredSize < size) return this.#drained()
-    gathered = gathered.length === size ? gathered : gathered.subarray(0, size)
+    gathered = gathered.length === size ? gathered : viewOf(gathered, 0, size)
     this.#gathered = null
     this.#gatheredSize = 0
     return this.#take(gathered, 0, size)
@@ -128,13 +128,13 @@ export class FrameDecoder {
   #take(bytes: Buffer, from: number, size: number): DecodeResult {
     const checkedFrom = from + CHECKED_FROM
     const checkedTo = checkedFrom + checkedSize(bytes[from + 8] as number, size)
-    const checksum = crc32(bytes.subarray(checkedFrom, checkedTo), size - LENGTH_SIZE)
+    const checksum = crc32(viewOf(bytes, checkedFrom, checkedTo), size - LENGTH_SIZE)
     if (checksum !== readU32(bytes, from + LENGTH_SIZE)) return 'damaged'
     const payloadFrom = from + FRAME_HEADER_SIZE + readU16(bytes, from + 10)
     if (payloadFrom > from + size) return 'damaged'
     this.type = bytes[from + 8] as number
     this.group = readU32(bytes, from + 12)
-    this.payload = bytes.subarray(payloadFrom, from + size)
+    this.payload = viewOf(bytes, payloadFrom, from + size)
     return 'frame'
   }
 }

@@ -16,7 +16,7 @@
  * no checksum until the leader puts them into an entry, so they are fully covered, as are the messages of tunnels.
  */
 import { assert } from '../lib/assert.ts'
-import { writeU16, writeU32 } from '../lib/bytes.ts'
+import { viewOf, writeU16, writeU32 } from '../lib/bytes.ts'
 import { crc32 } from '../lib/crc32.ts'
 import { limits } from '../protocol/limits.ts'
 import { FrameType } from './types.ts'
@@ -94,7 +94,7 @@ export class FrameWriter {
       offset += chunk.length
     }
     const from = at + CHECKED_FROM
-    const checksum = crc32(this.#slab.subarray(from, from + checkedSize(type, size)), size - LENGTH_SIZE)
+    const checksum = crc32(viewOf(this.#slab, from, from + checkedSize(type, size)), size - LENGTH_SIZE)
     writeU32(this.#slab, at + LENGTH_SIZE, checksum)
     this.#flushRun()
   }
@@ -119,11 +119,11 @@ export class FrameWriter {
 
   /** The checksum of the header at `at` in the slab, and of the covered part of the chunks. */
   #checksumOf(at: number, type: number, chunks: readonly Buffer[], size: number): number {
-    let checksum = crc32(this.#slab.subarray(at + CHECKED_FROM, at + FRAME_HEADER_SIZE), size - LENGTH_SIZE)
+    let checksum = crc32(viewOf(this.#slab, at + CHECKED_FROM, at + FRAME_HEADER_SIZE), size - LENGTH_SIZE)
     let left = checkedSize(type, size) - (FRAME_HEADER_SIZE - CHECKED_FROM)
     for (let i = 0; i < chunks.length && left > 0; i++) {
       const chunk = chunks[i] as Buffer
-      checksum = crc32(chunk.length > left ? chunk.subarray(0, left) : chunk, checksum)
+      checksum = crc32(chunk.length > left ? viewOf(chunk, 0, left) : chunk, checksum)
       left -= chunk.length
     }
     return checksum
@@ -144,7 +144,7 @@ export class FrameWriter {
 
   #flushRun(): void {
     if (this.#runFrom === this.#used) return
-    this.#out(this.#slab.subarray(this.#runFrom, this.#used))
+    this.#out(viewOf(this.#slab, this.#runFrom, this.#used))
     this.#runFrom = this.#used
   }
 }

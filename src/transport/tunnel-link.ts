@@ -2,6 +2,7 @@
  * Tunnel link (M26): the connection that carries all tunnels that one node has opened to another. It is separate from
  * the lanes, so that clients cannot delay Raft. A frame's group field is the id of its tunnel.
  */
+import { viewOf } from '../lib/bytes.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { PeerId } from '../protocol/members.ts'
 import type { PeerLink } from './link.ts'
@@ -48,7 +49,7 @@ export class TunnelLink implements TunnelCarrier {
   receive(id: number, payload: Buffer, accept: (tunnel: Tunnel) => void): void {
     const kind = payload[0] ?? TunnelFrame.reset
     if (kind === TunnelFrame.open) accept(this.#add(id))
-    else this.#tunnels.get(id)?.receive(kind, payload.subarray(1))
+    else this.#tunnels.get(id)?.receive(kind, viewOf(payload, 1))
   }
 
   /** The connection has ended, or could not be made. */

@@ -9,7 +9,7 @@
  */
 import { assert } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
-import { type ByteString, fromByteString, leadingByteString, toByteString } from '../../lib/bytes.ts'
+import { type ByteString, byteStringAt, fromByteString, toByteString } from '../../lib/bytes.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 
 export const RECORD_KIND = '\x01'
@@ -39,7 +39,7 @@ export function recordKey(prefix: ByteString, key: Buffer): ByteString {
   if (key.length > SHORT_KEY) return prefix + toByteString(key)
   for (let i = 0; i < RECORD_PREFIX_SIZE; i++) short[i] = prefix.charCodeAt(i)
   for (let i = 0; i < key.length; i++) short[RECORD_PREFIX_SIZE + i] = key[i] as number
-  return leadingByteString(short, RECORD_PREFIX_SIZE + key.length)
+  return byteStringAt(short, 0, RECORD_PREFIX_SIZE + key.length)
 }
 
 /** The kind of a row of a database, as a character; '' for a system row. */

@@ -7,7 +7,7 @@
  * writes that clients still wait for.
  */
 import { assert } from '../../lib/assert.ts'
-import { readU64 } from '../../lib/bytes.ts'
+import { readU64, viewOf } from '../../lib/bytes.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -187,7 +187,7 @@ export class Proposer {
     while (at < payload.length) {
       const commands = runCommands(payload, at)
       const end = runEnd(payload, at)
-      this.#queue.push({ gateway, bytes: payload.subarray(at, end), commands, takenMs: nowMs })
+      this.#queue.push({ gateway, bytes: viewOf(payload, at, end), commands, takenMs: nowMs })
       this.#bytes += end - at
       this.#commands += commands
       at = end

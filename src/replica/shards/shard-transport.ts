@@ -10,7 +10,7 @@ import {
   replicaId,
   type ShardPlacement,
 } from '../../engine/shards/placement.ts'
-import { readU32, writeU32 } from '../../lib/bytes.ts'
+import { readU32, viewOf, writeU32 } from '../../lib/bytes.ts'
 import { type Member, type PeerId, peerIdOf } from '../../protocol/members.ts'
 import type {
   ConnectedPeer,
@@ -56,7 +56,7 @@ export class ShardTransport implements GroupTransport {
     const isCovered = placed !== undefined && sender.generation <= placed.generation
     if (isCovered && !allReplicas(placed).some((one) => replicaId(one) === peerId)) return null
     if (!this.#routes.has(peerId)) this.#addRoute(sender)
-    return [peerId === from.peerId ? from : { ...from, peerId }, frame.subarray(HEADER_SIZE)]
+    return [peerId === from.peerId ? from : { ...from, peerId }, viewOf(frame, HEADER_SIZE)]
   }
 
   /** The known replicas on a node, including former ones. */

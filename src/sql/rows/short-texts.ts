@@ -2,6 +2,7 @@
  * Text decoding with a cache for short ASCII strings. Columns such as a status or a country repeat a few values. A
  * cached string needs no call into native code, no allocation, and no hashing when it is a key of a Map.
  */
+import { textAt } from '../../lib/bytes.ts'
 
 const CACHED_BYTES = 32
 const SLOT_BITS = 10
@@ -15,7 +16,7 @@ let misses = 0
 export function readText(bytes: Buffer, begin: number, end: number): string {
   const size = end - begin
   if (size === 0) return ''
-  if (size > CACHED_BYTES) return bytes.toString('utf8', begin, end)
+  if (size > CACHED_BYTES) return textAt(bytes, begin, end)
   const sample =
     ((bytes[begin] as number) << 24) |
     ((bytes[begin + (size >> 1)] as number) << 16) |
@@ -28,7 +29,7 @@ export function readText(bytes: Buffer, begin: number, end: number): string {
     while (at >= 0 && known.charCodeAt(at) === bytes[begin + at]) at--
     if (at < 0) return known
   }
-  const text = bytes.toString('utf8', begin, end)
+  const text = textAt(bytes, begin, end)
   misses = (misses + 1) % MISSES_PER_ENTRY
   // Only in ASCII is each code unit equal to its byte.
   if (text.length === size && misses === 0) cached[slot] = text

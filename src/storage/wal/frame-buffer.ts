@@ -2,7 +2,9 @@
  * Write buffer of a batch: a list of chunks. Small frames are copied into slabs, so that the disk gets few chunks;
  * large frames are passed by reference. Slabs are reused once the batch is durable.
  */
+
 import { assert, must } from '../../lib/assert.ts'
+import { viewOf } from '../../lib/bytes.ts'
 
 const SLAB_BYTES = 64 * 1024
 /** Frames up to this size are copied, which costs about as much as the calls for one more chunk. */
@@ -89,7 +91,7 @@ export class FrameBuffer {
   }
 
   #closeRun(): void {
-    if (this.#end > this.#start) this.#chunks.push(this.slab.subarray(this.#start, this.#end))
+    if (this.#end > this.#start) this.#chunks.push(viewOf(this.slab, this.#start, this.#end))
     this.#start = this.#end
   }
 }

@@ -3,7 +3,9 @@
  * frame. It rotates segments. A new segment begins with a checkpoint of all groups, so older segments are needed only
  * for entries. After any error, nothing more is written or acknowledged (R6).
  */
+
 import { must } from '../../lib/assert.ts'
+import { viewOf } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { Histogram } from '../../lib/histogram.ts'
@@ -207,7 +209,7 @@ export class WalWriter {
       previousCrc: this.#previousCrc,
     }
     this.#previousCrc = writeCommit(frames.slab, at, commit, segment.salt)
-    return frames.slab.subarray(at, at + COMMIT_SIZE)
+    return viewOf(frames.slab, at, at + COMMIT_SIZE)
   }
 
   readonly #written = (error: Error | null): void => {
