@@ -234,8 +234,11 @@ test('O13: other queries do not make a subquery spill its hash table in every ru
   assert.doesNotMatch(plan, /spilled/)
 })
 
-test('O14: a join that would need many chunks spills before it scans the other side again', async (t) => {
+test('O14: a join that would need many chunks spills after the first', async (t) => {
   t.after(forceSpilling(2_000))
   const text = 'SELECT count(a.s || b.s) FROM t a JOIN t b ON a.id + 1 = b.id - 1'
-  assert.deepEqual(await session.assertReads(text, 2.5 * 240), [['238']])
+  assert.deepEqual(await session.assertReads(text, 3.5 * 240), [['238']])
+  const joined = 'SELECT a.s, b.s FROM t a JOIN t b ON a.id + 1 = b.id - 1 OFFSET 0'
+  const plan = await session.assertReads(`EXPLAIN ANALYZE SELECT * FROM (${joined}) j LIMIT 1`, 2 * 240)
+  assert.doesNotMatch(plan.join(), /spilled/)
 })

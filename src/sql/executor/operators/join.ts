@@ -147,7 +147,7 @@ function* hashJoin(operator: OperatorRun, join: CompiledJoin): Steps {
 /**
  * Returns the rows of the build side that remain to be joined. If the probe side can be scanned again, a full table is
  * joined at once, as a chunk. That is quadratic, so the join spills once those scans cost more than spilling would,
- * or from the start if they are expected to cost far more.
+ * or after one chunk if they are expected to cost far more. That chunk may be all that a cursor or a limit needs.
  */
 function* readBuildSide(
   operator: OperatorRun,
@@ -164,6 +164,7 @@ function* readBuildSide(
   const row = new BatchRow(operator)
   let table = newTable(join, memory)
   let spilled = null as SpilledJoin | null
+  let chunks = 0
   let scanBudget = SPILL_COST * probed.rows
   const step = (): boolean => {
     if (memory.isFull || (node.mayChunk && memory.bytes > HASH_CHUNK_BYTES)) return false
@@ -178,7 +179,8 @@ function* readBuildSide(
   function* emptyTable(): Steps {
     scanBudget += SPILL_COST * table.count - probed.cost
     const expectedCost = (built.rows / table.count) * probed.cost
-    const isFarTooLarge = expectedCost > ESTIMATE_MARGIN * SPILL_COST * (built.rows + probed.rows)
+    const isFarTooLarge =
+      ++chunks > 1 && expectedCost > ESTIMATE_MARGIN * SPILL_COST * (built.rows + probed.rows)
     if (node.mayChunk && scanBudget >= 0 && !isFarTooLarge) {
       const filters = filtersOf(join, table)
       yield* probeTable(operator, join, table, operator.open(probe.input, operator.wanted, { filters }))

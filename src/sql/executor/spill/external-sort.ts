@@ -67,7 +67,7 @@ export class ExternalSort {
     this.#memory.take(bytes, this.#owner.name)
     this.#owner.operator.execution.slice.weigh?.(bytes)
     this.#buffer.rows.push(row)
-    this.#buffer.largestRow = Math.max(this.#buffer.largestRow, bytes)
+    this.#buffer.largestRowBytes = Math.max(this.#buffer.largestRowBytes, bytes)
     this.#buffer.keys.add(row)
     this.#buffer.numbers.add(this.#buffer.sizes.push(bytes) - 1)
   }
@@ -105,7 +105,13 @@ export class ExternalSort {
 
   #newBuffer(): SortBuffer {
     const keys = new AbbreviatedKeys(this.#directions, this.#order)
-    return { rows: [], sizes: [], largestRow: 0, keys, numbers: new StepSort((a, b) => keys.compare(a, b)) }
+    return {
+      rows: [],
+      sizes: [],
+      largestRowBytes: 0,
+      keys,
+      numbers: new StepSort((a, b) => keys.compare(a, b)),
+    }
   }
 
   *#sortBuffer(): Pauses<SortedRows> {
@@ -154,22 +160,22 @@ export class ExternalSort {
 interface SortBuffer {
   readonly rows: (SortRow | null)[]
   readonly sizes: number[]
-  largestRow: number
+  largestRowBytes: number
   readonly keys: AbbreviatedKeys
   readonly numbers: StepSort<number>
 }
 
 /** It gives up each row that is consumed, so that the next operator can use the memory. */
 class BufferedRows implements SortedRows {
-  readonly largestRow: number
+  readonly largestRowBytes: number
   readonly #rows: SortBuffer['rows']
   readonly #sizes: readonly number[]
   readonly #order: readonly number[]
   readonly #memory: WorkMemory
   #at = 0
 
-  constructor({ rows, sizes, largestRow }: SortBuffer, order: readonly number[], memory: WorkMemory) {
-    this.largestRow = largestRow
+  constructor({ rows, sizes, largestRowBytes }: SortBuffer, order: readonly number[], memory: WorkMemory) {
+    this.largestRowBytes = largestRowBytes
     this.#rows = rows
     this.#sizes = sizes
     this.#order = order

@@ -16,7 +16,7 @@ export type SortRow = readonly Value[]
 /** A cursor for the steps of OperatorRun.drive(). */
 export interface SortedRows {
   /** The memory of the largest row. */
-  readonly largestRow: number
+  readonly largestRowBytes: number
   /** The current row, or null at the end. It throws Suspension to wait for the disk, so a step must call it first. */
   peek(): SortRow | null
   /** Consumes the row that peek() has returned. */
@@ -30,7 +30,7 @@ const ENCODED_WEIGHT = 2
 
 export class SpilledRun implements SortedRows {
   fileBytes = 0
-  largestRow = 0
+  largestRowBytes = 0
   readonly #operator: OperatorRun
   readonly #space: SpillSpace
   /** Those that have not been read. */
@@ -38,7 +38,7 @@ export class SpilledRun implements SortedRows {
   #largestBlock = 0
   #reader: ByteReader | null = null
   #rowsInReader = 0
-  /** The mean of the block. A very long row is the last of its block, so a pause follows it anyway. */
+  /** The mean weight of a row in this block. A very long row ends its block, so a pause follows it anyway. */
   #rowWeight = 0
   #row: SortRow | null = null
 
@@ -52,13 +52,13 @@ export class SpilledRun implements SortedRows {
 
   /** The memory that reading it needs. */
   get bufferBytes(): number {
-    return this.#largestBlock + this.largestRow
+    return this.#largestBlock + this.largestRowBytes
   }
 
   *write(source: SortedRows, blockBytes: number): Pauses {
     const { execution } = this.#operator
     const buffer = Buffer.allocUnsafe(blockBytes + SLACK_BYTES)
-    this.largestRow = source.largestRow
+    this.largestRowBytes = source.largestRowBytes
     for (;;) {
       const writer = new ByteWriter(buffer)
       let rows = 0
@@ -128,8 +128,8 @@ export class MergedRuns implements SortedRows {
     this.#unopened = runs.length
   }
 
-  get largestRow(): number {
-    return this.#runs.reduce((most, run) => Math.max(most, run.largestRow), 0)
+  get largestRowBytes(): number {
+    return this.#runs.reduce((most, run) => Math.max(most, run.largestRowBytes), 0)
   }
 
   peek(): SortRow | null {
