@@ -112,8 +112,9 @@ const LOOP_CHARACTERS = 48
 /** The native copy of a part of a buffer has to create a view first. */
 const LOOP_PART_BYTES = 80
 
-/** The text must fit. */
 export function writeByteString(to: Buffer, at: number, text: ByteString): void {
+  // Some versions of Node.js would truncate the text, and others would throw.
+  assert(at + text.length <= to.length, 'The text does not fit in the buffer')
   if (text.length > LOOP_CHARACTERS) latin1Write.call(to, text, at, text.length)
   else for (let i = 0; i < text.length; i++) to[at + i] = text.charCodeAt(i)
 }
