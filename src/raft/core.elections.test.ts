@@ -137,14 +137,14 @@ test('CheckQuorum: a leader that hears from no majority steps down within two el
   assert.equal(script.core(1).term, 1)
 })
 
-test('CheckQuorum: a leader waits for followers that a slow command blocks, but not again and again', () => {
+test('CheckQuorum: a leader waits for followers that a slow command blocks, but only for one more check', () => {
   const script = electedCluster()
   const roles = Array.from({ length: 6 }, () => {
     script.core(1).expectSilence(35)
     script.tick(1, 10)
     return script.core(1).role
   })
-  assert.equal(roles.lastIndexOf('leader'), 3)
+  assert.equal(roles.lastIndexOf('leader'), 1)
 })
 
 test('CheckQuorum: whoever heard a leader lately helps nobody to replace it', () => {

@@ -510,3 +510,13 @@ test('no heartbeat is skipped if the election timeout is short, or if a ReadInde
   reading.drop()
   assert.deepEqual(nextHeartbeats(reading), [2, 3])
 })
+
+test('the heartbeat at a quorum check is never skipped, so that followers count as active again at once', () => {
+  const script = afterAppend()
+  const sent = Array.from({ length: 8 }, () => {
+    script.propose(1, 'b')
+    script.stabilize()
+    return nextHeartbeats(script)
+  })
+  assert.deepEqual(sent.flat(), [2, 3])
+})

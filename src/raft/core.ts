@@ -406,12 +406,9 @@ export class RaftCore {
     if (this.#state.isLeader) broadcastHeartbeats(this.#state, false)
   }
 
-  /**
-   * Leader: the followers may be blocked for `ticks`, which is no reason to step down. Once a quorum check has failed,
-   * the time is not extended, so a leader that is cut off always steps down.
-   */
+  /** Leader: the followers are busy for up to `ticks`, during which they get one more election timeout to answer. */
   expectSilence(ticks: number): void {
     const state = this.#state
-    if (!state.hasMissedQuorum) state.quorumGraceTicks = Math.max(state.quorumGraceTicks, ticks)
+    state.quorumGraceTicks = Math.max(state.quorumGraceTicks, ticks)
   }
 }

@@ -33,8 +33,9 @@ export function tickLeader(state: CoreState): void {
   if (state.quorumGraceTicks > 0) state.quorumGraceTicks--
   if (state.electionElapsed >= state.electionTicks) {
     state.electionElapsed = 0
+    const mayMiss = state.quorumGraceTicks > 0 && !state.hasMissedQuorum
     state.hasMissedQuorum = !state.tracker.takeQuorumActive()
-    if (state.hasMissedQuorum && state.quorumGraceTicks === 0) {
+    if (state.hasMissedQuorum && !mayMiss) {
       becomeFollower(state, state.term, NO_PEER)
       return
     }

@@ -12,7 +12,7 @@ import { type Index, NO_PEER } from './types.ts'
 
 const NO_ENTRIES: readonly Entry[] = []
 /** A skipped heartbeat can double a follower's wait, so the election timeout must span this many intervals. */
-const INTERVALS_TO_SKIP = 8
+const MIN_INTERVALS_PER_ELECTION = 8
 
 /** R4: while heartbeats are withheld, messages go only to the target of a leadership transfer. */
 function maySendTo(state: CoreState, progress: Progress): boolean {
@@ -128,8 +128,10 @@ export function broadcastHeartbeats(state: CoreState, onTick: boolean): void {
  * repair a lost ReadIndex round, which appends cannot do.
  */
 function isKeptAliveByAppends(state: CoreState, progress: Progress): boolean {
-  if (state.reads.inFlight || state.electionTicks < INTERVALS_TO_SKIP * state.heartbeatTicks) return false
-  return progress.match > progress.lastIndexAtTick
+  if (state.reads.inFlight || state.electionTicks < MIN_INTERVALS_PER_ELECTION * state.heartbeatTicks)
+    return false
+  // A quorum check marks all followers as inactive, and none can become a successor until it answers again.
+  return progress.recentActive && progress.match > progress.lastIndexAtTick
 }
 
 function sendHeartbeat(state: CoreState, progress: Progress, isCommitOnly: boolean): void {

@@ -78,7 +78,7 @@ export class CoreState {
   /** Randomized again on every change of role. */
   electionTimeout = 0
   heartbeatElapsed = 0
-  /** Leader: for this many more ticks, it survives a failed quorum check. */
+  /** Leader: for this many more ticks, it steps down only after two failed quorum checks in a row. */
   quorumGraceTicks = 0
   /** Leader: the last quorum check has failed. */
   hasMissedQuorum = false

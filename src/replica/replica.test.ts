@@ -1,4 +1,4 @@
-/** Tests of the order of work within one drain of a replica. */
+/** Tests of the order of work within one drain of a replica, and of slow commands. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -88,4 +88,21 @@ test('R15: the first slow command, sent through a follower, does not make the ot
   cluster.pass(1_500)
   assert.equal(cluster.run(bystander, ['incr', 'n'], { deadlineMs: Number.POSITIVE_INFINITY }), ':3\r\n')
   assert.equal(blocked.size, 3)
+})
+
+test('R1: followers may be silent for longer after a slow command, but only for a while', () => {
+  const keepsLeading = (laterMs: number): boolean => {
+    const cluster = new SmallCluster()
+    const { leader, machines } = cluster
+    const replica = must(leader.node?.group.replica, 'replica')
+    cluster.ask(leader, (_node, done) => {
+      replica.afterOverrun(1_000)
+      done(true)
+    })
+    cluster.pass(laterMs)
+    for (const machine of machines) if (machine !== leader) machine.sim.process.pause()
+    cluster.pass(800)
+    return replica.leading
+  }
+  assert.deepEqual([keepsLeading(200), keepsLeading(2_200)], [true, false])
 })
