@@ -1,7 +1,7 @@
 /** Tests of the copies and views of buffers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { copyToKeep, viewOf } from './bytes.ts'
+import { copyToKeep, viewOf, writeByteString } from './bytes.ts'
 
 test('large copies take as much memory as they have bytes, and small ones between them share theirs', () => {
   const source = Buffer.alloc(10_000, 'kvorum')
@@ -24,5 +24,14 @@ test('a view is the same buffer as a subarray, and never reaches beyond its sour
       assert.deepEqual(viewOf(source, start, end), source.subarray(start, end))
       assert.equal(viewOf(source, start, end).buffer, source.buffer)
     }
+  }
+})
+
+test('a byte string of any length may fill its buffer, but is never truncated', () => {
+  for (const text of ['\xff', '\xff'.repeat(500)]) {
+    const bytes = Buffer.alloc(1 + text.length)
+    writeByteString(bytes, 1, text)
+    assert.equal(bytes.toString('latin1', 1), text)
+    assert.throws(() => writeByteString(bytes, 2, text), /does not fit/)
   }
 })

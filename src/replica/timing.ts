@@ -45,7 +45,10 @@ export function electionMsForRtt({ electionMs }: Timing, rttMs: number): number 
 /** One tick of the core. */
 export const TICK_MS = 10
 
-/** R1: followers may begin a slow command only when the leader has finished it, and may take twice as long. */
+/**
+ * R1: how long followers may still be busy with a slow command that the leader has finished. They must answer at least
+ * every second election timeout meanwhile, as they do during a large commit (O16).
+ */
 export function blockedFollowerTicks(appliedMs: number): number {
   return Math.ceil(Math.min(2 * appliedMs, timing.repeatMs) / TICK_MS)
 }
