@@ -16,10 +16,7 @@ import { STATEMENTS } from './shards-bench.ts'
 const WARM_UP_REQUESTS = 8_000
 /** For each cluster. A light load has smaller batches than a full one, and thus makes other code hot. */
 const PACED_WARM_UP_REQUESTS = 12_000
-/**
- * Inserts per second, the rows of each, and the relative length of a run. Two cores must be enough for six nodes at
- * these rates. In a short run of small writes, the busiest node is whichever has compiled code or collected garbage.
- */
+/** Inserts per second, the rows of each, and the runs per round. Two cores must be enough for six nodes at these. */
 const EQUAL_LOADS = [
   [300, 1, 4],
   [60, 100, 1],
@@ -51,10 +48,10 @@ export async function scaleOutBench(rounds: number, share: number, print: Print)
         requests: share * PACED_WARM_UP_REQUESTS,
       })
     }
-    for (const [perSecond, rowsEach, length] of EQUAL_LOADS)
+    for (const [perSecond, rowsEach, runs] of EQUAL_LOADS)
       show(
         [`Busiest node at ${perSecond} × ${rowsEach} inserted rows per second`, '3 nodes', '6 nodes'],
-        await equalLoad(targets, [perSecond, rowsEach], rounds, length * ms),
+        await equalLoad(targets, [perSecond, rowsEach], runs * rounds, ms),
       )
     await warmUp(targets[1] as ScaleCluster, 'SELECT')
     show(
@@ -86,6 +83,10 @@ async function compare<Side>(
   return [title, first, second]
 }
 
+/**
+ * The busiest node is the one with the most CPU time in all runs together. In a single run, it is whichever has flushed
+ * a memtable or collected garbage.
+ */
 async function equalLoad(
   targets: readonly ScaleCluster[],
   [perSecond, rowsEach]: readonly [number, number],
@@ -95,12 +96,20 @@ async function equalLoad(
   const load = { perSecond, requests: (perSecond * ms) / 1_000 }
   const rows: Comparison[] = []
   for (const entrance of ENTRANCES) {
-    const busiest = async (target: ScaleCluster): Promise<number> => {
-      const before = target.pids.map((pid) => cpuUs([pid]))
-      await target.sql('INSERT', entrance, load, rowsEach)
-      return Math.max(...target.pids.map((pid, at) => cpuUs([pid]) - (before[at] ?? 0))) / ms
+    const totalsUs = new Map<number, number>()
+    for (let round = 0; round <= rounds; round++) {
+      // The first round is a warm-up.
+      if (round === 1) totalsUs.clear()
+      for (const target of targets) {
+        const before = target.pids.map((pid) => [pid, cpuUs([pid])] as const)
+        await target.sql('INSERT', entrance, load, rowsEach)
+        for (const [pid, us] of before) totalsUs.set(pid, (totalsUs.get(pid) ?? 0) + cpuUs([pid]) - us)
+      }
     }
-    rows.push(await compare(`CPU ms per second, clients at ${entrance}`, rounds, targets, busiest))
+    const [three = 0, six = 0] = targets.map(
+      ({ pids }) => Math.max(...pids.map((pid) => totalsUs.get(pid) ?? 0)) / (rounds * ms),
+    )
+    rows.push([`CPU ms per second, clients at ${entrance}`, three, six])
   }
   const fullest = async ({ cluster, written }: ScaleCluster): Promise<number> => {
     const all = await Promise.all(cluster.nodes.map((node) => node.status()))
