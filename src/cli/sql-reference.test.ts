@@ -107,6 +107,8 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   'create view': 'CREATE VIEW v AS select 1',
   'alter view': 'ALTER VIEW v RENAME TO w',
   'drop view': 'DROP VIEW v',
+  'create materialized view': 'CREATE MATERIALIZED VIEW m AS select 1',
+  'refresh materialized view': 'REFRESH MATERIALIZED VIEW m',
   'create trigger': 'CREATE TRIGGER g after insert ON t execute function f()',
   'alter trigger': 'ALTER TRIGGER g ON t RENAME TO h',
   'drop trigger': 'DROP TRIGGER g ON t',

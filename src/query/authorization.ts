@@ -110,7 +110,8 @@ export function authorizeStatement(
   isEarly = false,
 ): void {
   const { role } = actor
-  if (isAtLeast(role, 'dba')) return
+  // F12: a refresh names only its own view, which it may write whatever the grants are.
+  if (isAtLeast(role, 'dba') || (statement.kind === 'insert' && statement.isRefresh)) return
   const isRepeatable = declared.length === 0 && !isEarly && REPEATED_KINDS.has(statement.kind)
   if (isRepeatable && wasAllowed(actor, statement, names)) return
   const resolution = { environment: CLASSIC, ...names }

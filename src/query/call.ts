@@ -5,6 +5,7 @@ import type { ExecuteOptions } from '../api/execute.ts'
 import type { ParameterValue, SqlRequest } from '../api/sql.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import { findTable } from '../sql/binder/find-table.ts'
+import { refuseMaterializedView } from '../sql/ddl/materialized-views.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
@@ -194,7 +195,14 @@ export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
 }
 
 /** The table that a statement changes. */
-export function tableOf(
+export function tableOf(call: StatementCall, name: QualifiedName): TableDefinition {
+  const table = storedRelationOf(call, name)
+  refuseMaterializedView(table, name.at)
+  return table
+}
+
+/** Like tableOf(), but a materialized view will do too. */
+export function storedRelationOf(
   { definitions, namespace, environment }: StatementCall,
   name: QualifiedName,
 ): TableDefinition {

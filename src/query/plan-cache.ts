@@ -12,6 +12,7 @@ import { limits } from '../protocol/limits.ts'
 import { planWithValues } from '../sql/binder/parameters.ts'
 import type { StatementUses } from '../sql/binder/uses.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
 import { sizeOfValues } from '../sql/executor/pipeline/retained-values.ts'
 import {
   addInputs,
@@ -25,6 +26,7 @@ import {
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
+import { isMaterialized } from '../sql/schema/materialized-views.ts'
 import { temporaryLength } from '../sql/schema/routines.ts'
 import type { Value } from '../sql/types/value.ts'
 import { authorizeUses } from './authorization.ts'
@@ -107,6 +109,7 @@ export class PlanCache<Plan> {
     if (uses === null) return bound
     authorizeUses(actor, uses, definitions, parsed.statement.at)
     checkPolicies(call, uses)
+    checkPopulated(uses)
     call.transaction?.checkNotRewritten(uses.relations)
     return bound
   }
@@ -198,4 +201,11 @@ export class PlanCache<Plan> {
       suits?.(plan, values, call) !== false
     )
   }
+}
+
+/** F12. The binder cannot check this, because a definition may use a view that has no rows yet. Throws SqlFailure. */
+function checkPopulated({ relations }: StatementUses): void {
+  for (const { relation, use, at } of relations)
+    if (use === 'read' && isMaterialized(relation) && !relation.materialized.isPopulated)
+      throw new SqlFailure('NOT_POPULATED', [relation.name], at)
 }

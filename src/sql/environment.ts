@@ -142,3 +142,6 @@ export const USER_TYPES_LEVEL = 17
 
 /** The cluster version that adds gateway expressions to tables and domains (F15). */
 export const GATEWAY_EXPRESSIONS_LEVEL = 17
+
+/** The cluster version that adds materialized views (F12). */
+export const MATERIALIZED_VIEWS_LEVEL = 17

@@ -80,7 +80,9 @@ export class MissingTables {
   }
 
   /** `isNamed`: only these tables were requested, so unrelated namespaces and storages are skipped. */
-  async run(tables: readonly TableDefinition[], isNamed: boolean): Promise<void> {
+  async run(relations: readonly TableDefinition[], isNamed: boolean): Promise<void> {
+    // A materialized view returns with the views, and is filled by its query.
+    const tables = relations.filter(({ materialized }) => materialized === undefined)
     const { sql, node, counts } = this.#task
     const { storages, definitions } = node
     const hasOids = definitions.nextOid > 0

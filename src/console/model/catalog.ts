@@ -71,12 +71,12 @@ export interface Relation extends RelationName {
 
 const RELATIONS = `SELECT n.nspname::text, c.relname::text, c.relkind::text
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-  WHERE c.relkind IN ('r', 'v') AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1, 2`
+  WHERE c.relkind IN ('r', 'v', 'm') AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1, 2`
 const RELATION = `SELECT c.oid::text, c.relkind::text, obj_description(c.oid, 'pg_class'),
-    CASE WHEN c.relkind = 'v' THEN pg_get_viewdef(c.oid, true) END, has_table_privilege(c.oid, 'INSERT')::text,
+    CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END, has_table_privilege(c.oid, 'INSERT')::text,
     pg_table_size(c.oid)::text, has_table_privilege(c.oid, 'TRUNCATE')::text
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-  WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'v')`
+  WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'v', 'm')`
 const COLUMNS = `SELECT a.attname::text, format_type(a.atttypid, a.atttypmod), a.attnotnull::text,
     pg_get_expr(d.adbin, d.adrelid), a.attidentity::text, a.attgenerated::text, col_description(a.attrelid, a.attnum),
     (SELECT json_agg(e.enumlabel ORDER BY e.enumsortorder)::text FROM pg_catalog.pg_enum e
@@ -146,7 +146,7 @@ export async function readRelations(run: RunText): Promise<ListedRelation[]> {
   return rows.map(([schema, table, kind]) => ({
     schema: `${schema}`,
     table: `${table}`,
-    isView: kind === 'v',
+    isView: kind === 'v' || kind === 'm',
   }))
 }
 
@@ -182,7 +182,12 @@ export async function readRelation(
   })
   return {
     ...{ schema, table, comment, query },
-    kind: relkind === 'v' ? 'view' : type === 'user' || type === 'stream' ? `${type} table` : 'table',
+    kind:
+      relkind === 'v' || relkind === 'm'
+        ? 'view'
+        : type === 'user' || type === 'stream'
+          ? `${type} table`
+          : 'table',
     mayWrite: mayWrite === 'true',
     columns: columns.map(columnOf),
     key: JSON.parse(constraints.find(([, , kind]) => kind === 'p')?.[3] ?? '[]'),

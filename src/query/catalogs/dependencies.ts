@@ -14,6 +14,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { extensionOfOid, typeOfExtension } from '../../sql/schema/extensions.ts'
 import { indexExpressions } from '../../sql/schema/index-keys.ts'
+import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import { triggerDependencies, typeDependency } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import {
@@ -80,6 +81,7 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
       yield* ofType(objects, member)
       if (isTable(member)) yield* ofTable(objects, member)
       else if (member.kind === 'view') yield* ofView(objects, member)
+      if (isMaterialized(member)) yield* ofView(objects, queryView(member))
     }
   }
 }

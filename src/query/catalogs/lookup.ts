@@ -40,6 +40,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
+import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import { policiesOf } from '../../sql/schema/policies.ts'
 import {
@@ -455,7 +456,8 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   viewText(oid: number, isPretty: boolean): string | null {
-    const view = this.#objects.owner(oid)
+    const owner = this.#objects.owner(oid)
+    const view = owner?.oid === oid && isMaterialized(owner) ? queryView(owner) : owner
     const { reader, meter } = this.#objects
     if (view?.kind !== 'view') return null
     const text = `${printView(view, reader, meter, this.#style(isPretty))};`

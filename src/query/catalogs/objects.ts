@@ -29,6 +29,7 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { declaredIndex } from '../../sql/schema/gateway-expressions.ts'
+import { isMaterialized } from '../../sql/schema/materialized-views.ts'
 import {
   canonicalDatabase,
   databaseOf,
@@ -101,7 +102,7 @@ export interface CatalogRelation {
   readonly namespace: string
   readonly name: string
   /** The letter of pg_class.relkind: table, view, sequence, index or composite type. */
-  readonly kind: 'r' | 'v' | 'S' | 'i' | 'c'
+  readonly kind: 'r' | 'v' | 'm' | 'S' | 'i' | 'c'
   readonly comment?: string | undefined
   /** For an index, its table. */
   readonly member: NamespaceMember
@@ -341,7 +342,7 @@ export const relationsOf = cached((member): readonly CatalogRelation[] => {
     return [{ oid: oid + COMPOSITE_OIDS.relation, namespace, name, kind: 'c', member }]
   if (isTypeObject(member)) return []
   const isView = member.kind === 'view' || (member.kind === 'system' && oid >= FIRST_VIEW_OID)
-  const kind = isView ? 'v' : member.kind === 'sequence' ? 'S' : 'r'
+  const kind = isView ? 'v' : member.kind === 'sequence' ? 'S' : isMaterialized(member) ? 'm' : 'r'
   const indexes = indexesOf(member).map(
     (index): CatalogRelation => ({ ...index, namespace, kind: 'i', member, index }),
   )

@@ -6,9 +6,10 @@ import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-
 import { isLiveColumn, isTable, ownChecks } from '../../sql/schema/definition.ts'
 import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
+import { isMaterialized } from '../../sql/schema/materialized-views.ts'
 import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { viewOptions } from '../../sql/schema/objects.ts'
-import { TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
+import { FIRST_OID, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
@@ -115,6 +116,7 @@ export const pgCatalogRows: Readonly<
   pg_index: indexes,
   pg_indexes: indexView,
   pg_language: languageRows,
+  pg_matviews: materializedViewView,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
   pg_policies: policyViewRows,
@@ -189,7 +191,8 @@ function* recoveryConflicts({ reader }: CatalogObjects): Generator<SystemRow> {
 function* classes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
     const { oid, name, namespace, kind, member } = relation
-    const table = kind === 'r' && isTable(member) && member.kind !== 'system' ? member : null
+    const hasRows = kind === 'r' || kind === 'm'
+    const table = hasRows && isTable(member) && member.kind !== 'system' ? member : null
     yield {
       oid,
       relname: name,
@@ -197,12 +200,11 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       reltype: kind !== 'i' && isTypeOwner(member) ? typeIdentity(member).oid : 0,
       relowner: shownOwner(member),
       relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
-      relam:
-        kind === 'r'
-          ? ACCESS_METHODS.heap
-          : kind === 'i'
-            ? ACCESS_METHODS[declaredMethodOf(relation.index ?? {})]
-            : 0,
+      relam: hasRows
+        ? ACCESS_METHODS.heap
+        : kind === 'i'
+          ? ACCESS_METHODS[declaredMethodOf(relation.index ?? {})]
+          : 0,
       reloptions: relation.index?.storageParameters ?? optionsOfView(relation),
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
@@ -210,11 +212,11 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relkind: kind,
       relnatts: table?.columns.length ?? columnsOf(relation).length,
       relchecks: table === null ? 0 : ownChecks(table).length,
-      relhasrules: kind === 'v',
+      relhasrules: kind === 'v' || kind === 'm',
       relhastriggers: table !== null && objects.hasTriggers(table),
       relrowsecurity: table?.rowSecurity?.isEnabled === true,
       relforcerowsecurity: table?.rowSecurity?.isForced === true,
-      relispopulated: true,
+      relispopulated: table?.materialized?.isPopulated ?? true,
       relreplident: table === null ? 'n' : 'd',
     }
   }
@@ -224,7 +226,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
 function withDropped(relation: CatalogRelation): readonly CatalogColumn[] {
   const { kind, member } = relation
   const live = columnsOf(relation)
-  if (kind !== 'r' || !isTable(member) || member.columns.length === live.length) return live
+  if (kind === 'i' || !isTable(member) || member.columns.length === live.length) return live
   const dropped = member.columns
     .filter((column) => !isLiveColumn(column))
     .map(({ id, type, addedIn, droppedIn }) => ({
@@ -282,8 +284,8 @@ function* defaults(objects: CatalogObjects): Generator<SystemRow> {
 
 /** In PostgreSQL, the query of a view is a rule on SELECT. */
 function* rules(objects: CatalogObjects): Generator<SystemRow> {
-  for (const { kind, oid = 0 } of objects.members())
-    if (kind === 'view')
+  for (const { kind, oid } of objects.relations())
+    if ((kind === 'v' && oid >= FIRST_OID) || kind === 'm')
       yield { oid, rulename: '_RETURN', ev_class: oid, ev_type: '1', ev_enabled: 'O', is_instead: true }
 }
 
@@ -499,6 +501,21 @@ function* viewView(objects: CatalogObjects): Generator<SystemRow> {
       viewname: name,
       viewowner: ownerName(objects, member),
       definition,
+    }
+  }
+}
+
+function* materializedViewView(objects: CatalogObjects): Generator<SystemRow> {
+  const lookup = new SchemaLookup(objects)
+  for (const view of objects.members()) {
+    if (!isMaterialized(view)) continue
+    yield {
+      schemaname: objects.schemaName(view.namespace),
+      matviewname: view.name,
+      matviewowner: ownerName(objects, view),
+      hasindexes: indexesOf(view).length > 0,
+      ispopulated: view.materialized.isPopulated,
+      definition: lookup.viewText(view.oid ?? 0, false),
     }
   }
 }

@@ -21,7 +21,7 @@ export function estimatedSize(objects: CatalogObjects, oid: number, part: SizePa
   if (!isTable(member)) return kind === 'S' && part !== 'indexes' ? PAGE_BYTES : 0
   const rows = objects.rowCount(member)
   if (rows === null) return null
-  const indexes = kind === 'r' && part !== 'own' ? relationsOf(member).slice(1) : []
+  const indexes = kind !== 'i' && part !== 'own' ? relationsOf(member).slice(1) : []
   return [...(part === 'indexes' ? [] : [relation]), ...indexes].reduce(
     (sum, each) => sum + bytesOf(each, rows),
     0,

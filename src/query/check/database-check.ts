@@ -11,7 +11,7 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, storedRelationOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
@@ -125,7 +125,7 @@ class DatabaseCheck implements CheckProgress {
   start(name: QualifiedName | null, shards: ShardFacts): void {
     this.#continueAfter(() => {
       const { definitions } = this.#call
-      const tables = name === null ? definitions.tables : [tableOf(this.#call, name)]
+      const tables = name === null ? definitions.tables : [storedRelationOf(this.#call, name)]
       const views = name === null ? definitions.objects.filter((object) => object.kind === 'view') : []
       this.#left = [...tables, ...views].reverse()
       for (const { id } of tables) this.totalRows += shards.rowsOf(id) ?? 0

@@ -63,8 +63,6 @@ CREATE VIEW v AS SELECT $1::int;
 --> error 42P02
 INSERT INTO cheap VALUES (4, 'd');
 --> refused
-CREATE MATERIALIZED VIEW v AS SELECT 1;
---> refused
 
 -- A view keeps its meaning.
 CREATE VIEW everything AS SELECT * FROM copy;

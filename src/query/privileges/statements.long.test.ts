@@ -11,7 +11,7 @@ const SET_UP = [
   "CREATE TYPE e AS ENUM ('a'); CREATE DOMAIN d AS int; CREATE EXTENSION pgcrypto",
   "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
   "CREATE PROCEDURE p() LANGUAGE sql AS 'DELETE FROM t'; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()",
-  'CREATE POLICY own ON t USING (false)',
+  'CREATE POLICY own ON t USING (false); CREATE MATERIALIZED VIEW m AS TABLE t',
   'GRANT CONNECT ON DATABASE shop TO guest',
 ]
 
@@ -60,6 +60,8 @@ const ATTEMPTS: Readonly<Record<StatementKind, string | null>> = {
   'create view': 'CREATE VIEW other AS SELECT 1',
   'alter view': 'ALTER VIEW v RENAME TO other',
   'drop view': 'DROP VIEW v',
+  'create materialized view': 'CREATE MATERIALIZED VIEW other AS SELECT 1',
+  'refresh materialized view': 'REFRESH MATERIALIZED VIEW m',
   'create sequence': 'CREATE SEQUENCE other',
   'alter sequence': 'ALTER SEQUENCE s RESTART WITH 7',
   'drop sequence': 'DROP SEQUENCE s',

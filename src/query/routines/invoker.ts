@@ -14,7 +14,7 @@ import type { ReadDeps } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
-import { LANGUAGES } from './languages.ts'
+import { LANGUAGES, type RoutineLanguage } from './languages.ts'
 import { actorInRoutine, exceedsCaller, isTemporary, redactedError } from './routine-actor.ts'
 import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
 
@@ -25,11 +25,14 @@ export class RoutineInvoker implements RoutineAccess {
   readonly #deps: ReadDeps
   readonly #call: StatementCall
   readonly #nowMs: number
+  readonly #language: RoutineLanguage | undefined
 
-  constructor(deps: ReadDeps, call: StatementCall, nowMs: number) {
+  /** `language` runs in place of a routine's own. */
+  constructor(deps: ReadDeps, call: StatementCall, nowMs: number, language?: RoutineLanguage) {
     this.#deps = deps
     this.#call = call
     this.#nowMs = nowMs
+    this.#language = language
   }
 
   *invoke(
@@ -141,7 +144,7 @@ export class RoutineInvoker implements RoutineAccess {
       else if (environment.dialect === 'postgres' && environment.database !== frame.database)
         session.set('search_path', DEFAULT_PATH, true)
       for (const { name, value } of definition.settings) session.set(name, value, true)
-      const result = yield* LANGUAGES[definition.language](run, routine, args, trigger)
+      const result = yield* (this.#language ?? LANGUAGES[definition.language])(run, routine, args, trigger)
       return () => end(result)
     } finally {
       session.isConfined = isConfined

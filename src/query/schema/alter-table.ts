@@ -7,6 +7,7 @@ import { type TableDdlContext, withIndex } from '../../sql/ddl/constraints.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-methods.ts'
+import { alteredRelation } from '../../sql/ddl/materialized-views.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { FILES_LEVEL, ROLES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -23,7 +24,7 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import {
@@ -51,7 +52,7 @@ import { alterView, viewsLosingKey } from './views.ts'
 
 export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { table: name, changes, ifExists, at } = statement
-  const found = lookUpRelation(call, name)
+  const found = alteredRelation(call, statement)
   const isPostgres = call.environment.dialect === 'postgres'
   const index = isPostgres && found === null ? findIndex(call, name) : null
   if (index !== null) {
@@ -71,7 +72,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     return alterOtherRelation(host, call, statement, found.kind, done)
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
     return done(refusedWith('UPGRADING'))
-  const table = tableOf(call, name)
+  const table = storedRelationOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
   const ddl = ddlContext(host, call, table)
   const plan = (context = ddl): AlteredTable => alteredTable(table, nextVersion(table), changes, context)
@@ -211,7 +212,7 @@ function checkRestrictedDrops(
 export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { name, table: wanted, ifNotExists } = statement
   const { definitions, environment } = call
-  const table = tableOf(call, wanted)
+  const table = storedRelationOf(call, wanted)
   const known = name === '' ? null : definitions.indexNamed(table.namespace, name, environment.dialect)
   // The name is taken only if the statement that is building that index succeeds.
   const busy = known?.index.state === 'filling' ? known.table : table
@@ -299,7 +300,8 @@ export const reindex: RunnerOf<'reindex', ReadDeps> = (
   { reads },
 ) => {
   const run = (call: StatementCall, end: StatementCallback): void => {
-    const found = target === 'table' ? { table: tableOf(call, name), index: null } : findIndex(call, name)
+    const found =
+      target === 'table' ? { table: storedRelationOf(call, name), index: null } : findIndex(call, name)
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
     const { table } = found
     authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)

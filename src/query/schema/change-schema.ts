@@ -230,6 +230,7 @@ function busyDependency(
   const needs = [
     ...objects.flatMap(({ after }) => (after ? dependenciesOf(after) : [])),
     ...tables.flatMap(({ after }) => policiesOf(after ?? {}).flatMap(policyDependencies)),
+    ...tables.flatMap(({ id, after }) => (id === 0 && after?.materialized?.query.dependsOn) || []),
   ]
   for (const { oid, column } of needs) {
     const table = definitions.tableByOid(oid)

@@ -6,11 +6,12 @@ import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
-import type { InsertSyntax, QuerySyntax } from '../../sql/parser/query-syntax.ts'
+import type { InsertSyntax, Name, QuerySyntax } from '../../sql/parser/query-syntax.ts'
 import type { ColumnSyntax, CreateTableSyntax, TableContents } from '../../sql/parser/syntax.ts'
 import { tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
 import { type EnteredHome, enterHome } from '../routing/enter-home.ts'
 import { failed, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
@@ -76,8 +77,14 @@ function columnsOf(call: StatementCall, { query, names }: TableContents): readon
   const { columns } = bindStatement({ ...query, omitsSystemColumns: true }, context).query
   const { at } = query
   if (names.length > columns.length) throw new SqlFailure('TOO_MANY_NAMES', [], at)
-  return columns.map(({ name, type }, position) => ({
-    name: names[position] ?? { text: name, at },
+  return columns.map(({ name, type }, position) => resultColumn(names[position] ?? { text: name, at }, type))
+}
+
+/** The column that stores a result column of a query. */
+export function resultColumn(name: Name, type: SqlType): ColumnSyntax {
+  const { at } = name
+  return {
+    name,
     type: { name: '', parameters: [], isArray: false, resolved: type, at },
     isNullable: null,
     default: null,
@@ -92,11 +99,11 @@ function columnsOf(call: StatementCall, { query, names }: TableContents): readon
     isAlwaysGenerated: false,
     checks: [],
     at,
-  }))
+  }
 }
 
 /** The WITH of the query becomes that of the statement, where it may write. */
-function insertOf(table: InsertSyntax['table'], query: QuerySyntax): InsertSyntax {
+export function insertOf(table: InsertSyntax['table'], query: QuerySyntax): InsertSyntax {
   return {
     kind: 'insert',
     with: query.with,

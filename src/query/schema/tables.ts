@@ -2,10 +2,12 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
 import { isSameTable, newTable } from '../../sql/ddl/create-table.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
+import { asMaterializedView } from '../../sql/ddl/materialized-views.ts'
 import { restarted } from '../../sql/ddl/sequences.ts'
 import { checkUserTable } from '../../sql/ddl/user-quota.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -81,7 +83,12 @@ export const dropTable: RunnerOf<'drop table'> = (host, call, statement, done) =
   for (const name of tables) {
     const isMissing = ifExists && lookUpRelation(call, name) === null
     if (isMissing) missing.push(name)
-    else found.add(tableOf(call, name))
+    else
+      found.add(
+        statement.isMaterialized
+          ? asMaterializedView(findRelation(call, name), name.at)
+          : tableOf(call, name),
+      )
   }
   for (const { kind, namespace, name } of found) {
     if (tableKind === '' || tableKind === kind) continue

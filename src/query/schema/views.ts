@@ -5,7 +5,7 @@ import { findRelation } from '../../sql/binder/find-table.ts'
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
 import { sourceColumns } from '../../sql/binder/view-inputs.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
-import { viewsUsing, withDependents } from '../../sql/ddl/dependencies.ts'
+import { queriesUsing, viewsUsing, withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
 import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
@@ -99,7 +99,8 @@ export const dropView: RunnerOf<'drop view'> = (
     call.environment.dialect === 'classic' &&
     !isCascade &&
     !isRestrict &&
-    users.every(({ queryDialect }) => queryDialect === 'classic')
+    users.every(({ queryDialect }) => queryDialect === 'classic') &&
+    views.every(({ oid }) => queriesUsing(call.definitions, oid).length === 0)
   const change = isLenient ? { objects } : withDependents(call.definitions, { objects }, isCascade)
   const warning = isLenient && users.length > 0 ? `. These views no longer work: ${listed(users)}` : ''
   changeSchema(host, call, change, done, () =>
@@ -122,9 +123,15 @@ export function viewsLosingKey(
   const meter = new QueryMeter()
   const fails = (view: ViewDefinition, schema: Definitions): boolean =>
     bindStoredView(view, schema, environment, meter) instanceof SqlFailure
-  const lost = viewsUsing(definitions, table.oid ?? 0).filter(
-    (view) => mayGroup(view) && fails(view, changed) && !fails(view, definitions),
-  )
+  const isLost = (view: ViewDefinition): boolean =>
+    mayGroup(view) && fails(view, changed) && !fails(view, definitions)
+  const query = queriesUsing(definitions, table.oid ?? 0).find(isLost)
+  if (query !== undefined && isCascade)
+    throw new SqlFailure('NOT_SUPPORTED', [
+      'dropping a key that a materialized view needs',
+      `drop ${query.name} first`,
+    ])
+  const lost = [...viewsUsing(definitions, table.oid ?? 0).filter(isLost), ...(query ? [query] : [])]
   if (isCascade || lost.length === 0) return lost.map(({ oid }) => ({ oid, after: null }))
   const key = `constraint ${primaryKeyName(table)} on table ${table.name}`
   const reasons = lost.slice(0, LISTED).map(({ name }) => `view ${name} depends on ${key}`)

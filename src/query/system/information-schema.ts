@@ -81,7 +81,11 @@ function* schemata(_host: QueryHost, definitions: Definitions, actor: Actor): Ge
 function* tables(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
   for (const table of allTables(definitions, actor)) {
     const [table_type, is_insertable_into] =
-      table.kind === 'system' ? ['SYSTEM VIEW', 'NO'] : ['BASE TABLE', 'YES']
+      table.kind === 'system'
+        ? ['SYSTEM VIEW', 'NO']
+        : table.materialized
+          ? ['MATERIALIZED VIEW', 'NO']
+          : ['BASE TABLE', 'YES']
     yield { ...namesOf(table), table_type, is_insertable_into }
   }
   for (const view of allViews(definitions, actor))

@@ -8,7 +8,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { StatementContext } from '../expression/expression.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { localName } from '../names/name-match.ts'
-import type { CreateViewSyntax } from '../parser/name-syntax.ts'
+import type { ViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { Dependency, ViewColumn, ViewDefinition } from '../schema/objects.ts'
@@ -43,7 +43,7 @@ interface ViewContext {
 
 /** `replaced` is the view that CREATE OR REPLACE has found. Throws SqlFailure. */
 export function defineView(
-  statement: CreateViewSyntax,
+  statement: ViewSyntax,
   context: ViewContext,
   replaced: ViewDefinition | null,
   { clock, catalogs }: Pick<StatementContext, 'clock' | 'catalogs'>,
@@ -83,10 +83,7 @@ export function defineView(
 }
 
 /** Older nodes would take each of these stars for one record. */
-function expandsStars(
-  { text, textAt }: CreateViewSyntax,
-  { dialect, clusterVersion }: SqlEnvironment,
-): boolean {
+function expandsStars({ text, textAt }: ViewSyntax, { dialect, clusterVersion }: SqlEnvironment): boolean {
   const [star] = dialect === 'postgres' ? ambiguousStars(parseViewQuery(text, dialect).query) : []
   if (star === undefined || clusterVersion >= VIEW_ROWS_LEVEL) return star !== undefined
   const hint = 'list the columns, or finish the upgrade of the cluster'
@@ -95,7 +92,7 @@ function expandsStars(
 
 /** The text is parsed by itself, as it will be for every use, because sources are identified by token numbers. */
 function bindText(
-  { text, textAt }: CreateViewSyntax,
+  { text, textAt }: ViewSyntax,
   { definitions, environment, namespace }: ViewContext,
   observer: NameRecorder,
 ): Pick<ViewQuery, 'columns' | 'hasSideEffects'> {
@@ -129,7 +126,7 @@ function withoutSession(typed: TypedLiteral, context: ViewContext): TypedLiteral
 
 function withNames(
   columns: readonly ViewColumn[],
-  { columns: names, at }: CreateViewSyntax,
+  { columns: names, at }: ViewSyntax,
   { dialect }: SqlEnvironment,
 ): readonly ViewColumn[] {
   if (names.length > columns.length) throw new SqlFailure('VIEW_COLUMN_COUNT', [], at)

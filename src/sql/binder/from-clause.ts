@@ -15,6 +15,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { localName } from '../names/name-match.ts'
 import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
 import { isTable, SEQ_COLUMN } from '../schema/definition.ts'
+import { isMaterialized, queryView } from '../schema/materialized-views.ts'
 import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { blockScope } from './block-scope.ts'
@@ -118,6 +119,7 @@ class FromBinder {
         [former?.namespace ?? '', name, 'a view reads it, but it was dropped', name],
         syntax.at,
       )
+    if (syntax.isRefresh && isMaterialized(table)) return this.#view(queryView(table), syntax)
     statement.use(table, 'read', syntax.table.at)
     if (table.kind === 'view') return this.#view(table, syntax, former?.columns)
     if (table.kind === 'sequence' && inputs.environment.dialect === 'postgres') {

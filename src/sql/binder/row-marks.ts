@@ -5,6 +5,7 @@ import { localName } from '../names/name-match.ts'
 import { LOCK_STRENGTHS, LOCK_WAITS, type LockingSyntax } from '../parser/query-syntax.ts'
 import { maskOf } from '../privileges/securable.ts'
 import { ROW_KEY_COLUMN, SEQ_COLUMN } from '../schema/definition.ts'
+import { isMaterialized } from '../schema/materialized-views.ts'
 import { TEXT } from '../types/sql-type.ts'
 import {
   type BoundQuery,
@@ -148,6 +149,8 @@ function lockedSource(
     const { table, isDeleted } = source
     if (table.kind === 'system')
       throw new SqlFailure('SYSTEM_TABLE', ['lock rows of', `${table.namespace}.${table.name}`], locking.at)
+    if (isMaterialized(table))
+      throw new SqlFailure('MATERIALIZED_WRITE', ['lock rows in', table.name], locking.at)
     if (isDeleted) throw new SqlFailure('LOCKED_SOURCE', [clauseText(locking), 'deleted rows'], locking.at)
     statement.use(table, 'lock', locking.at, [maskOf('update')])
     const added = statement.secured.get(source.relation)?.require('update') ?? []

@@ -92,6 +92,7 @@ class WriteBinder {
       syntax.table,
       context,
       syntax.kind === 'insert' ? syntax.columns : [],
+      syntax.isRefresh,
     )
     const former = syntax.stored?.()
     this.#table = former
@@ -112,7 +113,7 @@ class WriteBinder {
     const syntax = this.#syntax
     const table = this.#current
     const { statement } = this.#environment
-    const needs = [maskOf(syntax.kind)]
+    const needs = syntax.isRefresh ? [] : [maskOf(syntax.kind)]
     statement.use(table, 'write to', syntax.table.at, needs)
     const firstSubquery = statement.subqueries.length
     const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)

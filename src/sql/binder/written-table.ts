@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Name, WriteSyntax } from '../parser/query-syntax.ts'
 import { isTable, type TableDefinition } from '../schema/definition.ts'
+import { isMaterialized } from '../schema/materialized-views.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { findRelation } from './find-table.ts'
 import type { PlanContext } from './statement.ts'
@@ -14,10 +15,13 @@ export function writableTable(
   name: QualifiedName,
   { definitions, namespace, inputs }: PlanContext,
   columns: readonly Name[] = [],
+  isRefresh = false,
 ): TableDefinition {
   const table = findRelation({ definitions, namespace, environment: inputs.environment }, name, columns)
   if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
   if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
+  if (isMaterialized(table) && !isRefresh)
+    throw new SqlFailure('MATERIALIZED_WRITE', ['change', table.name], name.at)
   if (table.kind !== 'system') return table
   if (command === 'update' && table.name === 'pg_settings')
     throw new SqlFailure('NOT_SUPPORTED', ['UPDATE of pg_settings', 'use SET or set_config()'], name.at)

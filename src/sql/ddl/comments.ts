@@ -17,6 +17,7 @@ import {
   primaryKeyName,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { tableNoun } from '../schema/materialized-views.ts'
 import { hasDatabase } from '../schema/namespace-names.ts'
 import { isUserType, type SchemaObject } from '../schema/objects.ts'
 import {
@@ -92,7 +93,8 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
     }
     default: {
       const found = relationNamed(resolution, target.name)
-      if ((isTable(found) ? 'table' : found.kind) === target.kind) return noted(found, 'comment', text)
+      if ((isTable(found) ? tableNoun(found) : found.kind) === target.kind)
+        return noted(found, 'comment', text)
       throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, `a ${target.kind}`, ''], target.name.at)
     }
   }

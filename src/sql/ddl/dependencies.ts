@@ -19,6 +19,7 @@ import {
 } from '../schema/definition.ts'
 import { EXTENSIONS, type ExtensionName, extensionOfOid, isStoredExtension } from '../schema/extensions.ts'
 import { declaredIndex } from '../schema/gateway-expressions.ts'
+import { isMaterialized, queryView, tableNoun } from '../schema/materialized-views.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import {
   expressionsOf,
@@ -69,7 +70,7 @@ function withObjectDependents(
   change: Replacements,
   isCascade: boolean,
 ): Replacements {
-  if (definitions.objects.length === 0 && !definitions.tables.some(({ rowSecurity }) => rowSecurity))
+  if (definitions.objects.length === 0 && !definitions.tables.some((it) => it.rowSecurity ?? it.materialized))
     return change
   const cascade = new Cascade(definitions, change)
   const [first] = cascade.dropped
@@ -82,6 +83,11 @@ function withObjectDependents(
 /** The views that use a table, view, sequence or enum. */
 export function viewsUsing(definitions: Definitions, oid: number): readonly ViewDefinition[] {
   return usersOf(definitions, oid).filter((user) => user.kind === 'view')
+}
+
+/** The queries of the materialized views that use it. */
+export function queriesUsing(definitions: Definitions, oid: number): readonly ViewDefinition[] {
+  return tablesUsing(definitions, oid).filter(isMaterialized).map(queryView)
 }
 
 class Cascade {
@@ -153,6 +159,7 @@ class Cascade {
     for (const table of tablesUsing(this.#definitions, column.oid)) {
       const policy = policiesOf(table).find((each) => includes(policyDependencies(each), column))
       if (policy !== undefined) throw new SqlFailure('USED_BY_POLICY', [policy.name, table.name, name])
+      if (queryUses(table, column)) throw new SqlFailure('USED_BY_VIEW', [table.name, name])
     }
     for (const user of usersOf(this.#definitions, column.oid).filter((each) => uses(each, column))) {
       if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, name])
@@ -238,6 +245,14 @@ class Cascade {
     })
   }
 
+  #dropView(view: TableDefinition, gone: Dependency): void {
+    const { id, oid = 0, version } = view
+    if (this.#nextVersionOf(view) === null) return
+    this.#blame(`materialized view ${view.name}`, gone)
+    this.#tables.set(id, { id, before: version, after: null, isEmptied: false, isEmpty: false })
+    this.dropped.push({ oid, column: 0 })
+  }
+
   #dropPolicies(table: TableDefinition, gone: Dependency): void {
     const current = this.#nextVersionOf(table)
     const lost = policiesOf(current ?? {}).filter((policy) => includes(policyDependencies(policy), gone))
@@ -252,6 +267,7 @@ class Cascade {
 
   /** Removes the columns, defaults, checks, indexes, triggers and policies of a table that need what is dropped. */
   #strip(table: TableDefinition, gone: Dependency): void {
+    if (queryUses(table, gone)) return this.#dropView(table, gone)
     this.#dropPolicies(table, gone)
     const current = this.#nextVersionOf(table)
     if (current === null || !neededBy(current).has(gone.oid)) return
@@ -312,6 +328,10 @@ function uses(object: SchemaObject, needed: Dependency): boolean {
   return includes(dependenciesOf(object), needed)
 }
 
+function queryUses(table: TableDefinition, needed: Dependency): boolean {
+  return isMaterialized(table) && includes(table.materialized.query.dependsOn, needed)
+}
+
 function includes(dependencies: readonly Dependency[], { oid, column }: Dependency): boolean {
   return dependencies.some((each) => each.oid === oid && (column === 0 || each.column === column))
 }
@@ -353,5 +373,6 @@ function describe(definitions: Definitions, { oid, column }: Dependency): string
   if (!isTable(found))
     return `${objectKindOf(found).noun} ${found.kind === 'routine' ? routineLabel(definitions, found) : found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name
-  return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`
+  const relation = `${tableNoun(found)} ${found.name}`
+  return name === undefined ? relation : `column ${name} of ${relation}`
 }

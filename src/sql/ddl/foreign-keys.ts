@@ -26,6 +26,7 @@ import { canCast } from '../types/postgres/cast-rules.ts'
 import { canReference } from '../types/referenced-values.ts'
 import { findColumn } from './columns.ts'
 import { defaultName, isConstraintName } from './default-names.ts'
+import { refuseMaterializedView } from './materialized-views.ts'
 import { checkName } from './names.ts'
 
 interface KeyContext extends Pick<NameResolution, 'definitions' | 'namespace'> {
@@ -112,6 +113,7 @@ function referencedTable(
     targetNamespace(resolution, name)?.name === table.namespace
   const found = isSelf ? table : findRelation(resolution, name)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], name.at)
+  refuseMaterializedView(found, name.at)
   if (found.kind !== table.kind || table.kind === 'stream') {
     const values = [table, found].flatMap((each) => [each.kind.toUpperCase(), each.name])
     throw new SqlFailure('KEY_TABLE_KINDS', values, name.at)

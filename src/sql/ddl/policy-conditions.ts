@@ -44,9 +44,7 @@ function defineCondition(
   const { text, sources, references, functionRows, dependsOn, searchPath, timeZone, hasSideEffects } =
     defineView(
       {
-        kind: 'create view',
         view: { namespace: '', name: table.name, at },
-        isReplace: false,
         columns: [],
         query: parseViewQuery(written, 'postgres').query,
         text: written,

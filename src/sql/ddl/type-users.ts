@@ -16,6 +16,7 @@ import {
   type TableDefinition,
   triggersOf,
 } from '../schema/definition.ts'
+import { isMaterialized, queryView } from '../schema/materialized-views.ts'
 import { allUsersOf } from '../schema/object-users.ts'
 import {
   type DomainDefinition,
@@ -30,7 +31,7 @@ import type { SchemaChange } from '../schema/schema-change.ts'
 import { currentType, definedType, isTypeOwner } from '../schema/user-types.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { declaredOid, modifierOf } from '../types/postgres/builtin-types.ts'
-import { tablesUsing } from './dependencies.ts'
+import { queriesUsing, tablesUsing } from './dependencies.ts'
 import { withChange } from './schema-draft.ts'
 
 /** Throws SqlFailure if `change` makes a type too large or recursive, or breaks a view, domain, trigger or policy. */
@@ -56,8 +57,13 @@ export function checkTypeUsers(
       .flatMap((oid) => [definitions.tableByOid(oid), ...tablesUsing(definitions, oid)])
       .filter((table) => table?.rowSecurity ?? table?.triggers?.some(({ condition }) => condition)),
   )
+  const queries = new Set(
+    [...reached, ...users.map(({ oid }) => oid)].flatMap((oid) => queriesUsing(definitions, oid)),
+  )
   const changed =
-    users.some(isAffected) || conditional.size > 0 ? withChange(definitions, { ...change, tables }) : null
+    users.some(isAffected) || conditional.size + queries.size > 0
+      ? withChange(definitions, { ...change, tables })
+      : null
   if (changed === null) return
   const meter = new QueryMeter()
   for (const before of conditional) {
@@ -73,18 +79,25 @@ export function checkTypeUsers(
     const isCurrent = columns.every(({ type }) => isSameType(type, currentType(type, schema)))
     return isCurrent ? columnsText(columns) : null
   }
-  for (const before of users.filter(isAffected)) {
-    const after = changed.objectByOid(before.oid)
-    if (after !== null && isTypeOwner(after)) definedType(after, changed)
-    if (after?.kind === 'domain') checkDomain(after, { definitions: changed, environment, meter })
-    if (before.kind !== 'view' || after?.kind !== 'view' || before.text !== after.text) continue
+  const checkView = (before: ViewDefinition, after: ViewDefinition): void => {
     const columns = columnsIn(definitions, before)
-    if (columns === null || columns === columnsIn(changed, after)) continue
+    if (columns === null || columns === columnsIn(changed, after)) return
     const hint = `drop the view ${before.name} first, and create it again`
     throw new SqlFailure('NOT_SUPPORTED', [
       'this change of a row type or composite type that a view uses',
       hint,
     ])
+  }
+  for (const before of users.filter(isAffected)) {
+    const after = changed.objectByOid(before.oid)
+    if (after !== null && isTypeOwner(after)) definedType(after, changed)
+    if (after?.kind === 'domain') checkDomain(after, { definitions: changed, environment, meter })
+    if (before.kind === 'view' && after?.kind === 'view' && before.text === after.text)
+      checkView(before, after)
+  }
+  for (const before of queries) {
+    const after = changed.tableByOid(before.oid)
+    if (after !== null && isMaterialized(after)) checkView(before, queryView(after))
   }
 }
 

@@ -22,6 +22,8 @@ export interface ResolvedRoutine {
   readonly resultType: SqlType
   /** F26: the authors of the views and parameter defaults that contain the call, if there are any. */
   readonly callerAuthors?: readonly number[] | undefined
+  /** The statement's own privileges cover the call. */
+  readonly isAuthorized?: true
 }
 
 /** Why a trigger function is called. The rows have the fields of `rowType`. */

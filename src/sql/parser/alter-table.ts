@@ -33,6 +33,14 @@ const WITHOUT_EFFECT = [
 export function parseAlterTable(reader: TokenReader, at: number): StatementSyntax {
   if (reader.word !== 'table') reader.advance()
   reader.expect('table')
+  return parseTableChanges(reader, at)
+}
+
+/** [IF EXISTS] name change, … */
+export function parseTableChanges(
+  reader: TokenReader,
+  at: number,
+): StatementSyntax & { readonly kind: 'alter table' } {
   const ifExists = reader.takeAll('if exists')
   if (reader.takeAll('all in tablespace')) reader.unsupported('a tablespace', '', at)
   const table = parseTableTarget(reader)

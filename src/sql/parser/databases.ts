@@ -112,6 +112,9 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'type':
     case 'domain':
       return { kind, name: reader.qualified('a name') }
+    case 'materialized':
+      reader.expect('view')
+      return { kind: 'materialized view', name: reader.qualified('a name') }
     case 'schema':
     case 'database':
     case 'extension':

@@ -158,12 +158,13 @@ function parseDefaultPrivileges(reader: TokenReader, at: number): StatementSynta
 /** ALTER kind name OWNER TO role, and ALTER DATABASE. Returns null, and consumes nothing, for any other action. */
 function parseOwner(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
-  const kind = reader.peek()
+  const isMaterialized = reader.peek() === 'materialized' && reader.peek(2) === 'view'
+  const kind = isMaterialized ? 'table' : reader.peek()
   const literals = reader.literals.length
   const routineWord = ROUTINE_WORDS.find((each) => each === kind)
   const isRelation = ['table', 'view', 'sequence', 'type', 'domain'].includes(kind)
   if (routineWord === undefined && !isRelation && kind !== 'schema' && kind !== 'database') return null
-  reader.moveTo(at + 2)
+  reader.moveTo(at + (isMaterialized ? 3 : 2))
   const ifExists = reader.takeAll('if exists')
   if (reader.is('all')) {
     reader.moveTo(at)

@@ -9,7 +9,7 @@ import type { RoutineName } from './routine-syntax.ts'
 export type ObjectName =
   | RoutineName
   | {
-      readonly kind: 'table' | 'view' | 'index' | 'sequence' | 'type' | 'domain'
+      readonly kind: 'table' | 'view' | 'materialized view' | 'index' | 'sequence' | 'type' | 'domain'
       readonly name: QualifiedName
     }
   | {
@@ -19,19 +19,23 @@ export type ObjectName =
     }
   | { readonly kind: 'schema' | 'database' | 'extension'; readonly name: Name }
 
-export interface CreateViewSyntax extends Positioned {
-  readonly kind: 'create view'
+/** What views and materialized views have in common. */
+export interface ViewSyntax extends Positioned {
   readonly view: QualifiedName
-  readonly isReplace: boolean
-  /** WITH (security_invoker). */
-  readonly isInvoker?: true
-  /** WITH (security_barrier). */
-  readonly isBarrier?: true
   readonly columns: readonly Name[]
   readonly query: QuerySyntax
   /** The text of `query`, and the number of its first token. */
   readonly text: string
   readonly textAt: number
+}
+
+export interface CreateViewSyntax extends ViewSyntax {
+  readonly kind: 'create view'
+  readonly isReplace: boolean
+  /** WITH (security_invoker). */
+  readonly isInvoker?: true
+  /** WITH (security_barrier). */
+  readonly isBarrier?: true
 }
 
 export type ViewChange =

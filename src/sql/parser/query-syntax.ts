@@ -250,6 +250,8 @@ export interface NamedTable {
   readonly alias: string
   /** In stored text: the table as it was then. As a function, it is neither walked nor copied with the tree. */
   readonly stored?: () => ViewSource
+  /** F12: set by REFRESH, and never by the parser. The view may be written, and in FROM it stands for its query. */
+  readonly isRefresh?: true
 }
 
 /** `columns` are the column aliases of AS alias (a, b). */

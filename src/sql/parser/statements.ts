@@ -13,6 +13,7 @@ import { parsePrivilegeStatement } from './grants.ts'
 import { parseCreateIndex } from './indexes.ts'
 import { parseLockTable } from './lock-table.ts'
 import { parseMaintenance } from './maintenance.ts'
+import { parseMaterializedViewStatement } from './materialized-views.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
 import { parsePolicyStatement } from './policies.ts'
@@ -108,6 +109,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
         parseRoleStatement(reader) ??
         parsePrivilegeStatement(reader) ??
         inSessionIfTemporary(parseRoutineStatement(reader)) ??
+        parseMaterializedViewStatement(reader) ??
         parseObjectStatement(reader) ??
         parseTypeStatement(reader))
       : parseSavepoint(reader)

@@ -11,7 +11,7 @@ import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
 import type { ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
-import type { NameStatementSyntax } from './name-syntax.ts'
+import type { NameStatementSyntax, ViewSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions, TypeNameChange } from './object-syntax.ts'
 import type {
   ExpressionSyntax,
@@ -312,13 +312,27 @@ export type StatementSyntax = Positioned &
       }
     | {
         readonly kind: 'drop table'
+        readonly isMaterialized?: true
         readonly tableKind: CreateTableSyntax['tableKind']
         readonly tables: readonly QualifiedName[]
         readonly ifExists: boolean
         readonly isCascade: boolean
       }
+    | (ViewSyntax & {
+        readonly kind: 'create materialized view'
+        readonly ifNotExists: boolean
+        readonly options: readonly OptionSyntax[]
+        readonly hasData: boolean
+      })
+    | {
+        readonly kind: 'refresh materialized view'
+        readonly view: QualifiedName
+        readonly isConcurrently: boolean
+        readonly hasData: boolean
+      }
     | {
         readonly kind: 'alter table'
+        readonly isMaterialized?: true
         readonly table: QualifiedName
         readonly ifExists: boolean
         readonly changes: readonly TableChange[]

@@ -96,8 +96,11 @@ function parseContents(reader: TokenReader): Pick<CreateTableSyntax, 'options' |
   if (!reader.take('as')) reader.fail('each column needs a type, unless AS and a query follow')
   if (reader.word === 'execute') reader.unsupported('CREATE TABLE … AS EXECUTE', 'repeat the query')
   const query = reader.grammar.query(reader)
-  const hasData = reader.takeAll('with data') || !reader.takeAll('with no data')
-  return { options, contents: { query, names, hasData } }
+  return { options, contents: { query, names, hasData: parseHasData(reader) } }
+}
+
+export function parseHasData(reader: TokenReader): boolean {
+  return reader.takeAll('with data') || !reader.takeAll('with no data')
 }
 
 /** Turns SELECT … INTO table into CREATE TABLE AS. Returns null for any other query. */
@@ -113,7 +116,7 @@ export function selectInto(query: QuerySyntax): CreateTableSyntax | null {
   return { kind: 'create table', table, tableKind: '', ifNotExists: false, ...empty, contents, at: query.at }
 }
 
-function parseTableOptions(reader: TokenReader): OptionSyntax[] {
+export function parseTableOptions(reader: TokenReader): OptionSyntax[] {
   const options: OptionSyntax[] = []
   while (!reader.isEnd()) {
     if (reader.take('with')) options.push(...parseTableSettings(reader))

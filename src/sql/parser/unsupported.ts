@@ -7,7 +7,6 @@ import type { TokenReader } from './token-reader.ts'
 type Hints = Readonly<Record<string, string>>
 
 const ACCOUNTS = 'use the postgres dialect for roles and grants, and ACL SETUSER for access to keys'
-const VIEWS = 'use CREATE VIEW, or fill a table with INSERT … SELECT'
 const CODE = 'implement the logic in your application'
 const CHANNELS = 'use Redis pub/sub channels'
 const PLANS = 'plans are cached automatically; send the statement with parameters ($1, $2 …)'
@@ -26,7 +25,7 @@ const OBJECTS: Hints = {
   policy: 'use the postgres dialect',
   'default privileges': ACCOUNTS,
   'recursive view': 'use CREATE VIEW … AS WITH RECURSIVE …',
-  'materialized view': VIEWS,
+  'materialized view': '',
   function: '',
   procedure: '',
   routine: '',
@@ -79,7 +78,7 @@ const STATEMENTS: Hints = {
   'set role': ACCOUNTS,
   'set session authorization': 'use SET ROLE in the postgres dialect',
   'reset session authorization': 'use RESET ROLE in the postgres dialect',
-  refresh: VIEWS,
+  refresh: '',
   call: 'use the dialect postgres',
   do: CODE,
   'show consumer': 'query system.topic_offsets',
@@ -123,6 +122,8 @@ const IN_POSTGRES: ReadonlySet<string> = new Set([
   'function',
   'procedure',
   'routine',
+  'materialized view',
+  'refresh',
 ])
 
 /** Recognizes an unsupported statement by its first words, and skips the rest. Returns null for others. */

@@ -1,7 +1,7 @@
 /** Grammar of CREATE, ALTER and DROP VIEW. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { NameStatementSyntax, ViewChange } from './name-syntax.ts'
+import type { NameStatementSyntax, ViewChange, ViewSyntax } from './name-syntax.ts'
 import { parseOptions } from './options.ts'
 import type { OptionSyntax } from './syntax.ts'
 import { parseCascade, selectInto } from './tables.ts'
@@ -43,18 +43,23 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): N
       'only security_barrier and security_invoker = true are accepted',
       other?.at,
     )
+  const query = parseViewText(reader)
+  if (reader.is('with')) reader.unsupported('WITH CHECK OPTION', 'views are read-only')
+  const invoker = options.some(({ name }) => name === 'security_invoker') && { isInvoker: true as const }
+  const barrier = options.some(isBarrier) && { isBarrier: true as const }
+  return { kind: 'create view', view, isReplace, ...invoker, ...barrier, columns, ...query, at }
+}
+
+/** AS query */
+export function parseViewText(reader: TokenReader): Pick<ViewSyntax, 'query' | 'text' | 'textAt'> {
   reader.expect('as')
   const textAt = reader.at
   const query = reader.grammar.query(reader)
   if (selectInto(query) !== null) reader.unsupported('SELECT … INTO in a view', '', textAt)
-  if (reader.is('with')) reader.unsupported('WITH CHECK OPTION', 'views are read-only')
   if (reader.parameters > 0) throw new SqlFailure('VIEW_PARAMETER', [], textAt)
   // The literals are part of the text, so statements that differ in them must not share this tree.
   reader.literalTokens.fill(-1)
-  const text = reader.between(textAt, reader.at - 1)
-  const invoker = options.some(({ name }) => name === 'security_invoker') && { isInvoker: true as const }
-  const barrier = options.some(isBarrier) && { isBarrier: true as const }
-  return { kind: 'create view', view, isReplace, ...invoker, ...barrier, columns, query, text, textAt, at }
+  return { query, text: reader.between(textAt, reader.at - 1), textAt }
 }
 
 function isBarrier({ name, value }: OptionSyntax): boolean {

@@ -24,6 +24,7 @@ import {
   withTriggers,
 } from '../schema/definition.ts'
 import { definingOid } from '../schema/extensions.ts'
+import { isMaterialized } from '../schema/materialized-views.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import { neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf } from '../schema/object-kinds.ts'
@@ -51,6 +52,7 @@ import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
+import { indexedQueryView, materializedViewStatements, refreshStatement } from './materialized-view-ddl.ts'
 import { ObjectAccessDdl } from './object-access-ddl.ts'
 import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
@@ -64,6 +66,7 @@ const AFTER_ROWS = [
   'privileges',
   'trigger',
   'default privileges',
+  'refresh',
 ] as const
 
 export interface ObjectDdl {
@@ -207,12 +210,13 @@ export class SchemaDdl {
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     const domains = this.#all('domain')
     const hasFields = ({ base }: DomainDefinition): boolean => hasPart(base, isComposite)
-    const { tables } = this.#definitions
+    const tables = this.#definitions.tables.filter((table) => !isMaterialized(table))
+    const queries = this.#definitions.tables.filter(isMaterialized).map(indexedQueryView)
     const members = [...this.#all('composite'), ...domains, ...this.#all('routine'), ...this.#all('view')]
     const dependents = new Set(
       allUsersOf(
         this.#definitions,
-        [...tables, ...this.#all('view')].map(({ oid = 0 }) => oid),
+        [...tables, ...queries, ...this.#all('view')].map(({ oid = 0 }) => oid),
       ),
     )
     // F15: the body of a routine that a table needs may call any other.
@@ -235,13 +239,24 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
     for (const table of this.#definitions.tables) yield* this.lateChecks(table)
-    yield* this.#ordered(members.filter((object) => !isEarly(object)))
+    const late = [...members.filter((object) => !isEarly(object)), ...queries]
+    yield* this.#ordered(late)
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of tables) if (table.rowSecurity) yield rowSecurityDdl(this.#definitions, table)
     if (this.#definitions.hasPrivileges) yield* this.#classicPrivileges()
     for (const table of this.#definitions.tables)
       for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
     yield* this.#defaultPrivileges()
+    for (const { oid } of queries.length === 0 ? [] : inDependencyOrder(late)) yield* this.#refresh(oid)
+  }
+
+  /** F12: the rows of a materialized view are computed again. Its author needs all privileges for that. */
+  *#refresh(oid: number): Generator<ObjectDdl> {
+    const view = this.#definitions.tableByOid(oid)
+    if (!view?.materialized?.isPopulated) return
+    const { namespace, name } = view
+    const statements = [refreshStatement(this.#postgres, view)]
+    yield { ...this.#member({ kind: 'refresh', namespace, name }, statements), dependsOn: [oid] }
   }
 
   /** Adds the owner and the grants. The code that checks a table's rows needs them before those are restored. */
@@ -413,7 +428,8 @@ export class SchemaDdl {
           : object.kind === 'routine'
             ? this.#routine(object)
             : this.#type(object)
-      const ddl = created.statements.length === 0 ? created : this.#with(created, this.#access.of(object))
+      const access = this.#access.of(this.#definitions.tableByOid(object.oid) ?? object)
+      const ddl = created.statements.length === 0 ? created : this.#with(created, access)
       const isCircular = ddl.dependsOn.some((oid) => missing.has(oid))
       missing.delete(object.oid)
       yield isCircular ? { ...ddl, warning: CIRCULAR } : ddl
@@ -568,6 +584,12 @@ export class SchemaDdl {
         ...this.#member(view, [], []),
         warning: 'it is left out, because a view that it reads was dropped',
       }
+    const needed = [...view.dependsOn.map(({ oid }) => oid), ...roleOids([view.author])]
+    const table = this.#definitions.tableByOid(view.oid)
+    if (table !== null) {
+      const [create = '', ...rest] = materializedViewStatements(this.#definitions, table, view)
+      return this.#member(view, [this.#inSearchPath(view, create), ...rest], needed)
+    }
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
@@ -581,12 +603,6 @@ export class SchemaDdl {
       ...commentOn(`VIEW ${name}`, comment),
       ...columns.flatMap((column) => commentOn(`COLUMN ${name}.${printName(column.name)}`, column.comment)),
     ]
-    return {
-      ...this.#member(view, statements, [
-        ...view.dependsOn.map(({ oid }) => oid),
-        ...roleOids([view.author]),
-      ]),
-      dialect,
-    }
+    return { ...this.#member(view, statements, needed), dialect }
   }
 }

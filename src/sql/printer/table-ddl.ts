@@ -15,6 +15,7 @@ import {
 } from '../schema/definition.ts'
 import { declaredIndex } from '../schema/gateway-expressions.ts'
 import { declaredMethodOf } from '../schema/index-keys.ts'
+import { tableNoun } from '../schema/materialized-views.ts'
 import { isIdentitySequence } from '../schema/object-users.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { columnTypeText, optionsText } from './describe.ts'
@@ -116,7 +117,7 @@ export class TableDdl {
     const index = (name: string): string => `INDEX ${this.#printer.qualified({ ...table, name })}`
     const constraint = (name: string): string => `CONSTRAINT ${printName(name)} ON ${this.#name}`
     return [
-      commentOn(`TABLE ${this.#name}`, table.comment),
+      commentOn(`${tableNoun(table).toUpperCase()} ${this.#name}`, table.comment),
       ...liveColumns(table).map(({ id, comment }) =>
         commentOn(`COLUMN ${this.#name}.${this.#column(id)}`, comment),
       ),

@@ -61,6 +61,7 @@ export function authorsIn(definition: AnyDefinition): readonly number[] {
   const code = [
     ...triggersOf(definition),
     ...policiesOf(definition).flatMap(conditionsOfPolicy),
+    ...(definition.materialized ? [definition.materialized.query] : []),
     ...versions.flatMap(gatewayExpressionsOf).map(({ gateway }) => gateway),
   ]
   return [...new Set(code.map(({ author }) => author))]

@@ -20,6 +20,7 @@ import {
   type IndexDefinition,
   type IndexKeyDefinition,
   isOwned,
+  type Materialization,
   type NamespaceDefinition,
   type SourceReference,
   type StoredExpression,
@@ -54,7 +55,7 @@ import {
   U32,
   writeFields,
 } from './field-codec.ts'
-import { ROW_SECURITY } from './policy-codec.ts'
+import { CONDITION, ROW_SECURITY } from './policy-codec.ts'
 
 const FORMAT = 1
 /** For tables whose rows have owners: FORMAT, followed by the table kind and the TTL fields. */
@@ -159,6 +160,7 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   defersKeys: [14, BOOLEAN],
   access: [15, ACCESS, 'note'],
   rowSecurity: [16, ROW_SECURITY],
+  materialized: [23, recordOf<Materialization>({ query: [1, CONDITION], isPopulated: [2, BOOLEAN] })],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,

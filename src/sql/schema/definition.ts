@@ -30,7 +30,7 @@ import type {
   SchemaObject,
   TopicDefinition,
 } from './objects.ts'
-import type { RowSecurity } from './policies.ts'
+import type { PolicyCondition, RowSecurity } from './policies.ts'
 
 export type { SourceReference, StoredExpression }
 
@@ -254,6 +254,8 @@ export interface TableDefinition extends Numbered {
   readonly access?: Access
   /** The same. Change it with withRowSecurity(). */
   readonly rowSecurity?: RowSecurity
+  /** F12: it is a materialized view. From cluster version 17 on. */
+  readonly materialized?: Materialization
   readonly options: TableOptions
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
@@ -269,6 +271,15 @@ export interface TableDefinition extends Numbered {
   /** Q18: the next version, while existing rows are validated against its new indexes and checks. */
   readonly pending?: TableDefinition
 }
+
+export interface Materialization {
+  /** It is stored like the query of a policy. */
+  readonly query: PolicyCondition
+  /** False until a refresh has filled it. */
+  readonly isPopulated: boolean
+}
+
+export type MaterializedView = TableDefinition & { readonly materialized: Materialization }
 
 /** The ids of the system columns that every table has. */
 export const SEQ_COLUMN = 65_534

@@ -58,6 +58,7 @@ export function neededBy(table: TableDefinition): ReadonlySet<number> {
     ...policiesOf(table)
       .flatMap(policyDependencies)
       .map(({ oid }) => oid),
+    ...oidsIn(table.materialized?.query),
     ...(table.pending === undefined ? [] : neededBy(table.pending)),
   ])
   needed.delete(0)

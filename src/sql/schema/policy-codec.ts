@@ -5,7 +5,7 @@ import { BOOLEAN, DEPENDENCY, listOf, oneOf, recordOf, STRING, U32 } from './fie
 import { FUNCTION_ROW, REFERENCE, VIEW_SOURCE } from './names-codec.ts'
 import { POLICY_COMMANDS, type PolicyCondition, type PolicyDefinition, type RowSecurity } from './policies.ts'
 
-const CONDITION = recordOf<PolicyCondition>({
+export const CONDITION = recordOf<PolicyCondition>({
   text: [1, STRING],
   sources: [2, listOf(VIEW_SOURCE)],
   references: [3, listOf(REFERENCE)],

@@ -1,4 +1,4 @@
-/** A schema with routines, triggers, policies, domains and composite types, for dumps, exports and copies. */
+/** A schema with routines, triggers, policies, materialized views and types, for dumps, exports and copies. */
 
 /** PostgreSQL accepts it too. Several objects use one that is younger, or that is not on the default search path. */
 export const FIXTURE_CODE = `CREATE SCHEMA code;
@@ -50,12 +50,17 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TABLE keys (name text CHECK (similarity(name, 'root') < 1), secret bytea DEFAULT gen_random_bytes(8));
   CREATE VIEW news AS SELECT line FROM history WHERE line % 'new';
   CREATE INDEX ON history USING gin (line gin_trgm_ops, (ARRAY[line])) WITH (fastupdate = off);
+  CREATE MATERIALIZED VIEW planned AS SELECT sum(days) AS days FROM agenda;
+  CREATE MATERIALIZED VIEW summary (line) AS SELECT label(' plan ') || count(*) FROM planned;
+  CREATE UNIQUE INDEX ON summary (line);
+  CREATE MATERIALIZED VIEW unfilled AS SELECT id / 0 AS n FROM tasks WITH NO DATA;
+  COMMENT ON MATERIALIZED VIEW summary IS 'a materialized view';
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
 export const FIXTURE_CODE_USE = `CALL code.add_task(2);
   SELECT concat_ws(' / ', code.open_tasks(),
     (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','),
-    (SELECT short FROM code.tags))
+    (SELECT short FROM code.tags), (SELECT line FROM code.summary))
   FROM code.history`
-export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new"
+export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new / plan1"

@@ -4,6 +4,7 @@ import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
 import { alterPolicy, createPolicy, dropPolicy } from '../../policies/policy-ddl.ts'
 import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.ts'
+import { createMaterializedView, refreshMaterializedView } from '../../routines/materialized-views.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
@@ -115,6 +116,7 @@ export const SCHEMA_ROWS = {
   'alter table': {
     role: 'none',
     ...GRANTABLE,
+    tag: ({ isMaterialized }) => (isMaterialized ? 'ALTER MATERIALIZED VIEW' : 'ALTER TABLE'),
     audit: {
       targets: ({ table }) => [table],
       details: ({ changes }) =>
@@ -128,6 +130,7 @@ export const SCHEMA_ROWS = {
   'drop table': {
     role: ['dba', 'DROP TABLE'],
     ...GRANTABLE,
+    tag: ({ isMaterialized }) => (isMaterialized ? 'DROP MATERIALIZED VIEW' : 'DROP TABLE'),
     audit: { targets: ({ tables }) => tables },
     run: dropTable,
   },
@@ -186,6 +189,22 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     audit: { targets: ({ views }) => views },
     run: dropView,
+  },
+  'create materialized view': {
+    role: ['service', 'create views'],
+    ...GRANTABLE,
+    countedTag: (result, { hasData }) => (hasData && !('notice' in result) ? `SELECT ${result.count}` : null),
+    takesSnapshot: true,
+    audit: { targets: ({ view }) => [view], of: 'new object' },
+    run: createMaterializedView,
+  },
+  'refresh materialized view': {
+    role: ['service', 'refresh materialized views'],
+    ...GRANTABLE,
+    takesSnapshot: true,
+    audit: { targets: ({ view }) => [view] },
+    uses: ({ view }) => [{ name: view, use: 'alter' }],
+    run: refreshMaterializedView,
   },
 
   'create sequence': {

@@ -23,4 +23,29 @@ export const viewErrors = {
     text: 'cannot write to view "{0}": views are read-only',
     hint: 'write to its table instead',
   },
+  NOT_POPULATED: {
+    number: 4500,
+    state: '55000',
+    text: 'materialized view "{0}" has not been populated',
+    hint: 'Use the REFRESH MATERIALIZED VIEW command.',
+  },
+  MATERIALIZED_WRITE: { number: 4501, state: '42809', text: 'cannot {0} materialized view "{1}"' },
+  MATERIALIZED_OWN_ROWS: {
+    number: 4502,
+    state: '0A000',
+    text: 'a materialized view cannot read the {0} table "{1}", whose rows belong to their users',
+    hint: 'use CREATE VIEW',
+  },
+  CONCURRENT_FIRST_REFRESH: {
+    number: 4503,
+    state: '0A000',
+    text: 'CONCURRENTLY cannot be used when the materialized view is not populated',
+  },
+  CONCURRENT_REFRESH_KEY: {
+    number: 4504,
+    state: '55000',
+    text: 'cannot refresh materialized view "{0}" concurrently',
+    hint: 'Create a unique index with no WHERE clause on one or more columns of the materialized view.',
+  },
+  NOT_REFRESHABLE: { number: 4505, state: '0A000', text: '"{0}" is not a materialized view' },
 } as const satisfies SqlErrorSpecs

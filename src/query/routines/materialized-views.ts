@@ -1,0 +1,135 @@
+/**
+ * CREATE and REFRESH MATERIALIZED VIEW (F12). Both leave the view empty, fill it and mark it as populated, in one
+ * transaction. Other sessions read the earlier rows until it commits.
+ */
+
+import { defineView } from '../../sql/binder/define-view.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { newTable } from '../../sql/ddl/create-table.ts'
+import { isRelationName } from '../../sql/ddl/default-names.ts'
+import {
+  checkConcurrentRefresh,
+  unpopulated,
+  withPopulated,
+  withSourceAccess,
+} from '../../sql/ddl/materialized-views.ts'
+import { MATERIALIZED_VIEWS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { markedAuthor } from '../../sql/printer/author-marks.ts'
+import type { MaterializedView, TableDefinition } from '../../sql/schema/definition.ts'
+import { isMaterialized } from '../../sql/schema/materialized-views.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { creationNamespace } from '../../sql/schema/resolver.ts'
+import type { TableReplacement } from '../../sql/schema/schema-change.ts'
+import { authorOf } from '../authorize-change.ts'
+import { type RunnerOf, type SyntaxOf, type TransactionCall, withNewestSchema } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
+import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { changeSchema, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
+import { skipRelation } from '../schema/objects.ts'
+import { inSchemaTransaction } from '../schema/own-transaction.ts'
+import { resultColumn } from '../schema/table-as.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { insertQueryRows } from './view-query.ts'
+
+export const createMaterializedView: RunnerOf<'create materialized view', ReadDeps> = (
+  host,
+  given,
+  statement,
+  done,
+  deps,
+) => {
+  if (given.environment.clusterVersion < MATERIALIZED_VIEWS_LEVEL) return done(refusedWith('UPGRADING'))
+  const create = (call: TransactionCall, end: StatementCallback): void => {
+    const { view, ifNotExists, hasData } = statement
+    const { name: namespace } = creationNamespace(call, view)
+    if (isRelationName(call.definitions, namespace, view.name)) {
+      if (ifNotExists) return skipRelation(host, call, namespace, view.name, end)
+      throw new SqlFailure('NAME_TAKEN', [view.name], view.at)
+    }
+    const after = newView(host, call, statement)
+    const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
+    replaceRows(deps, call, change, { hasData, verb: 'created' }, end)
+  }
+  inSchemaTransaction(host, deps.reads, given, create, done)
+}
+
+export const refreshMaterializedView: RunnerOf<'refresh materialized view', ReadDeps> = (
+  host,
+  given,
+  { view: name, isConcurrently, hasData },
+  done,
+  deps,
+) => {
+  const refresh = (call: TransactionCall, end: StatementCallback): void => {
+    const view = findRelation(call, name)
+    if (!isMaterialized(view)) throw new SqlFailure('NOT_REFRESHABLE', [view.name], name.at)
+    if (isBeingChanged(view)) return waitForTable(host, call, view, end)
+    if (isConcurrently) checkConcurrentRefresh(view)
+    // A source may have been replaced or restricted since the view was created.
+    const after = withSourceAccess(call.definitions, unpopulated(view))
+    const change = { ...replaced(view, after), after, isEmptied: true }
+    replaceRows(deps, call, change, { hasData, verb: 'refreshed' }, end)
+  }
+  inSchemaTransaction(host, deps.reads, given, refresh, done)
+}
+
+function newView(
+  host: QueryHost,
+  call: TransactionCall,
+  statement: SyntaxOf<'create materialized view'>,
+): MaterializedView {
+  const { view, options, text, at } = statement
+  const { columns, queryDialect, expandsStars, hasComposites, hasSideEffects, ...stored } = defineView(
+    statement,
+    call,
+    null,
+    new GatewayContext(host, call),
+  )
+  const syntax = {
+    kind: 'create table',
+    table: view,
+    tableKind: 'shared',
+    ifNotExists: false,
+    columns: columns.map(({ name, type }) => resultColumn({ text: name, at }, type)),
+    constraints: [],
+    options,
+    at,
+  } as const
+  const table = newTable(syntax, 'shared', creationNamespace(call, view), ddlContext(host, call, null), 0)
+  checkStorage(host, table, at)
+  const query = { ...stored, author: markedAuthor(text, authorOf(call), call.definitions) }
+  return withSourceAccess(call.definitions, { ...table, materialized: { query, isPopulated: false } })
+}
+
+/** `change` leaves the view without rows. A routine in the query therefore cannot read some of the new ones. */
+function replaceRows(
+  deps: ReadDeps,
+  call: TransactionCall,
+  change: TableReplacement & { readonly after: TableDefinition },
+  { hasData, verb }: { readonly hasData: boolean; readonly verb: string },
+  done: StatementCallback,
+): void {
+  const { host } = deps
+  const { transaction } = call
+  const { state } = transaction
+  const { namespace, name } = change.after
+  const current = (): MaterializedView =>
+    transaction.schema.newest.table(namespace, name, 'postgres') as MaterializedView
+  const message = `Materialized view ${namespace}.${name} ${verb} successfully`
+  const succeed = (count: number): void => done({ kind: 'result', result: { kind: 'done', message, count } })
+  const fail: StatementCallback = (outcome) => {
+    if (transaction.canRestore(state)) transaction.restore(state)
+    done(outcome)
+  }
+  const populate = (count: number): void => {
+    const tables = [replaced(current(), withPopulated(current(), true))]
+    const retry: StatementCallback = (outcome) => (outcome.kind === 'again' ? populate(count) : fail(outcome))
+    changeSchema(host, withNewestSchema(call), { tables }, retry, () => succeed(count))
+  }
+  changeSchema(host, call, { tables: [change] }, done, () =>
+    hasData ? insertQueryRows(deps, call, current(), populate, fail) : succeed(0),
+  )
+}

@@ -1,0 +1,76 @@
+/**
+ * The query of a materialized view as stored code (F12). It runs as a SECURITY DEFINER function of its author would,
+ * so it gains nothing from whoever refreshes the view, and cannot change that session's role or search path.
+ */
+
+import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
+import { printName } from '../../sql/names/print-name.ts'
+import { parseViewQuery } from '../../sql/parser/parse.ts'
+import type { InsertSyntax, QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
+import type { Definitions, MaterializedView } from '../../sql/schema/definition.ts'
+import { schemaName } from '../../sql/schema/namespace-names.ts'
+import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
+import type { ExecutableStatement, TransactionCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { StatementCallback } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { insertOf } from '../schema/table-as.ts'
+import { RoutineInvoker } from './invoker.ts'
+import type { RoutineLanguage } from './languages.ts'
+import { type Routine, RoutineRun } from './routine-run.ts'
+
+const ROW_COUNT = { kind: 'bigint' } as const
+
+/** Inserts the rows of the view's query, and passes their number to `then`. */
+export function insertQueryRows(
+  deps: ReadDeps,
+  call: TransactionCall,
+  view: MaterializedView,
+  then: (count: number) => void,
+  fail: StatementCallback,
+): void {
+  const statement = refreshStatement(call.definitions, view)
+  const insert: RoutineLanguage = function* (run) {
+    return (yield* run.execute(statement, 0)).count
+  }
+  const { nowMs } = new GatewayContext(deps.host, call)
+  const invoker = new RoutineInvoker(deps, call, nowMs, insert)
+  function* body(run: RoutineRun): Routine<() => void> {
+    const count = yield* invoker.invoke(routineOf(view), [], undefined, run.ready)
+    return () => then(count as number)
+  }
+  new RoutineRun(deps, call.executor, body, ({ error }) =>
+    fail({ kind: 'error', error: { ...error, effect: 'none' } }),
+  ).schedule()
+}
+
+/** INSERT INTO view SELECT * FROM view, with the marks by which the binder reads the query and allows the write. */
+function refreshStatement(definitions: Definitions, view: MaterializedView): ExecutableStatement {
+  const table = { namespace: schemaName(definitions, view.namespace), name: view.name, at: -1 }
+  const text = `SELECT * FROM ${printName(table.namespace)}.${printName(table.name)}`
+  const { query } = parseViewQuery(text, 'postgres')
+  const from = { kind: 'table', table, alias: '', columns: [], isRefresh: true, at: -1 } as const
+  const source: QuerySyntax = { ...query, body: { ...(query.body as SelectSyntax), from } }
+  const statement: InsertSyntax = { ...insertOf(table, source), isRefresh: true }
+  return { statement, text, literals: [], parameters: 0, values: [], isInternal: true }
+}
+
+function routineOf({ namespace, name, materialized }: MaterializedView): ResolvedRoutine {
+  return {
+    argumentTypes: [],
+    resultType: ROW_COUNT,
+    isAuthorized: true,
+    definition: {
+      ...{ kind: 'routine', oid: 0, namespace, name, dialect: 'postgres' },
+      ...{ isProcedure: false, parameters: [], typeOid: declaredOid(ROW_COUNT), returnsSet: false },
+      ...{ language: 'sql', body: '', bodyForm: 'string', dependsOn: [], settings: [] },
+      ...{
+        volatility: 'volatile',
+        isStrict: false,
+        isSecurityDefiner: true,
+        author: materialized.query.author,
+      },
+      ...{ isLeakproof: false, parallel: 'unsafe', cost: 0, rows: 0 },
+    },
+  }
+}
