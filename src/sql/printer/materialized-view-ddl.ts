@@ -25,7 +25,7 @@ export function materializedViewStatements(
   const printer = new DdlPrinter(definitions, 'postgres', databaseOf(table.namespace))
   const ddl = new TableDdl(printer, table, [])
   const names = view.columns.map(({ name }) => printName(name)).join(', ')
-  const query = withViewMark(exportedQuery(definitions, view), definitions, view)
+  const query = withViewMark(exportedQuery(definitions, view).trimStart(), definitions, view)
   const { accessLevel } = table.options
   const options = accessLevel === 'private' ? '' : ` WITH (ACCESS_LEVEL = '${accessLevel}')`
   const create = `CREATE MATERIALIZED VIEW ${printer.qualified(table)} (${names})${options} AS ${query}\nWITH NO DATA`
