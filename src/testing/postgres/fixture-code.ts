@@ -51,8 +51,9 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE VIEW news AS SELECT line FROM history WHERE line % 'new';
   CREATE INDEX ON history USING gin (line gin_trgm_ops, (ARRAY[line])) WITH (fastupdate = off);
   CREATE MATERIALIZED VIEW planned AS SELECT sum(days) AS days FROM agenda;
-  CREATE MATERIALIZED VIEW summary (line) AS SELECT label(' plan ') || count(*) FROM planned;
+  CREATE MATERIALIZED VIEW summary (line) AS SELECT label(' plan ') || count(*) FROM planned WITH NO DATA;
   CREATE UNIQUE INDEX ON summary (line);
+  REFRESH MATERIALIZED VIEW summary;
   CREATE MATERIALIZED VIEW unfilled AS SELECT id / 0 AS n FROM tasks WITH NO DATA;
   COMMENT ON MATERIALIZED VIEW summary IS 'a materialized view';
   RESET search_path`

@@ -164,6 +164,9 @@ test('F1: an import creates functions before their tables, and honors --disable-
   assert.deepEqual(errorsOf(await files.import(files.write('code.sql', schema + rows))), [])
   // The dump ends with ENABLE TRIGGER ALL.
   await psql(inKvorum('code'), '-c', 'ALTER TABLE code.tasks DISABLE TRIGGER paused')
+  // Neither half of the dump refreshes a materialized view.
+  for (const view of ['planned', 'summary'])
+    await psql(inKvorum('code'), '-c', `REFRESH MATERIALIZED VIEW code.${view}`)
   for (const url of [inPostgres('code'), inKvorum('code')])
     assert.equal(await psql(url, '-c', FIXTURE_CODE_USE), `${FIXTURE_CODE_ANSWER}\n`)
 })
