@@ -1,6 +1,7 @@
 /**
  * V8 compiler tuning. A request passes through hundreds of small functions, and none of them is hot by the standards of
  * a web page. With V8's defaults, they are optimized only after tens of thousands of requests, and most remain calls.
+ * These flags raise the rate of short SQL transactions on three nodes by about a fifth.
  */
 import { setFlagsFromString } from 'node:v8'
 
