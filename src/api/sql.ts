@@ -97,7 +97,7 @@ export type StatementResult =
   /** `returned` is the result of RETURNING, or null. */
   | {
       readonly kind: 'changed'
-      readonly verb: 'insert' | 'update' | 'delete'
+      readonly verb: 'insert' | 'update' | 'delete' | 'merge'
       readonly count: number
       readonly returned: {
         readonly columns: readonly ResultColumn[]

@@ -54,7 +54,7 @@ export interface NamedUse extends RelationAccess {
   readonly name: QualifiedName
 }
 
-const REPEATED_KINDS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete'])
+const REPEATED_KINDS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'merge'])
 
 /** Names must resolve exactly as they will for the statement. The default environment is that of `classic`. */
 type Names = Omit<NameResolution, 'environment'> & { readonly environment?: SqlEnvironment }
@@ -365,11 +365,16 @@ function queryUses(statement: StatementSyntax, dialect: Dialect): readonly Named
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
   const found = writesIn(statement).map(
-    ({ table, kind }): NamedUse => ({ name: table, use: 'write to', privileges: maskOf(kind) }),
+    (write): NamedUse => ({ name: write.table, use: 'write to', privileges: firstPrivilege(write) }),
   )
   for (const name of tablesInFrom(statement, dialect)) found.push({ name, use: 'read' })
   usesCache.set(statement, found)
   return found
+}
+
+/** The binder finds the others. DO NOTHING needs SELECT. */
+function firstPrivilege(write: WriteSyntax): number {
+  return maskOf(write.kind === 'merge' ? (write.clauses[0]?.action?.verb ?? 'select') : write.kind)
 }
 
 function writesIn(statement: StatementSyntax): readonly WriteSyntax[] {
@@ -379,6 +384,7 @@ function writesIn(statement: StatementSyntax): readonly WriteSyntax[] {
     case 'insert':
     case 'update':
     case 'delete':
+    case 'merge':
       return [statement, ...writesInWith(statement)]
     case 'explain':
       return writesIn(statement.statement)

@@ -1,5 +1,6 @@
 /** The writes and row locks that the syntax of a statement shows. */
 
+import type { WriteSyntax } from '../sql/parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, queryOf, writesInWith } from '../sql/parser/walk.ts'
 
@@ -8,12 +9,13 @@ export function effectiveSyntax({ statement }: ParsedStatement): StatementSyntax
   return statement.kind === 'execute as' ? statement.statement : statement
 }
 
-/** Returns null unless the statement is an INSERT, UPDATE or DELETE. */
+/** Returns null unless the statement is an INSERT, UPDATE, DELETE or MERGE. */
 export function writeOf(
   parsed: ParsedStatement,
-): Extract<StatementSyntax, { readonly kind: 'insert' | 'update' | 'delete' }> | null {
+): WriteSyntax | null {
   const own = effectiveSyntax(parsed)
-  return own.kind === 'insert' || own.kind === 'update' || own.kind === 'delete' ? own : null
+  const { kind } = own
+  return kind === 'insert' || kind === 'update' || kind === 'delete' || kind === 'merge' ? own : null
 }
 
 /**

@@ -215,7 +215,7 @@ export function writeAnswer(
 
 export function readAnswer(reader: ByteReader, sinks: readonly OpenedSink[]): SqlRunResult {
   const readResult = (): StatementResult => {
-    const kind = reader.text() as 'done' | 'rows' | 'insert' | 'update' | 'delete'
+    const kind = reader.text() as 'done' | 'rows' | 'insert' | 'update' | 'delete' | 'merge'
     if (kind === 'done') return readJsonField(reader) as StatementResult
     const count = reader.u64()
     const returned = readIfSet(reader, () => {

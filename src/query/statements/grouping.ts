@@ -40,7 +40,7 @@ export interface DeferrableStatement {
 
 const WORD = /\w+/g
 const WRITING_WORD =
-  /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|(pg_)?notify|setval)\b/i
+  /\b(insert|update|delete|merge|truncate|create|alter|drop|comment|execute|(pg_)?notify|setval)\b/i
 
 /** Only such a statement may pause for its client: any other must be over before the next one begins. */
 export function isPlainQuery(parsed: ParsedStatement): boolean {

@@ -9,7 +9,7 @@ import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { WriteOperation } from '../../sql/binder/write-operation.ts'
+import { type BlockWrite, operationsOf, type WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
@@ -24,10 +24,12 @@ import { inSequence, type TransactionWork, type WorkStep } from '../write-sets/w
  * The other tables that the write's referential actions reach. Null if an action or a RESTRICT leads back to its own
  * table, where one batch would act on the rows of the next.
  */
-export function cascadesOf(
-  definitions: Definitions,
-  write: WriteOperation,
-): readonly TableDefinition[] | null {
+export function cascadesOf(definitions: Definitions, write: BlockWrite): readonly TableDefinition[] | null {
+  const all = operationsOf(write).map((each) => cascadesOfOperation(definitions, each))
+  return all.includes(null) ? null : [...new Set(all.flatMap((tables) => tables ?? []))]
+}
+
+function cascadesOfOperation(definitions: Definitions, write: WriteOperation): readonly TableDefinition[] | null {
   const { table, verb } = write
   const forms = verb === 'update' ? write.forms : (write.conflict?.update?.forms ?? [])
   const assigned = new Set(forms.flat().map(({ column }) => column))

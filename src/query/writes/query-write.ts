@@ -6,7 +6,7 @@
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
-import type { WriteOperation } from '../../sql/binder/write-operation.ts'
+import { type BlockWrite, operationsOf } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
@@ -136,12 +136,13 @@ function prefersCopy(call: TransactionCall, { plan: { write, uses } }: PreparedQ
 function firstStep(deps: WriteDeps, prepared: PreparedQuery['prepared']): typeof lockTables {
   if (polls.has(prepared)) return lockTablesLate
   const { uses, write } = prepared.plan
-  if (!(uses.triggers || write?.checks) || !mayLockLate(deps, prepared)) return lockTables
+  const hasChecks = write !== null && operationsOf(write).some(({ checks }) => checks)
+  if (!(uses.triggers || hasChecks) || !mayLockLate(deps, prepared)) return lockTables
   // An insert that reads nothing does not depend on its snapshot, and its first local run locks the table.
   return write?.verb === 'insert' && uses.relations.length === 1 ? execute : lockTablesLate
 }
 
-function runLarge(deps: WriteDeps, planned: TransactionCall, first: WriteOperation, done: Done): void {
+function runLarge(deps: WriteDeps, planned: TransactionCall, first: BlockWrite, done: Done): void {
   const { tables } = planned.transaction
   const call = { ...planned, tables, definitions: tables.definitions }
   withQueryPlan(deps, call, done, (query) => {
@@ -222,11 +223,12 @@ function execute(
 
 function resultOf(
   rows: QueryResult,
-  write: WriteOperation | null,
+  write: BlockWrite | null,
   writer: TransactionWriter,
 ): StatementResult {
   if (write === null) return rows
   const { columns, sink, count } = rows
   const returned = columns.length === 0 ? null : { columns, sink, count }
-  return { kind: 'changed', verb: write.verb, count: writer.countOf(write), returned }
+  const changed = operationsOf(write).reduce((sum, each) => sum + writer.countOf(each), 0)
+  return { kind: 'changed', verb: write.verb, count: changed, returned }
 }

@@ -1,11 +1,12 @@
 /** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the schema. */
 
+import { mergeBlock } from './merge.ts'
 import { withPlanningLimit } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
-import { noteTriggers } from './fired-triggers.ts'
+import { eventsOfWrite, noteTriggers } from './fired-triggers.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
 import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'
@@ -57,10 +58,14 @@ function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): Boun
   return statement.nested(syntax.at, () => {
     const first = statement.relations
     const { environment, tables } = bindWith(syntax, around)
+    if (syntax.kind === 'merge') {
+      const block = { ...mergeBlock(syntax, environment, first), with: tables }
+      return { query: statement.complete(block, first, syntax.at), items: [] }
+    }
     if (syntax.kind !== 'query') {
       const write = bindWrite(syntax, environment, first, 'query')
       const { definitions, inputs } = statement.context
-      noteTriggers(definitions, write, inputs.uses)
+      noteTriggers(definitions, eventsOfWrite(write), inputs.uses)
       const block = { ...writeBlock(write, statement), with: tables }
       return { query: statement.complete(block, first, syntax.at), items: write.returning }
     }

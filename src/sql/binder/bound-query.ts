@@ -10,7 +10,7 @@ import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type BoundWindow, mapWindow } from './bound-window.ts'
 import type { ColumnExpression } from './column-numbers.ts'
-import { mapWrite, type WriteOperation } from './write-operation.ts'
+import { type BlockWrite, mapWrite } from './write-operation.ts'
 
 export interface OutputColumn {
   readonly name: string
@@ -37,8 +37,8 @@ export interface QueryBlock {
   readonly columns: readonly OutputColumn[]
   /** The rows that it locks, after ORDER BY and before LIMIT. */
   readonly marks: readonly RowMark[]
-  /** If set, the block is an INSERT, UPDATE or DELETE, and its items are those of RETURNING. */
-  readonly write: WriteOperation | null
+  /** If set, the block is an INSERT, UPDATE, DELETE or MERGE, and its items are those of RETURNING. */
+  readonly write: BlockWrite | null
   /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
   readonly items: readonly Expression[]
   readonly distinct: { readonly items: readonly number[]; readonly isOn: boolean } | null

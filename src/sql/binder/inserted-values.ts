@@ -16,9 +16,11 @@ import { refuseGenerated } from './assigned-columns.ts'
 import type { InsertedCell, ListedRows } from './bound-write.ts'
 import { checkRowLengths } from './set-operations.ts'
 
+type ListedInsert = Pick<InsertSyntax, 'columns' | 'source' | 'isOverriding' | 'at'>
+
 /** With `sharesCasts`, the cast of a literal or parameter is bound once for each column and type. */
 export function bindListedRows(
-  syntax: InsertSyntax,
+  syntax: ListedInsert,
   rows: readonly (readonly ExpressionSyntax[])[],
   columns: readonly ColumnDefinition[],
   scope: NameScope,
@@ -71,7 +73,7 @@ function plainInputOf(cell: ExpressionSyntax, { types, literals }: StatementInpu
 
 /** Without a column list, a row may leave out the last columns. */
 export function checkValueCount(
-  syntax: InsertSyntax,
+  syntax: ListedInsert,
   columns: readonly ColumnDefinition[],
   row: readonly ExpressionSyntax[],
 ): void {

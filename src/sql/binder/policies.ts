@@ -22,7 +22,7 @@ import { rowTypeOf, tableFields } from './row-types.ts'
 import { tableNames } from './source-names.ts'
 import type { PlanContext, StatementBinding, TablePolicies } from './statement.ts'
 import { openView, ownEnvironment } from './views.ts'
-import type { PolicyCheck, WriteChecks } from './write-operation.ts'
+import type { PolicyCheck, WriteChecks, WriteOperation } from './write-operation.ts'
 
 /** Beyond it, the planning limit applies, because a short statement could otherwise stall the node for seconds. */
 const SIMPLE_POLICY_LENGTH = 10_000
@@ -66,6 +66,34 @@ export function secureWrite(
     inserted: verb === 'insert' ? checks('insert', 'check') : [],
     updated: verb === 'update' || isUpsert ? checks('update', 'check') : [],
     conflicting: isUpsert ? checks('update', 'using') : [],
+  }
+}
+
+/**
+ * The same for MERGE. Only the policies of SELECT hide its targets, and `visible` has their conditions. An action fails
+ * for a target that the policies of its verb reject.
+ */
+export function secureMerge(
+  table: TableDefinition,
+  relation: number,
+  readsRows: boolean,
+  statement: StatementBinding,
+  at: number,
+): { readonly visible: readonly Expression[]; checksOf(verb: WriteOperation['verb']): WriteChecks | undefined } {
+  const policies = policyBinder(table, relation, statement, at)
+  if (policies === null) return { visible: [], checksOf: () => undefined }
+  statement.secured.set(relation, policies)
+  const checks = (commands: readonly PolicyCommand[], clause: Clause): readonly PolicyCheck[] => {
+    const known = new Set<string>()
+    return commands.flatMap((command) => policies.checks(command, clause, known))
+  }
+  return {
+    visible: readsRows ? policies.require('select') : [],
+    checksOf: (verb) => ({
+      inserted: checks(verb === 'insert' ? [verb] : [], 'check'),
+      updated: checks(verb !== 'update' ? [] : readsRows ? [verb, 'select'] : [verb], 'check'),
+      conflicting: checks(verb === 'insert' ? [] : [verb], 'using'),
+    }),
   }
 }
 

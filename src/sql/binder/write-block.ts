@@ -21,8 +21,9 @@ import { columnAt, columnNumber } from './column-numbers.ts'
 import { rowMarkOf } from './row-marks.ts'
 import { withItems } from './select-list.ts'
 import type { StatementBinding } from './statement.ts'
-import type { ConflictOperation, NewValues, WrittenCell } from './write-operation.ts'
+import type { ConflictOperation, NewValues, WriteOperation, WrittenCell } from './write-operation.ts'
 
+type WritingBlock = QueryBlock & { readonly write: WriteOperation }
 type WrittenRows = NewValues & { readonly from: Source }
 
 const INTEGER = { kind: 'bigint' } as const
@@ -32,13 +33,13 @@ export function writeBlock(write: BoundWrite, statement: StatementBinding): Quer
   const block = write.verb === 'insert' ? insertBlock(write, statement) : changeBlock(write)
   return {
     ...block,
-    write: block.write && { ...block.write, checks: write.checks },
+    write: { ...block.write, checks: write.checks },
     columns: write.returning.map(({ shown }) => shown),
     items: write.returning.map(({ expression }) => expression),
   }
 }
 
-function changeBlock({ verb, table, relation, target, joined, where, assignments }: BoundChange): QueryBlock {
+function changeBlock({ verb, table, relation, target, joined, where, assignments }: BoundChange): WritingBlock {
   const from: Source =
     joined === null ? target : { kind: 'join', type: 'inner', left: target, right: joined, on: [] }
   return {
@@ -50,7 +51,7 @@ function changeBlock({ verb, table, relation, target, joined, where, assignments
   }
 }
 
-function assigned(assignments: readonly BoundAssignment[]): NewValues {
+export function assigned(assignments: readonly BoundAssignment[]): NewValues {
   const values: Expression[] = []
   const cells = assignments.map(({ value, ...cell }): WrittenCell => {
     if (value === null) return { ...cell, index: null }
@@ -64,7 +65,7 @@ function assigned(assignments: readonly BoundAssignment[]): NewValues {
 function insertBlock(
   { verb, table, relation, source, defaults, conflict }: BoundInsert,
   statement: StatementBinding,
-): QueryBlock {
+): WritingBlock {
   const { from, values, forms, form } =
     source.kind === 'values' ? listed(source, statement) : selected(source, statement)
   const defaultCells = defaults.map(({ column }, i) => ({ column, index: values.length + i }))

@@ -1,7 +1,6 @@
 /** Write operations: what a write that runs as a query does with the rows of its block (P11). */
 
 import type { Expression } from '../expression/expression.ts'
-import type { WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 
 /** A column that gets one of a row's values. */
@@ -22,7 +21,7 @@ export interface NewValues {
 }
 
 export interface WriteOperation extends NewValues {
-  readonly verb: WriteSyntax['kind']
+  readonly verb: 'insert' | 'update' | 'delete'
   readonly table: TableDefinition
   /** The written row, for RETURNING. The row before an UPDATE or DELETE is the one that the block's mark locks. */
   readonly relation: number
@@ -35,7 +34,7 @@ export interface WriteOperation extends NewValues {
 export interface WriteChecks {
   readonly inserted: readonly PolicyCheck[]
   readonly updated: readonly PolicyCheck[]
-  /** For the existing row of ON CONFLICT DO UPDATE. */
+  /** For the existing row of ON CONFLICT DO UPDATE, and for the target of an action of MERGE. */
   readonly conflicting: readonly PolicyCheck[]
 }
 
@@ -61,10 +60,49 @@ export interface ConflictUpdate extends NewValues {
   readonly condition: Expression | null
 }
 
-export function mapWrite(
-  write: WriteOperation,
-  other: (expression: Expression) => Expression,
-): WriteOperation {
+/** F13: what MERGE does with the rows of its block, which joins its source with the target `relation`. */
+export interface MergeOperation extends Pick<WriteOperation, 'table' | 'relation'> {
+  readonly verb: 'merge'
+  /** The storage key and the `_seq` of the target. They are NULL if there is none. */
+  readonly key: Expression
+  readonly seq: Expression
+  /** Whether a newer version of the target is still visible, and joins the row of the source. */
+  readonly recheck: Expression
+  readonly clauses: readonly MergeClause[]
+  /** One for each verb that its actions have. The values are those of the actions. */
+  readonly writes: readonly WriteOperation[]
+}
+
+export interface MergeClause {
+  readonly isMatched: boolean
+  readonly condition: Expression | null
+  /** Null for DO NOTHING. */
+  readonly action: (Pick<WriteOperation, 'verb' | 'values'> & { readonly cells: readonly WrittenCell[] }) | null
+}
+
+export type BlockWrite = WriteOperation | MergeOperation
+
+export function operationsOf(write: BlockWrite): readonly WriteOperation[] {
+  return write.verb === 'merge' ? write.writes : [write]
+}
+
+export function mapWrite(write: BlockWrite, other: (expression: Expression) => Expression): BlockWrite {
+  if (write.verb !== 'merge') return mapOperation(write, other)
+  return {
+    ...write,
+    key: other(write.key),
+    seq: other(write.seq),
+    recheck: other(write.recheck),
+    clauses: write.clauses.map(({ isMatched, condition, action }) => ({
+      isMatched,
+      condition: condition && other(condition),
+      action: action && { ...action, values: action.values.map(other) },
+    })),
+    writes: write.writes.map((each) => mapOperation(each, other)),
+  }
+}
+
+function mapOperation(write: WriteOperation, other: (expression: Expression) => Expression): WriteOperation {
   const { values, conflict, checks } = write
   const mapped = (list: readonly PolicyCheck[]): PolicyCheck[] =>
     list.map(({ name, condition }) => ({ name, condition: other(condition) }))
@@ -88,7 +126,7 @@ export function mapWrite(
   }
 }
 
-export function writeExpressions(write: WriteOperation): readonly Expression[] {
+export function writeExpressions(write: BlockWrite): readonly Expression[] {
   const all: Expression[] = []
   mapWrite(write, (expression) => {
     all.push(expression)

@@ -14,6 +14,7 @@ import type {
   DeleteSyntax,
   ExpressionSyntax,
   InsertSyntax,
+  MergeSyntax,
   QuerySyntax,
   UpdateSyntax,
   WriteSyntax,
@@ -57,12 +58,22 @@ interface TableRow {
 
 /** `environment` has the statement's WITH queries, and `first` is the number of its first relation. */
 export function bindWrite(
-  syntax: WriteSyntax,
+  syntax: Exclude<WriteSyntax, MergeSyntax>,
   environment: Environment,
   first: number,
   purpose: WritePurpose,
 ): BoundWrite {
-  return new WriteBinder(syntax, environment, first, purpose).bind()
+  return new WriteBinder(syntax, environment, first, purpose).bind(syntax)
+}
+
+/** The target of MERGE, whose UPDATE actions follow the rules of the statement. */
+export interface MergeTarget extends TableRow {
+  readonly table: TableDefinition
+  assignments(list: readonly Assignment[], scope: NameScope): readonly BoundAssignment[]
+}
+
+export function bindMergeTarget(syntax: MergeSyntax, environment: Environment, first: number): MergeTarget {
+  return new WriteBinder(syntax, environment, first, 'query').mergeTarget()
 }
 
 class WriteBinder {
@@ -109,8 +120,12 @@ class WriteBinder {
     this.#foreignExpressions = this.#queryExpressions
   }
 
-  bind(): BoundWrite {
-    const syntax = this.#syntax
+  mergeTarget(): MergeTarget {
+    const row = this.#row()
+    return { ...row, table: this.#current, assignments: (list, scope) => this.#assignments(list, row, scope) }
+  }
+
+  bind(syntax: Exclude<WriteSyntax, MergeSyntax>): BoundWrite {
     const table = this.#current
     const { statement } = this.#environment
     const needs = syntax.isRefresh ? [] : [maskOf(syntax.kind)]

@@ -3,6 +3,7 @@
  * the message.
  */
 
+import { mergeErrors } from './subjects/merge.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { accountErrors } from './subjects/accounts.ts'
@@ -63,6 +64,7 @@ const forms = {
   ...queryErrors,
   ...executionErrors,
   ...writeErrors,
+  ...mergeErrors,
   ...constraintErrors,
   ...foreignKeyErrors,
   ...tableErrors,

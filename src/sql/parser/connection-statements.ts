@@ -5,7 +5,7 @@ import type { ConnectionAction, SessionAction } from './session-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 const QUERIES = ['select', 'values', 'table', 'with', '(']
-const PREPARABLE = [...QUERIES, 'insert', 'update', 'delete']
+const PREPARABLE = [...QUERIES, 'insert', 'update', 'delete', 'merge']
 const DIRECTIONS = ['next', 'prior', 'first', 'last', 'absolute', 'relative', 'forward', 'backward']
 
 type FetchDirection = Pick<Extract<ConnectionAction, { kind: 'fetch' }>, 'direction' | 'count'>
@@ -125,7 +125,6 @@ function parsePrepare(reader: TokenReader): ConnectionAction {
   const name = reader.name().text
   const types = parseTexts(reader)
   reader.expect('as')
-  if (reader.is('merge')) reader.unsupported('MERGE')
   return { kind: 'prepare', name, types, text: parseRest(reader, PREPARABLE) }
 }
 

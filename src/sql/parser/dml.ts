@@ -1,5 +1,6 @@
 /** Grammar of INSERT, UPDATE and DELETE. */
 
+import { parseMerge } from './merge.ts'
 import { parseRestoredUser } from './accounts.ts'
 import { parseAssignments, parseTargets, withWholeColumns } from './assignments.ts'
 import { parseSources } from './from-clause.ts'
@@ -20,7 +21,7 @@ import type { TokenReader } from './token-reader.ts'
 
 /** `tables` is the WITH before the statement. */
 export function parseWrite(reader: TokenReader, tables: WithClause = NO_TABLES): StatementSyntax {
-  if (reader.word === 'merge') reader.unsupported('MERGE', 'use INSERT … ON CONFLICT DO UPDATE')
+  if (reader.word === 'merge') return parseMerge(reader, tables)
   if (reader.word === 'insert') return parseInsert(reader, tables)
   return reader.word === 'update' ? parseUpdate(reader, tables) : parseDelete(reader, tables)
 }
@@ -30,7 +31,7 @@ export function parseInnerWrite(reader: TokenReader, tables: WithClause): WriteS
   const statement = parseWrite(reader, tables)
   const { kind, at } = statement
   if (kind === 'insert' || kind === 'update' || kind === 'delete') return statement
-  return reader.unsupported('this statement within WITH', '', at)
+  return reader.unsupported(`${kind === 'merge' ? 'MERGE' : 'this statement'} within WITH`, '', at)
 }
 
 function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {

@@ -17,14 +17,14 @@ const JOIN_WORDS = new Set(['join', 'inner', 'left', 'right', 'full', 'cross', '
 
 /** a, b JOIN c ON …: commas are cross joins. */
 export function parseSources(reader: TokenReader): SourceSyntax {
-  let left = parseJoins(reader, parseSource(reader))
+  let left = parseJoinedSource(reader)
   let links = 0
   while (reader.word === ',') {
     const { at } = reader
     reader.advance()
     reader.enter()
     links++
-    const right = parseJoins(reader, parseSource(reader))
+    const right = parseJoinedSource(reader)
     left = {
       kind: 'join',
       join: 'cross',
@@ -39,6 +39,11 @@ export function parseSources(reader: TokenReader): SourceSyntax {
   }
   reader.leave(links)
   return left
+}
+
+/** a JOIN b ON …, without commas. */
+export function parseJoinedSource(reader: TokenReader): SourceSyntax {
+  return parseJoins(reader, parseSource(reader))
 }
 
 function parseJoins(reader: TokenReader, first: SourceSyntax): SourceSyntax {

@@ -389,7 +389,7 @@ export interface QuerySyntax extends Positioned, WithClause {
   readonly offset: ExpressionSyntax | null
 }
 
-export type WriteSyntax = InsertSyntax | UpdateSyntax | DeleteSyntax
+export type WriteSyntax = InsertSyntax | UpdateSyntax | DeleteSyntax | MergeSyntax
 
 export interface Assignment {
   readonly column: Name
@@ -440,3 +440,24 @@ export interface DeleteSyntax extends Positioned, WithClause, NamedTable {
   readonly where: ExpressionSyntax | null
   readonly returning: readonly SelectItem[]
 }
+
+export interface MergeSyntax extends Positioned, WithClause, NamedTable {
+  readonly kind: 'merge'
+  readonly source: SourceSyntax
+  readonly on: ExpressionSyntax
+  readonly clauses: readonly MergeClauseSyntax[]
+  readonly returning: readonly []
+}
+
+export interface MergeClauseSyntax extends Positioned {
+  readonly isMatched: boolean
+  readonly condition: ExpressionSyntax | null
+  /** Null for DO NOTHING. */
+  readonly action: MergeAction | null
+}
+
+export type MergeAction =
+  /** Its source is one row of VALUES. */
+  | ({ readonly verb: 'insert' } & Pick<InsertSyntax, 'columns' | 'source' | 'isOverriding'>)
+  | { readonly verb: 'update'; readonly assignments: readonly Assignment[] }
+  | { readonly verb: 'delete' }

@@ -61,6 +61,7 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['insert', parseWrite],
   ['update', parseWrite],
   ['delete', parseWrite],
+  ['merge', parseWrite],
   ['begin', parseBegin],
   ['start', parseBegin],
   ['commit', parseTransaction],
@@ -86,7 +87,7 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['subscribe', parseSubscribe],
   ['execute', parseExecuteAs],
 ])
-const EXPLAINED = new Set(['select', 'values', 'table', 'with', '(', 'insert', 'update', 'delete'])
+const EXPLAINED = new Set(['select', 'values', 'table', 'with', '(', 'insert', 'update', 'delete', 'merge'])
 /** One level of nesting takes up to four nodes of the tree. */
 const TREE_DEPTH = 4 * limits.sqlNesting
 const TABLE_WORDS = ['table', 'user', 'shared', 'stream']
@@ -238,6 +239,7 @@ function parseExecuteAs(reader: TokenReader): StatementSyntax {
     case 'insert':
     case 'update':
     case 'delete':
+    case 'merge':
       reader.expect(')')
       return { kind: 'execute as', user, statement, at }
     default:
@@ -256,7 +258,7 @@ function parseExplain(reader: TokenReader): StatementSyntax {
   const options = parseExplainOptions(reader)
   if (
     reader.dialect === 'postgres' &&
-    ['execute', 'declare', 'create', 'merge', 'refresh'].includes(reader.word)
+    ['execute', 'declare', 'create', 'refresh'].includes(reader.word)
   )
     reader.unsupported(`EXPLAIN ${reader.word.toUpperCase()}`, 'explain the statement itself')
   if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')

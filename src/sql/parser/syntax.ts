@@ -276,7 +276,7 @@ export type StatementSyntax = Positioned &
         readonly user: number
         readonly statement: Extract<
           StatementSyntax,
-          { readonly kind: 'select' | 'insert' | 'update' | 'delete' }
+          { readonly kind: 'select' | WriteSyntax['kind'] }
         >
       }
     /** Only `postgres` records the modes. */

@@ -104,7 +104,6 @@ const STATEMENTS: Hints = {
   fetch: CURSORS,
   move: CURSORS,
   close: CURSORS,
-  merge: 'use INSERT … ON CONFLICT DO UPDATE',
   copy: 'use a multi-row INSERT, or the commands kvorum import and kvorum export',
   comment: '',
   'security label': '',

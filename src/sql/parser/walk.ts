@@ -119,10 +119,10 @@ function isInScope(
   return false
 }
 
-/** What the query planner is given for a SELECT, INSERT, UPDATE or DELETE. */
+/** What the query planner is given for a SELECT, INSERT, UPDATE, DELETE or MERGE. */
 export function queryOf(statement: StatementSyntax): QuerySyntax | WriteSyntax {
   const { kind } = statement
-  if (kind === 'insert' || kind === 'update' || kind === 'delete') return statement
+  if (kind === 'insert' || kind === 'update' || kind === 'delete' || kind === 'merge') return statement
   assert(kind === 'select' || kind === 'call', () => `Expected a query, got ${kind}`)
   return statement.query
 }

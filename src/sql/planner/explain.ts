@@ -123,7 +123,7 @@ class Explainer {
       for (const [i, column] of node.table.columns.entries())
         this.#columns.set(columnNumber(node.relation, i), () => this.#print(column))
     }
-    if (node.kind === 'write') this.#defineWritten(node.write)
+    if (node.kind === 'write' && node.write.verb !== 'merge') this.#defineWritten(node.write)
     if (node.kind === 'lateral')
       for (const { slot, expression } of node.parameters) this.#slots.set(slot, expression)
     if (node.kind === 'count') for (const column of node.columns) this.#columns.set(column, () => 'COUNT(*)')
@@ -336,7 +336,7 @@ class Explainer {
   }
 }
 
-const WRITE_TEXTS = { insert: 'Insert into', update: 'Update', delete: 'Delete from' } as const
+const WRITE_TEXTS = { insert: 'Insert into', update: 'Update', delete: 'Delete from', merge: 'Merge into' } as const
 
 function markText({ table, strength, wait }: RowMark): string {
   return `${tableText(table)} for ${strength}${wait === 'wait' ? '' : ` ${wait}`}`

@@ -17,7 +17,7 @@ import { callExpressions, type WindowCall } from '../binder/bound-window.ts'
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { RelationLabel } from '../binder/statement.ts'
 import type { StatementUses } from '../binder/uses.ts'
-import { type WriteOperation, writeExpressions } from '../binder/write-operation.ts'
+import { type BlockWrite, writeExpressions } from '../binder/write-operation.ts'
 import type { PipelinePlan } from '../executor/pipeline/pipeline.ts'
 import type { SortDirection } from '../executor/pipeline/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -42,7 +42,7 @@ export interface QueryPlan {
   /** Those of them whose rows it locks or writes. If there are any, it must run in a transaction. */
   readonly locked: readonly TableDefinition[]
   /** What the statement itself writes, apart from its WITH queries. */
-  readonly write: WriteOperation | null
+  readonly write: BlockWrite | null
   readonly views: readonly ViewDefinition[]
   /** Null unless the query reads one stored table and needs none of the operators that write plans lack. */
   readonly tableQuery: TableQuery | null
@@ -265,10 +265,10 @@ export interface LockNode extends Estimate, RowLimit {
 }
 
 /** Writes the rows of its input, and adds the columns of the written rows. */
-export interface WriteNode extends Estimate {
+export interface WriteNode<Write = BlockWrite> extends Estimate {
   readonly kind: 'write'
   readonly input: PlanNode
-  readonly write: WriteOperation
+  readonly write: Write
   /** The storage key of the row to update or delete. */
   readonly key: ColumnExpression | null
   /** Without RETURNING, it has no output. */

@@ -6,7 +6,7 @@ import type { ParsedStatement, StatementSyntax } from '../parser/syntax.ts'
 import { isExpanded, mapSyntax, type SyntaxNode, walkSyntax } from '../parser/walk.ts'
 
 /** These set FOUND. */
-export const DATA_STATEMENTS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete'])
+export const DATA_STATEMENTS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'merge'])
 /** As in PostgreSQL, other statements do not see variables. */
 const WITH_VARIABLES: ReadonlySet<string> = new Set([...DATA_STATEMENTS, 'call', 'explain'])
 

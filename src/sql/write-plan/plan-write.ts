@@ -4,14 +4,14 @@ import { limits } from '../../protocol/limits.ts'
 import { statementEnvironment } from '../binder/bind-query.ts'
 import type { BoundAssignment, BoundChange, BoundConflict, BoundInsert } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { noteTriggers } from '../binder/fired-triggers.ts'
+import { eventsOfWrite, noteTriggers } from '../binder/fired-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isFrozen } from '../expression-binder/hoist.ts'
-import type { WriteSyntax } from '../parser/query-syntax.ts'
+import type { MergeSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { valuesOf } from '../parser/walk.ts'
 import {
   type ColumnAssignment,
@@ -44,7 +44,7 @@ export function planWrite(
 ): PreparedWrite | MissingFeature {
   const { environment } = context.inputs
   // What the syntax already shows is not worth binding the statement for.
-  if (syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
+  if (syntax.kind === 'merge' || syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
   const listed = syntax.kind === 'insert' ? (valuesOf(syntax)?.length ?? 0) : 0
   if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
   const around = statementEnvironment(context)
@@ -56,14 +56,14 @@ export function planWrite(
   if (plain !== null && plain.afterEvent === undefined) return writePlanOf(plain, around.statement)
   if (!firesTriggers) return 'triggers'
   const { uses } = context.inputs
-  noteTriggers(context.definitions, write, uses)
+  noteTriggers(context.definitions, eventsOfWrite(write), uses)
   return writePlanOf(
     plain === null || uses.stableTriggers ? { write, replaced: [] } : plain,
     around.statement,
   )
 }
 
-function joinsOthers(syntax: WriteSyntax): boolean {
+function joinsOthers(syntax: Exclude<WriteSyntax, MergeSyntax>): boolean {
   return syntax.kind !== 'insert' && (syntax.kind === 'update' ? syntax.from : syntax.using) !== null
 }
 

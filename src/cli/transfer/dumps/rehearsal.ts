@@ -19,7 +19,7 @@ import { type DumpSession, isKeyTooLong } from './schema-restorer.ts'
 
 const ACCEPTED: TransferSqlResult = { results: [], refusal: null, bytes: 0 }
 const ONLY_PARSED =
-  /^(?:select|insert|update|delete|truncate|\w+ (?:database|user|login)|(?:alter|drop) role)$/
+  /^(?:select|insert|update|delete|merge|truncate|\w+ (?:database|user|login)|(?:alter|drop) role)$/
 const ADDS_KEY = /\b(?:UNIQUE|PRIMARY KEY)\b/
 /** The transaction has reached a limit of its own, or has waited for another one. */
 const EXHAUSTED = /^(?:53|54000|55P03|57|40|72)/

@@ -37,6 +37,7 @@ export const DATA_ROWS = {
   insert: write('INSERT 0'),
   update: write('UPDATE'),
   delete: write('DELETE'),
+  merge: write('MERGE'),
   explain: {
     role: ['dba', 'EXPLAIN commands'],
     byGrants: 'in database',

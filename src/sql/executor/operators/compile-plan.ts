@@ -1,5 +1,8 @@
 /** Compiles a plan tree into operators, once for all executions, and runs it. Columns that nothing uses are dropped. */
 
+import { compileMerge } from './merge-rows.ts'
+import type { WriteOperation } from '../../binder/write-operation.ts'
+import type { WriteNode } from '../../planner/plan.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
 import { hasLongCall, maySuspend, noteLongConstants } from '../../expression-binder/hoist.ts'
@@ -145,7 +148,9 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
     case 'lock':
       return compileLock(node, needed, compile)
     case 'write':
-      return compileWrite(node, needed, compile)
+      return node.write.verb === 'merge'
+ ? compileMerge(node, node.write, compile)
+ : compileWrite(node as WriteNode<WriteOperation>, needed, compile)
     case 'join':
       return compileJoin(node, needed, compile)
     case 'lateral':

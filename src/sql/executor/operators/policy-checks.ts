@@ -11,6 +11,7 @@ import type { RowCheck } from './row-writer.ts'
 export function compileChecks(
   { table, checks: all }: WriteOperation,
   rows: keyof WriteChecks,
+  error: 'POLICY_VIOLATION' | 'TARGET_VIOLATES_POLICY' = 'POLICY_VIOLATION',
 ): ((operator: OperatorRun) => RowCheck) | undefined {
   const checks = all?.[rows] ?? []
   if (checks.length === 0) return undefined
@@ -26,7 +27,7 @@ export function compileChecks(
       yield* operator.drive(null, () => {
         row.columns = columns.map((column) => [tuple.at(indexOf(column))])
         const failed = tests.find(({ holds }) => holds(row, operator.frame) !== true)
-        if (failed !== undefined) throw new SqlFailure('POLICY_VIOLATION', [table.name, failed.label])
+        if (failed !== undefined) throw new SqlFailure(error, [table.name, failed.label])
         return false
       })
     }

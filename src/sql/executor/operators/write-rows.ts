@@ -8,7 +8,7 @@ import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
-import type { ConflictUpdate, NewValues, WrittenCell } from '../../binder/write-operation.ts'
+import type { ConflictUpdate, NewValues, WriteOperation, WrittenCell } from '../../binder/write-operation.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { EvalFrame } from '../../expression/expression.ts'
 import type { WriteNode } from '../../planner/plan.ts'
@@ -38,13 +38,13 @@ import {
 
 export const WRITE_OPERATOR = 'The rows to write'
 /** The size of a large statement's batches. */
-const [BATCH_ROWS, BATCH_BYTES] = [1_000, 2 * 1024 * 1024]
+export const [BATCH_ROWS, BATCH_BYTES] = [1_000, 2 * 1024 * 1024]
 
 /** `kept` has the columns of other tables that RETURNING uses. An inserted row has neither those nor a key. */
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
 type Written = readonly (Tuple | null)[]
 
-export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNode): CompiledNode {
+export function compileWrite(node: WriteNode<WriteOperation>, needed: Needed, compile: CompileNode): CompiledNode {
   const { write, key } = node
   const input = compile(node.input, withColumnsOf([key, write.form, ...write.values], needed))
   const layout = new Layout(input.columns)
@@ -105,7 +105,7 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
 
 /** The result yields all input rows as one list, unless the writer needs them in batches or one by one. */
 function compileInput(
-  { write, key }: WriteNode,
+  { write, key }: WriteNode<WriteOperation>,
   input: CompiledNode,
   layout: Layout,
   kept: readonly number[],

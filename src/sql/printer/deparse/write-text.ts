@@ -43,10 +43,12 @@ interface Target {
   readonly at: number
 }
 
+/** The binder refuses MERGE in the bodies that are printed. */
+type PrintedWrite = Exclude<WriteSyntax, { readonly kind: 'merge' }>
 type Assigned = readonly [target: TextLayout, value: TextLayout]
 
 export class WritePrinter {
-  readonly #write: WriteSyntax
+  readonly #write: PrintedWrite
   readonly #parts: QueryParts
   readonly #target: SourceSyntax
   readonly #table: TableDefinition
@@ -54,7 +56,7 @@ export class WritePrinter {
   readonly #rows: readonly SourceSyntax[]
 
   constructor(write: WriteSyntax, parts: QueryParts) {
-    this.#write = write
+    this.#write = write.kind === 'merge' ? unprintable() : write
     this.#parts = parts
     this.#target = { ...write, kind: 'table', columns: [] }
     this.#table = (parts.names.inputOf(this.#target) ?? unprintable()) as TableDefinition
@@ -82,7 +84,7 @@ export class WritePrinter {
     })
   }
 
-  #change(write: Exclude<WriteSyntax, InsertSyntax>, table: string, others: SourceSyntax[]): TextLayout {
+  #change(write: Exclude<PrintedWrite, InsertSyntax>, table: string, others: SourceSyntax[]): TextLayout {
     const { names, from } = this.#parts
     const word = write.kind === 'update' ? ' FROM ' : ' USING '
     const joined = others.map((source) => clause([word, from.text(source)], 2))
