@@ -10,9 +10,7 @@ export function effectiveSyntax({ statement }: ParsedStatement): StatementSyntax
 }
 
 /** Returns null unless the statement is an INSERT, UPDATE, DELETE or MERGE. */
-export function writeOf(
-  parsed: ParsedStatement,
-): WriteSyntax | null {
+export function writeOf(parsed: ParsedStatement): WriteSyntax | null {
   const own = effectiveSyntax(parsed)
   const { kind } = own
   return kind === 'insert' || kind === 'update' || kind === 'delete' || kind === 'merge' ? own : null

@@ -145,3 +145,6 @@ export const GATEWAY_EXPRESSIONS_LEVEL = 17
 
 /** The cluster version that adds materialized views (F12). */
 export const MATERIALIZED_VIEWS_LEVEL = 17
+
+/** F14: deferrable unique constraints. */
+export const DEFERRABLE_UNIQUE_LEVEL = 17

@@ -19,6 +19,7 @@ const BATCH_LENGTH = 512 * 1024
 const BATCH_KEYS = 2_000
 
 /** Give up on a table that has accepted no row and refused this many, each sent on its own. */
+const ANY_CONFLICT = ' ON CONFLICT DO NOTHING'
 const REFUSED_MAX = 100
 
 /** Values in SQL text form, in column order. */
@@ -35,6 +36,7 @@ export class MissingRows {
   readonly #files: MissingFiles
   #accepted = 0
   #refused = 0
+  #onConflict = ANY_CONFLICT
 
   /** `primaryKey` holds column IDs. */
   constructor(
@@ -149,12 +151,20 @@ export class MissingRows {
     const tail = returned.length === 0 ? '' : ` RETURNING ${returned.join(', ')}`
     // The idempotency key keeps a retry from duplicating rows that have no primary key.
     const outcome = await this.#task.sql.run(
-      `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING${tail}`,
+      `${head}${tuples.join(', ')}${this.#onConflict}${tail}`,
       params,
       randomUUID(),
       dialectOf(target),
       upload?.files,
     )
+    if (outcome.kind === 'refused' && outcome.cause.name === 'DEFERRABLE_ARBITER') {
+      // F14: such a constraint cannot skip a row, so a row that violates it counts as rejected.
+      const key = this.#keys.map((column) => this.#columns[column]).join(', ')
+      const narrower =
+        key === '' || this.#onConflict !== ANY_CONFLICT ? '' : ` ON CONFLICT (${key}) DO NOTHING`
+      this.#onConflict = narrower
+      return this.#insert(rows, upload)
+    }
     const refs = outcome.kind === 'done' ? outcome.results[0]?.rows?.[0] : undefined
     if (upload !== undefined && refs !== undefined) this.#files.noteUploaded(upload, refs)
     return outcome

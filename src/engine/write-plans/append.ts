@@ -139,8 +139,9 @@ class UniqueKeys {
   }
 }
 
-function duplicateFailure(
-  { meter }: PrivateContext,
+/** `index` is null for the primary key. */
+export function duplicateFailure(
+  { meter }: Pick<PrivateContext, 'meter'>,
   { table, stored: columns, keyTypes }: TableShape,
   index: IndexShape | null,
   row: Tuple,

@@ -7,6 +7,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import type { Tables } from '../tables/tables.ts'
 import type { IndexEntry } from './index-entries.ts'
 import { hasLinks, linksOf } from './key-link.ts'
@@ -30,6 +31,8 @@ type KnownTables = Pick<Tables, 'definitions' | 'rowsOf'>
 const ROW: Charges = { cost: 20_000, bytes: 1_400 }
 /** Checking one foreign key of one row, in either direction. */
 const KEY_CHECK: Charges = { cost: 16_000, bytes: 800 }
+/** Checking one new value of a deferrable unique constraint. */
+const VALUE_CHECK: Charges = { cost: 32_000, bytes: 1_600 }
 /** Replacing one index entry. */
 const ENTRY_CHANGE: Charges = { cost: 10_000, bytes: 900 }
 /** Attaching or releasing one uploaded file. */
@@ -69,6 +72,9 @@ export class CommitForecast {
     this.#rows += changes.length
     this.#charge(ROW, changes.length)
     if (hasLinks(this.#tables.definitions, table)) this.#charge(KEY_CHECK, this.#keyChecks(table, changes))
+    if (table.indexes.some(isDeferrable))
+      for (const { entered } of changes)
+        this.#charge(VALUE_CHECK, entered.filter(({ index }) => isDeferrable(index.definition)).length)
     const { cost, heldBytes } = this.#meter
     this.#share = shareOf({ cost: cost + this.#added.cost, bytes: heldBytes + this.#added.bytes })
     if (this.#writeSet.has(table.id)) this.#addNewEntries(table, changes)

@@ -4,6 +4,8 @@
  *
  * A child locks its parent's key FOR KEY SHARE, which conflicts with deleting or changing it. A parent locks each child
  * that it acts on or fails for, and so waits for a transaction that is deleting that child.
+ *
+ * Deferrable unique constraints (F14) are due at the same points, so their checks are run from here too.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -12,8 +14,8 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
-import type { KeyAction } from '../../sql/schema/definition-parts.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint, KeyAction } from '../../sql/schema/definition-parts.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
@@ -21,6 +23,7 @@ import { objectLock, rowLock } from '../locks/lock-request.ts'
 import { OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { type CascadeOrigin, isOverflow, mostFrequent, rowCascadeTooLarge } from './cascade-limits.ts'
 import { checkRow } from './constraints.ts'
+import { DeferrableKeys } from './deferrable-keys.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
 import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
 import { isSame, NewRow } from './new-row.ts'
@@ -61,7 +64,7 @@ export interface DueAction {
   readonly children: readonly { readonly key: ByteString; readonly values: readonly Value[] }[]
 }
 
-type KeyFilter = (key: ForeignKeyDefinition) => boolean
+type KeyFilter = (key: DeferrableConstraint) => boolean
 
 /** Meter charges: for resolving a link, whether or not it is cached, and for considering it for a change. */
 const RESOLVE_COST = 5_000
@@ -74,6 +77,7 @@ export class ForeignKeys {
   readonly #budget: WriteBudget
   readonly #open: (table: TableDefinition) => TableRows
   readonly #lookups: KeyLookups
+  readonly #unique: DeferrableKeys
   readonly #resolved = new Set<TableDefinition>()
   readonly #queue: Losses[] = []
   /** The primary keys of the rows whose parents have yet to be checked. */
@@ -98,9 +102,14 @@ export class ForeignKeys {
     this.#budget = budget
     this.#open = open
     this.#lookups = new KeyLookups(context, owner)
+    this.#unique = new DeferrableKeys(context)
   }
 
-  note({ shape: { table }, keyspace }: TableRows, changes: readonly KeyedChange[]): void {
+  note(rows: TableRows, changes: readonly KeyedChange[]): void {
+    const {
+      shape: { table },
+      keyspace,
+    } = rows
     const { meter, tables, replicated } = this.#context
     const { outgoing, incoming } = linksOf(tables.definitions, table, replicated === null)
     if (!this.#resolved.has(table)) meter.charge(RESOLVE_COST * (outgoing.length + incoming.length))
@@ -111,6 +120,7 @@ export class ForeignKeys {
     const befores = changes.map(
       ({ before }) => before && new StoredRow(meter).set(table, keyspace.row(before.key), before.bytes),
     )
+    this.#unique.note(rows, changes, befores)
     for (const link of outgoing) this.#noteReferences(link, changes, befores)
     if (incoming.length === 0 || befores.every((before) => before === null)) return
     // The changes of one statement form a set, even if it makes them row by row.
@@ -182,6 +192,7 @@ export class ForeignKeys {
     })
     this.#origin = null
     this.#isCascading = false
+    this.#checkUnique((key) => !this.#isDeferred(key))
     this.#checkReferences(({ key }) => !this.#isDeferred(key))
   }
 
@@ -209,6 +220,7 @@ export class ForeignKeys {
 
   /** After the last action: fails if a trigger has skipped or undone one, or a row lacks its parent. */
   endActions(): void {
+    this.#checkUnique((key) => !this.#isDeferred(key))
     this.#drain((link, lost) => {
       if (!this.#isDeferred(link.key)) this.#restrict(link, lost, true)
     })
@@ -236,6 +248,7 @@ export class ForeignKeys {
 
   /** Runs the deferred checks. Throws SqlFailure. */
   endCommand(): void {
+    this.#checkUnique(() => true)
     for (const [link, lost] of this.#deferred) this.#restrict(link, lost, true)
     this.#checkReferences(() => true)
   }
@@ -246,6 +259,7 @@ export class ForeignKeys {
    * deferred. The former are skipped for parents, and the latter if old rows may violate them. Throws SqlFailure.
    */
   verify(isDue: KeyFilter): void {
+    this.#checkUnique(isDue)
     const isChecked = ({ key }: KeyLink): boolean =>
       isDue(key) && (key.timing !== 'immediate' || key.state !== 'not valid')
     this.#drain((link, lost) => {
@@ -254,7 +268,15 @@ export class ForeignKeys {
     this.#checkReferences(isChecked)
   }
 
-  #isDeferred(key: ForeignKeyDefinition): boolean {
+  #checkUnique(isDue: KeyFilter): void {
+    const violation = this.#unique.check(isDue)
+    if (violation === null) return
+    this.#concealing(violation[0].table, () => {
+      throw violation[1]
+    })
+  }
+
+  #isDeferred(key: DeferrableConstraint): boolean {
     return this.#context.isDeferred?.(key) ?? key.timing === 'deferred'
   }
 

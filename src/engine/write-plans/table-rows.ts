@@ -91,7 +91,7 @@ export class TableRows {
   #isLocked = false
   /** The indexes in which the rows that change() replaces have no entries (build-index.ts). */
   clearedIndexes: readonly IndexShape[] = NO_INDEXES
-  /** P12: set if the table has foreign keys, or is referenced by some. */
+  /** P12: set if the table has foreign keys or deferrable unique constraints (F14), or is referenced. */
   onChange: ((changes: readonly KeyedChange[]) => void) | null = null
   /** Q20: set if the table is a source of topics. */
   feed: TableFeed | null = null

@@ -13,6 +13,7 @@ import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { routesOf } from '../../sql/schema/topics.ts'
 import type { WritePlanHeader } from '../../sql/write-format/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-format/outcome.ts'
@@ -72,7 +73,7 @@ export class WritePlanTables {
     return this.#context.tables.definitions
   }
 
-  /** Null until a table is opened that has foreign keys, or is referenced by some. */
+  /** Null until a table is opened that has foreign keys or deferrable unique constraints, or is referenced. */
   get keys(): ForeignKeys | null {
     return this.#keys
   }
@@ -96,7 +97,7 @@ export class WritePlanTables {
       this.budget,
       this.#isPostgres,
     )
-    if (hasLinks(tables.definitions, table)) {
+    if (hasLinks(tables.definitions, table) || table.indexes.some(isDeferrable)) {
       this.#keys ??= new ForeignKeys(this.#context, this.#owner, this.budget, (other) =>
         this.open(other.id, other.version),
       )

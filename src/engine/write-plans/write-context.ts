@@ -2,7 +2,8 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
@@ -20,7 +21,7 @@ export interface WriteContext
   >
   readonly locks: LockCheck
   /** P12: the choice of SET CONSTRAINTS. If absent, each key has the timing that it was declared with. */
-  readonly isDeferred?: ((key: ForeignKeyDefinition) => boolean) | undefined
+  readonly isDeferred?: ((key: DeferrableConstraint) => boolean) | undefined
   /** P12: is told each parent row whose loss of a key awaits a deferred check. */
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** F19: is told the GIN tokens of the old and the new version of a row, which the commit will extract again. */

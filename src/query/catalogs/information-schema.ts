@@ -425,6 +425,10 @@ function* constraints(objects: CatalogObjects): Generator<RowParts> {
           is_deferrable: yesOrNo(constraint.key.timing !== 'immediate'),
           initially_deferred: yesOrNo(constraint.key.timing === 'deferred'),
         }),
+        ...(constraint.kind === 'u' && {
+          is_deferrable: yesOrNo(constraint.index.timing !== undefined),
+          initially_deferred: yesOrNo(constraint.index.timing === 'deferred'),
+        }),
         nulls_distinct: constraint.kind === 'u' ? 'YES' : null,
       },
     ]

@@ -24,7 +24,7 @@ import { withMark, withViewMark } from '../../sql/printer/author-marks.ts'
 import { direction } from '../../sql/printer/deparse/calls.ts'
 import { printPolicyCondition } from '../../sql/printer/deparse/policy-text.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
-import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
+import { foreignKeyText, TIMINGS } from '../../sql/printer/foreign-key-text.ts'
 import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
@@ -410,7 +410,7 @@ export class SchemaLookup implements CatalogLookup {
     }
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
-    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}`
+    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}${TIMINGS[found.index.timing ?? 'immediate']}`
   }
 
   triggerText(oid: number, isPretty: boolean): string | null {

@@ -29,6 +29,7 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { declaredIndex } from '../../sql/schema/gateway-expressions.ts'
+import { isDeclaredUnique } from '../../sql/schema/index-keys.ts'
 import { isMaterialized } from '../../sql/schema/materialized-views.ts'
 import {
   canonicalDatabase,
@@ -325,7 +326,13 @@ export const indexesOf = cached((member): readonly CatalogIndex[] => {
   const table = member
   const declared = table.indexes
     .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
-    .map((index) => ({ ...declaredIndex(table, index), oid: index.oid ?? 0, table, isPrimary: false }))
+    .map((index) => ({
+      ...declaredIndex(table, index),
+      isUnique: isDeclaredUnique(index),
+      oid: index.oid ?? 0,
+      table,
+      isPrimary: false,
+    }))
   if (table.primaryKey.length === 0) return declared
   const { primaryKeyIndexComment: comment, primaryKey: columns, primaryKeyIncluded: included = [] } = table
   const oid = (table.oid ?? 0) + TABLE_OIDS.primaryKeyIndex

@@ -304,7 +304,7 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indnkeyatts: columns.length,
       indisunique: index.isUnique,
       indisprimary: index.isPrimary,
-      indimmediate: true,
+      indimmediate: index.timing === undefined,
       // An index that is still being backfilled was validated by its transaction (P22).
       indisvalid: state !== 'failed',
       indisready: true,
@@ -357,6 +357,8 @@ function ownColumns(objects: CatalogObjects, constraint: CatalogConstraint): Sys
   if (constraint.kind !== 'f')
     return {
       convalidated: constraint.index.state !== 'failed',
+      condeferrable: constraint.index.timing !== undefined,
+      condeferred: constraint.index.timing === 'deferred',
       conindid: constraint.index.oid,
       connoinherit: true,
     }

@@ -92,6 +92,20 @@ test('missing and extra index entries are counted across batches, and a rebuild 
   assert.deepEqual(await db.problems(), [])
 })
 
+test('duplicates are found in the index of a deferrable constraint, unless they are NULL', async () => {
+  const db = await new Database().run(
+    'CREATE TABLE t (id int PRIMARY KEY, u int)',
+    'CREATE INDEX i ON t (u)',
+    'INSERT INTO t VALUES (1, 5), (2, NULL), (3, NULL), (4, 5), (5, 6)',
+  )
+  await db.redefine('t', ({ indexes }) => ({
+    indexes: indexes.map((index) => ({ ...index, timing: 'deferred' })),
+  }))
+  assert.deepEqual(await db.problems(), [
+    'duplicate_key default.t Rows repeat the unique key of another row in the index i: 1, such as (id)=(4)',
+  ])
+})
+
 test('a duplicate is told apart from an entry that points to the wrong row', async () => {
   const db = await new Database().run(
     'CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)',

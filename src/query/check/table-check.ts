@@ -8,6 +8,7 @@
 import { accountKey, accountOf, decodeAccount, ownerOf } from '../../engine/accounts/account.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { passesCheck } from '../../engine/write-plans/constraints.ts'
+import { splitEntry } from '../../engine/write-plans/deferrable-keys.ts'
 import { entriesOf, type IndexEntry } from '../../engine/write-plans/index-entries.ts'
 import { KeyLink } from '../../engine/write-plans/key-link.ts'
 import { type IndexShape, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
@@ -35,6 +36,7 @@ import {
   type TableDefinition,
   withoutPending,
 } from '../../sql/schema/definition.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import type { BorrowedRow, SlicedRead } from '../../storage/lsm/types.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
@@ -99,6 +101,7 @@ export class TableCheck implements QueryExecution {
   #violations: Violation[] = []
   #slice: Slice | null = null
   #isSecondScan = false
+  #lastPrefix: ByteString | null = null
 
   constructor(
     definition: TableDefinition,
@@ -178,8 +181,22 @@ export class TableCheck implements QueryExecution {
 
   #checkEntry(index: number, { key, bytes, start, end }: BorrowedRow): void {
     if (!this.#unclaimed.has(index)) return
+    if (!this.#isSecondScan) this.#checkDistinct(index, key)
     if (!this.#isSecondScan) this.#checksums.add('stored', key, bytes.toString('latin1', start, end))
     else if (this.#checksums.mayDiffer(key)) this.#countEntries(index, 1)
+  }
+
+  /** F14: rows that violate a deferrable constraint each have their entry, and those are adjacent. */
+  #checkDistinct(id: number, entry: ByteString): void {
+    const { table, btrees } = this.#shape
+    const index = btrees.find(({ definition }) => definition.id === id && isDeferrable(definition))
+    if (index === undefined) return
+    const { prefix, rowKey } = splitEntry(index, entry)
+    if (prefix !== null && prefix === this.#lastPrefix) {
+      const row = this.#keyspaceOf(entry).row(rowKey)
+      this.#violations.push({ row, problem: problems.duplicateKeys(table, index.definition) })
+    }
+    this.#lastPrefix = prefix
   }
 
   #checkRow(record: BorrowedRow): void {
@@ -286,7 +303,8 @@ export class TableCheck implements QueryExecution {
   /** The values by which a statement can find the row. */
   *#nameOf(row: ByteString): Pauses<string> {
     const { table, columns, keyTypes, hasKey } = this.#shape
-    const bytes = must(yield* this.#get(row), 'scanned row')
+    const bytes = yield* this.#get(row)
+    if (bytes === null) return 'a row that has only its index entry'
     if (!hasKey) return `(_seq)=(${seqOf(bytes)})`
     this.#context.beginRow()
     const values = this.#row.set(table, row, bytes)

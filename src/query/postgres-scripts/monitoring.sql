@@ -125,8 +125,6 @@ ALTER USER root SET search_path TO public;
 --> refused
 DROP USER IF EXISTS clerk, buyer;
 --> refused
-PREPARE m AS MERGE INTO part USING cheap ON false WHEN MATCHED THEN DELETE;
---> refused
 ALTER INDEX ALL IN TABLESPACE pg_default SET TABLESPACE pg_default;
 --> refused
 SET work_mem FROM CURRENT;

@@ -24,6 +24,7 @@ const ATTEMPTS: Readonly<Record<StatementKind, string | null>> = {
   insert: 'INSERT INTO t VALUES (2)',
   update: "UPDATE t SET secret = ''",
   delete: 'DELETE FROM t',
+  merge: 'MERGE INTO t USING (SELECT) s ON true WHEN MATCHED THEN DELETE',
   explain: 'EXPLAIN SELECT * FROM t',
   'execute as': "EXECUTE AS USER 'app' (SELECT * FROM t)",
   do: "DO 'BEGIN PERFORM FROM t; END'",

@@ -36,7 +36,7 @@ import { keyValidation } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
-import { validationSteps } from './row-validation.ts'
+import { uniqueValidations, validationSteps } from './row-validation.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
 export interface PlannedChange extends ProposedChange {
@@ -259,7 +259,8 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
       if (refusal !== null) throw refusal
     }
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
-    if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table, after))
+    if (own?.effects.isRewritten)
+      steps.push(rewriteRows(run, own, table, after), ...uniqueValidations(run, table))
     else if (!isEmptied && !isEmpty)
       steps.push(...validationSteps(run, after, table).map((step) => orInCopy(run, table, step)))
     const isConverted = (columns: readonly number[]): boolean =>

@@ -10,12 +10,14 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
 import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { failed } from '../runtime/outcome.ts'
 import { blamingRows, buildIndex } from '../write-sets/existing-rows.ts'
 import { TableWalk } from '../write-sets/table-walk.ts'
+import { uniqueValidation } from '../write-sets/unique-validation.ts'
 import { currentTable, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
 import { RowCompleter } from '../writes/row-completer.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
@@ -30,7 +32,19 @@ export function validationSteps(
   return [
     ...(planned.checks.some(isUnvalidated) ? [blamingRows(table, checkRows(run, planned))] : []),
     ...indexes.map((index) => blamingRows(table, buildIndex(run, table, index), index.name)),
+    ...uniqueValidations(run, table, indexes),
   ]
+}
+
+/** F14: filling an index finds no duplicates if its constraint is deferrable. */
+export function uniqueValidations(
+  run: TransactionWork,
+  table: TableDefinition,
+  indexes = table.indexes,
+): WorkStep[] {
+  return indexes
+    .filter(isDeferrable)
+    .map((index) => blamingRows(table, uniqueValidation(run, table, index), index.name))
 }
 
 function checkRows(run: TransactionWork, planned: TableDefinition): WorkStep {

@@ -6,6 +6,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
 import { type Definitions, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isDeclaredUnique } from '../../sql/schema/index-keys.ts'
 import { aliasMode, DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
@@ -170,7 +171,13 @@ function describedIndexes(table: TableDefinition): Value[][] {
     .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
     .map((index) => {
       const names = indexKeysText(index, table.pending ?? table)
-      return [index.name, names, index.isUnique, index.state, index.problem === '' ? null : index.problem]
+      return [
+        index.name,
+        names,
+        isDeclaredUnique(index),
+        index.state,
+        index.problem === '' ? null : index.problem,
+      ]
     })
 }
 

@@ -15,6 +15,7 @@ import { ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { changedTriggers, emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import {
   type Constraint,
   isBeingChanged,
@@ -125,7 +126,9 @@ function mustWaitForWriters(table: TableDefinition, after: TableDefinition): boo
   const needsGateway =
     after.checks.some((check) => isUnvalidated(check) && isGateway(check.condition)) ||
     after.columns.some((column, at) => isGateway(column.default) && !isGateway(table.columns[at]?.default))
-  return changesTiming || addsNotValidCheck || changesTriggers || needsGateway
+  // F14: the job would build the index without noticing duplicates.
+  const addsDeferrable = after.indexes.some((index) => isDeferrable(index) && isUnvalidated(index))
+  return changesTiming || addsNotValidCheck || changesTriggers || needsGateway || addsDeferrable
 }
 
 /**

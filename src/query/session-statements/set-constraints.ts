@@ -4,7 +4,9 @@ import { isConstraintName } from '../../sql/ddl/default-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import { type ForeignKeyDefinition, foreignKeysOf } from '../../sql/schema/definition.ts'
+import { foreignKeysOf } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
@@ -27,7 +29,7 @@ export const setConstraints: RunnerOf<'set constraints'> = (_host, call, { names
     keys === undefined
       ? { ...before, areAllDeferred: isDeferred, named: new Map() }
       : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
-  const isDue = (key: ForeignKeyDefinition): boolean =>
+  const isDue = (key: DeferrableConstraint): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
   const run = workOf({ ...call, transaction })
   inSequence(isDeferred ? [] : [checkDeferred(run, isDue)])((failure) => {
@@ -41,7 +43,7 @@ function keysNamed(
   call: StatementCall,
   { namespace, name, at }: QualifiedName,
   isDeferred: boolean,
-): readonly ForeignKeyDefinition[] {
+): readonly DeferrableConstraint[] {
   const { definitions, environment, actor } = call
   const named = namespace === '' ? undefined : lookUpNamespace(call, namespace)
   if (named === null) throw new SqlFailure('SCHEMA_NOT_FOUND', [namespace], at)
@@ -51,7 +53,13 @@ function keysNamed(
       .filter(
         (table) => isConstraintName(table, name, environment.dialect) && maySee(actor, definitions, table),
       )
-      .map((table) => matchName(foreignKeysOf(table), name, environment.dialect))
+      .map((table) =>
+        matchName(
+          [...foreignKeysOf(table), ...table.indexes.filter(isDeferrable)],
+          name,
+          environment.dialect,
+        ),
+      )
     if (isDeferred && keys.some((key) => key === null || key.timing === 'immediate'))
       throw new SqlFailure('WRONG_CONSTRAINT_KIND', [name, 'is not deferrable'], at)
     if (keys.length > 0) return keys.filter((key) => key !== null)

@@ -15,6 +15,8 @@ import {
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import type { KeyTiming } from '../../sql/schema/definition-parts.ts'
+import { isDeclaredUnique } from '../../sql/schema/index-keys.ts'
 import { ROOT_AUTHOR, type ViewDefinition } from '../../sql/schema/objects.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import type { QueryHost } from '../host.ts'
@@ -125,10 +127,12 @@ function columnRow(
 }
 
 /** The primary key, named as in PostgreSQL, and the unique indexes that could be constraints. */
-function uniqueKeysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
+function uniqueKeysOf(
+  table: TableDefinition,
+): readonly Pick<IndexDefinition, 'name' | 'columns' | 'timing'>[] {
   const unique = table.indexes.filter(
-    ({ isUnique, state, keys, predicate }) =>
-      isUnique && state === 'ready' && (keys ?? predicate) === undefined,
+    (index) =>
+      isDeclaredUnique(index) && index.state === 'ready' && (index.keys ?? index.predicate) === undefined,
   )
   const primary = { name: primaryKeyName(table), columns: table.primaryKey }
   return table.primaryKey.length === 0 ? unique : [primary, ...unique]
@@ -144,24 +148,19 @@ function constraintOf(table: TableDefinition, name: string): SystemRow {
 }
 
 function* constraints(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
-  const always = { is_deferrable: 'NO', initially_deferred: 'NO' }
+  const timingOf = (timing: KeyTiming = 'immediate'): SystemRow => ({
+    is_deferrable: timing === 'immediate' ? 'NO' : 'YES',
+    initially_deferred: timing === 'deferred' ? 'YES' : 'NO',
+  })
   for (const table of allTables(definitions, actor)) {
-    for (const { name, columns: ids } of uniqueKeysOf(table)) {
+    for (const { name, columns: ids, timing } of uniqueKeysOf(table)) {
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
-      yield { ...constraintOf(table, name), constraint_type, ...always }
+      yield { ...constraintOf(table, name), constraint_type, ...timingOf(timing) }
     }
     for (const { name } of ownChecks(table).filter(({ state }) => state === 'ready' || state === 'not valid'))
-      yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
-    for (const { name, timing } of foreignKeysOf(table)) {
-      const is_deferrable = timing === 'immediate' ? 'NO' : 'YES'
-      const initially_deferred = timing === 'deferred' ? 'YES' : 'NO'
-      yield {
-        ...constraintOf(table, name),
-        constraint_type: 'FOREIGN KEY',
-        is_deferrable,
-        initially_deferred,
-      }
-    }
+      yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...timingOf() }
+    for (const { name, timing } of foreignKeysOf(table))
+      yield { ...constraintOf(table, name), constraint_type: 'FOREIGN KEY', ...timingOf(timing) }
   }
 }
 

@@ -1,6 +1,6 @@
-/** Constraint modes (P12): which foreign keys a transaction defers, after its SET CONSTRAINTS statements. */
+/** Constraint modes (P12): which foreign keys and unique constraints a transaction defers, after its SET CONSTRAINTS statements. */
 
-import type { ForeignKeyDefinition } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 
 export interface ConstraintModes {
   /** The choice of SET CONSTRAINTS ALL; null if there was none. */
@@ -15,7 +15,7 @@ export const DECLARED_MODES: ConstraintModes = { areAllDeferred: null, named: ne
 
 export function isDeferredIn(
   { areAllDeferred, named, postponed }: ConstraintModes,
-  { oid, timing }: ForeignKeyDefinition,
+  { oid, timing }: DeferrableConstraint,
 ): boolean {
   if (postponed?.has(oid)) return true
   return timing !== 'immediate' && (named.get(oid) ?? areAllDeferred ?? timing === 'deferred')

@@ -6,19 +6,21 @@ import type { PrivateContext } from '../../engine/write-plans/private-context.ts
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import type { ForeignKeyDefinition } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import type { CommittedTable } from '../../sql/write-format/commit-request.ts'
 import { checkPrivateKeys } from './private-tables.ts'
 import { committedTables } from './send-commit.ts'
 import { inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
 
-export function checkDeferred(run: TransactionWork, isDue: (key: ForeignKeyDefinition) => boolean): WorkStep {
+export function checkDeferred(run: TransactionWork, isDue: (key: DeferrableConstraint) => boolean): WorkStep {
   const { transaction, actor } = run.call
   const definitions = transaction.schema.newest
   const changed = committedTables(transaction, actor.owner).filter(({ table: id }) => {
     const table = definitions.tableById(id)
     const { outgoing = [], incoming = [] } = table === null ? {} : linksOf(definitions, table)
-    return [...outgoing, ...incoming].some(({ key }) => isDue(key))
+    const unique = table?.indexes.filter(isDeferrable) ?? []
+    return unique.some(isDue) || [...outgoing, ...incoming].some(({ key }) => isDue(key))
   })
   const verify = (context: PrivateContext): void => {
     const tables = new WritePlanTables(context, { owner: actor.owner }, new WriteBudget())

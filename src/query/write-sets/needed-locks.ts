@@ -53,6 +53,10 @@ export class NeededLocks implements LockCheck {
     this.missing.set(name, request)
   }
 
+  requireIfFree(request: LockRequest): void {
+    if (!this.#holder.isBlocked(request)) this.require(request)
+  }
+
   /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
   protect(keys: Iterable<ByteString> | null): boolean {
     if (keys === null) return false

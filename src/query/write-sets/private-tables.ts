@@ -17,13 +17,10 @@ import { hasLargeTransactions, LARGE_COMMITS_LEVEL } from '../../sql/environment
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import {
-  type Definitions,
-  emptied,
-  type ForeignKeyDefinition,
-  type TableDefinition,
-} from '../../sql/schema/definition.ts'
+import { type Definitions, emptied, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
@@ -37,6 +34,7 @@ import { hasTooManyTokens } from './size-errors.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 import { waitForTable } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
+import { uniqueValidation } from './unique-validation.ts'
 import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep, workOf } from './work.ts'
 
 /** Without lock escalation, a holder with fewer free locks than this makes its tables private while it still can. */
@@ -314,7 +312,7 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
  */
 export function checkPrivateKeys(
   run: TransactionWork,
-  isDue: (key: ForeignKeyDefinition) => boolean,
+  isDue: (key: DeferrableConstraint) => boolean,
 ): WorkStep {
   const { schema, state } = run.call.transaction
   const links = state.writeSet.privateIds.flatMap((id) => {
@@ -322,7 +320,13 @@ export function checkPrivateKeys(
     return state.writeSet.writesOf(id).hasReplaced ? [...outgoing, ...incoming] : outgoing
   })
   const due = new Map(links.filter(({ key }) => isDue(key)).map((link) => [link.key.oid, link]))
-  return inSequence([...due.values()].map(({ table, key }) => keyValidation(run, table, key)))
+  const unique = state.writeSet.privateIds.flatMap((id) => {
+    const table = must(schema.newest.tableById(id), 'private table')
+    return table.indexes
+      .filter(isDeferrable)
+      .flatMap((index) => (isDue(index) ? uniqueValidation(run, table, index) : []))
+  })
+  return inSequence([...unique, ...[...due.values()].map(({ table, key }) => keyValidation(run, table, key))])
 }
 
 /** What must precede the commit of a transaction with private tables. */

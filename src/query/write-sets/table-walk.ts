@@ -9,6 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
+  indexAt,
   kindAt,
   kinds,
   type StorageKeyRange,
@@ -46,20 +47,32 @@ export function rowRangeOf(table: TableDefinition): StorageKeyRange {
   return isOwned(table) ? tableRange(table.id) : TableKeyspace.of(table, '').range(kinds.row)
 }
 
+function entryRangeOf(table: TableDefinition, index: number): StorageKeyRange {
+  const keyspace = TableKeyspace.of(table, '')
+  return { from: keyspace.index(index), to: keyspace.index(index + 1) }
+}
+
 export class TableWalk {
   readonly #reads: SqlReads
   readonly #call: TransactionCall
   readonly #table: TableDefinition
   readonly #writeSet: WriteSet
+  readonly #index: number | undefined
   #range: StorageKeyRange
 
-  /** The write set, as it is now, takes precedence over the committed rows. */
-  constructor({ reads, call }: TransactionWork, table: TableDefinition) {
+  /** The write set, as it is now, takes precedence over the committed rows. With `index`, it reads that one's entries. */
+  constructor({ reads, call }: TransactionWork, table: TableDefinition, index?: number) {
     this.#reads = reads
     this.#call = call
     this.#table = table
     this.#writeSet = call.transaction.state.writeSet
-    this.#range = rowRangeOf(table)
+    this.#index = index
+    this.#range = index === undefined || isOwned(table) ? rowRangeOf(table) : entryRangeOf(table, index)
+  }
+
+  /** Visits the storage keys in order, until `visit` returns false. */
+  eachKey(visit: (key: ByteString) => boolean): WorkStep {
+    return this.#read(null, ({ key }) => visit(key))
   }
 
   /** Visits each row once, in time slices. `visit` may throw SqlFailure, and `row` is reused. */
@@ -110,7 +123,9 @@ export class TableWalk {
   #read(context: StatementContext | null, visit: VisitBorrowedRow): WorkStep {
     const visitRecord: VisitBorrowedRow = (record) => {
       this.#range = { from: `${record.key}\0`, to: this.#range.to }
-      return kindAt(record.key) !== kinds.row || visit(record)
+      const isWanted =
+        this.#index === undefined ? kindAt(record.key) === kinds.row : indexAt(record.key) === this.#index
+      return !isWanted || visit(record)
     }
     return (done) =>
       this.#reads.pinned(

@@ -13,6 +13,7 @@ import { type BlockWrite, operationsOf, type WriteOperation } from '../../sql/bi
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { failed } from '../runtime/outcome.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
@@ -29,7 +30,10 @@ export function cascadesOf(definitions: Definitions, write: BlockWrite): readonl
   return all.includes(null) ? null : [...new Set(all.flatMap((tables) => tables ?? []))]
 }
 
-function cascadesOfOperation(definitions: Definitions, write: WriteOperation): readonly TableDefinition[] | null {
+function cascadesOfOperation(
+  definitions: Definitions,
+  write: WriteOperation,
+): readonly TableDefinition[] | null {
   const { table, verb } = write
   const forms = verb === 'update' ? write.forms : (write.conflict?.update?.forms ?? [])
   const assigned = new Set(forms.flat().map(({ column }) => column))
@@ -77,15 +81,16 @@ export function beginLargeWrite(
   const changed = new Set([table, ...cascades].map(({ oid }) => oid))
   const postpone: WorkStep = (done) => {
     const { constraints } = transaction.state
-    // A later batch may add the parent of a row, or remove a row that has lost its parent.
+    // A later batch may add the parent of a row, remove a row that has lost its parent, or free a unique value.
     const keys = [table, ...others]
       .map(({ oid = 0 }) => must(transaction.schema.newest.tableByOid(oid), 'locked table'))
       .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
-      .flatMap((own) =>
-        foreignKeysOf(own).filter(
+      .flatMap((own) => [
+        ...own.indexes.filter(isDeferrable),
+        ...foreignKeysOf(own).filter(
           ({ parent, onDelete }) => parent === own.oid || (changed.has(parent) && onDelete === 'no action'),
         ),
-      )
+      ])
     const postponed = new Set(keys.filter((key) => !isDeferredIn(constraints, key)).map(({ oid }) => oid))
     transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
     done(null)

@@ -221,11 +221,7 @@ function execute(
   runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)
 }
 
-function resultOf(
-  rows: QueryResult,
-  write: BlockWrite | null,
-  writer: TransactionWriter,
-): StatementResult {
+function resultOf(rows: QueryResult, write: BlockWrite | null, writer: TransactionWriter): StatementResult {
   if (write === null) return rows
   const { columns, sink, count } = rows
   const returned = columns.length === 0 ? null : { columns, sink, count }

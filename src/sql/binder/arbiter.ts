@@ -10,6 +10,7 @@ import { matchName, namesClash } from '../names/name-match.ts'
 import type { ConflictSyntax } from '../parser/query-syntax.ts'
 import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts'
 import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
+import { isDeferrable } from '../schema/index-keys.ts'
 import { ANY_CONSTRAINT, PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { namedColumns } from './assigned-columns.ts'
 import { boundIndex } from './gateway-expression.ts'
@@ -28,19 +29,28 @@ export function arbiterOf(
   const unique = table.indexes.filter(
     ({ isUnique, state, isAfterSnapshot }) => isUnique && (state === 'ready' || isAfterSnapshot),
   )
+  const refuseDeferrable = (isArbiter: (index: IndexDefinition) => boolean): void => {
+    if (!isOptional && table.indexes.filter(isDeferrable).some(isArbiter))
+      throw new SqlFailure('DEFERRABLE_ARBITER', [], at)
+  }
   const { arbiter } = syntax
   if (arbiter === PRIMARY_KEY ? table.primaryKey.length > 0 : unique.some(({ id }) => id === arbiter))
     return arbiter as number
   if (constraint !== '') {
     const key = { ...table, name: primaryKeyName(table) }
     if (table.primaryKey.length > 0 && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY
+    refuseDeferrable((each) => namesClash(each, { name: constraint, dialect }))
     const index = matchName(unique, constraint, dialect)
     if (index !== null && (index.isConstraint === true || index.dialect !== 'postgres')) return index.id
     throw dialect === 'postgres'
       ? new SqlFailure('CONSTRAINT_NOT_FOUND', [constraint], at)
       : new SqlFailure('NO_CONSTRAINT', [], at)
   }
-  if (columns.length + expressions.length === 0) return ANY_CONSTRAINT
+  if (columns.length + expressions.length === 0) {
+    // In `classic` the clause covers the other keys, and a duplicate in a deferrable one is an error.
+    refuseDeferrable(() => dialect === 'postgres')
+    return ANY_CONSTRAINT
+  }
   const named =
     dialect === 'postgres' ? [...new Map(columns.map((name) => [name.text, name])).values()] : columns
   const ids = namedColumns(table, named, dialect).map(({ id }) => id)
@@ -57,6 +67,7 @@ export function arbiterOf(
       keys.every((key) => stored.some((own) => isStored(key, own, holds)))
     )
   }
+  refuseDeferrable(hasKeys)
   if (table.primaryKey.length > 0 && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
   const matching = unique
     .map((index) => boundIndex(table, index, inputs))

@@ -1,12 +1,12 @@
 /** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the schema. */
 
-import { mergeBlock } from './merge.ts'
 import { withPlanningLimit } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
 import { eventsOfWrite, noteTriggers } from './fired-triggers.ts'
+import { mergeBlock } from './merge.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
 import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'

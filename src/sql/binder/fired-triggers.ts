@@ -84,7 +84,11 @@ function updatesAny({ table, assigned }: TableEvent, columns: readonly number[])
 }
 
 /** Records the triggers that the changes of a write can fire. */
-export function noteTriggers(definitions: Definitions, changes: readonly TableEvent[], uses: ExpressionUses): void {
+export function noteTriggers(
+  definitions: Definitions,
+  changes: readonly TableEvent[],
+  uses: ExpressionUses,
+): void {
   const reaches = (holds: (change: TableEvent) => boolean): boolean =>
     changes.some(holds) || actionsRunCode(definitions, changes, holds)
   if (!reaches(runsCode)) return

@@ -57,7 +57,8 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
   statement.labels.set(relation, { name: syntax.alias || syntax.table.name, columns: target.names.columns() })
 
   const source = bindFrom(syntax.source, environment, first)
-  const scopeOf = (names: SourceNames): NameScope => blockScope(environment, { names, first, aggregate: null })
+  const scopeOf = (names: SourceNames): NameScope =>
+    blockScope(environment, { names, first, aggregate: null })
   const matched = scopeOf(joinNames(target.names, source.names, [], syntax.at, statement.dialect))
   const unmatched = scopeOf(source.names)
   const on = bindCondition(syntax.on, matched, 'JOIN/ON')
@@ -112,7 +113,9 @@ function insertedValues(
       defaults,
     )
   const values = row.flatMap((cell): readonly (readonly [ExpressionSyntax, Expression | null])[] =>
-    cell.kind === 'default' ? [[cell, null]] : bindList(binderOf(scope), [cell]).map((value) => [cell, value]),
+    cell.kind === 'default'
+      ? [[cell, null]]
+      : bindList(binderOf(scope), [cell]).map((value) => [cell, value]),
   )
   checkValueCount(
     insert,
@@ -156,7 +159,9 @@ function withSameColumns(
     if (verb === null) return { ...head, action: null }
     const own = new Map(assignments.map((each) => [each.column, each]))
     const all = verb === 'update' ? updated.map((id) => own.get(id) ?? oldValue(id)) : assignments
-    const { values, forms } = assigned(all.map(({ column, value, field }) => ({ column, value, ...(field !== undefined && { field }) })))
+    const { values, forms } = assigned(
+      all.map(({ column, value, field }) => ({ column, value, ...(field !== undefined && { field }) })),
+    )
     const text = JSON.stringify(forms)
     const cells = known.get(text) ?? (forms[0] as readonly WrittenCell[])
     known.set(text, cells)

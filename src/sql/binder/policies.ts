@@ -79,7 +79,10 @@ export function secureMerge(
   readsRows: boolean,
   statement: StatementBinding,
   at: number,
-): { readonly visible: readonly Expression[]; checksOf(verb: WriteOperation['verb']): WriteChecks | undefined } {
+): {
+  readonly visible: readonly Expression[]
+  checksOf(verb: WriteOperation['verb']): WriteChecks | undefined
+} {
   const policies = policyBinder(table, relation, statement, at)
   if (policies === null) return { visible: [], checksOf: () => undefined }
   statement.secured.set(relation, policies)

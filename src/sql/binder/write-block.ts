@@ -39,7 +39,15 @@ export function writeBlock(write: BoundWrite, statement: StatementBinding): Quer
   }
 }
 
-function changeBlock({ verb, table, relation, target, joined, where, assignments }: BoundChange): WritingBlock {
+function changeBlock({
+  verb,
+  table,
+  relation,
+  target,
+  joined,
+  where,
+  assignments,
+}: BoundChange): WritingBlock {
   const from: Source =
     joined === null ? target : { kind: 'join', type: 'inner', left: target, right: joined, on: [] }
   return {

@@ -77,7 +77,9 @@ export interface MergeClause {
   readonly isMatched: boolean
   readonly condition: Expression | null
   /** Null for DO NOTHING. */
-  readonly action: (Pick<WriteOperation, 'verb' | 'values'> & { readonly cells: readonly WrittenCell[] }) | null
+  readonly action:
+    | (Pick<WriteOperation, 'verb' | 'values'> & { readonly cells: readonly WrittenCell[] })
+    | null
 }
 
 export type BlockWrite = WriteOperation | MergeOperation

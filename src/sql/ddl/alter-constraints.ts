@@ -14,7 +14,7 @@ import {
   withForeignKeys,
 } from '../schema/definition.ts'
 import { declaredIndex } from '../schema/gateway-expressions.ts'
-import { droppedIndex, isPlainIndex } from '../schema/index-keys.ts'
+import { droppedIndex, isDeclaredUnique, isPlainIndex } from '../schema/index-keys.ts'
 import { renamed } from './columns.ts'
 import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
 import { isConstraintName, isRelationName } from './default-names.ts'
@@ -29,7 +29,7 @@ function uniqueConstraint(
 ): IndexDefinition | null {
   const { dialect } = inputs.environment
   const index = matchName(table.indexes, name, dialect)
-  if (index === null || !index.isUnique || index.state === 'dropped') return null
+  if (index === null || !isDeclaredUnique(index) || index.state === 'dropped') return null
   return index.isConstraint === true || dialect === 'classic' || index.dialect !== 'postgres' ? index : null
 }
 
@@ -124,10 +124,11 @@ export function validateConstraint(
 /** ADD CONSTRAINT … USING INDEX. Rows are stored by their primary key, so a new one replaces its index in a rewrite. */
 export function withIndexAsConstraint(
   table: TableDefinition,
-  { kind, name: given, at }: ConstraintSyntax,
+  constraint: ConstraintSyntax,
   wanted: Name,
   ddl: TableDdlContext,
 ): TableDefinition {
+  const { kind, name: given, at } = constraint
   const index = indexForConstraint(table, wanted, ddl)
   const name = given || index.name
   const replacedBy = (other: IndexDefinition): TableDefinition => ({
@@ -135,6 +136,19 @@ export function withIndexAsConstraint(
     indexes: table.indexes.map((each) => (each === index ? other : each)),
   })
   const without = replacedBy(droppedIndex(index))
+  const names = (ids: readonly number[] = []): Name[] =>
+    ids.map((id) => ({ text: columnOf(table, id).name, at }))
+  const key = { name, columns: names(index.columns), included: names(index.included), at }
+  // F14: the entries of a deferrable constraint have another form, so it needs a new index.
+  if (kind === 'unique' && constraint.timing !== undefined) {
+    const added = withConstraint(without, { ...key, kind, timing: constraint.timing }, ddl)
+    const { comment } = index
+    if (comment === undefined) return added
+    return {
+      ...added,
+      indexes: added.indexes.map((each) => (each.name === name ? { ...each, comment } : each)),
+    }
+  }
   if (kind === 'unique') {
     ddl.effects.adoptedIndexes.set(index.id, index.id)
     return replacedBy({
@@ -142,18 +156,9 @@ export function withIndexAsConstraint(
       isConstraint: true,
     })
   }
-  const names = (ids: readonly number[] = []): Name[] =>
-    ids.map((id) => ({ text: columnOf(table, id).name, at }))
-  const key = {
-    kind: 'primary key',
-    name,
-    columns: names(index.columns),
-    included: names(index.included),
-    at,
-  } as const
   ddl.effects.adoptedIndexes.set(index.id, 0)
   return {
-    ...withConstraint(without, key, ddl),
+    ...withConstraint(without, { ...key, kind: 'primary key' }, ddl),
     ...(index.comment !== undefined && { primaryKeyIndexComment: index.comment }),
   }
 }

@@ -2,7 +2,12 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { nameOf } from '../binder/select-list.ts'
-import { CONSTRAINT_FORMS_LEVEL, type Dialect, TRANSACTIONS_LEVEL } from '../environment.ts'
+import {
+  CONSTRAINT_FORMS_LEVEL,
+  DEFERRABLE_UNIQUE_LEVEL,
+  type Dialect,
+  TRANSACTIONS_LEVEL,
+} from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
@@ -17,6 +22,7 @@ import {
   ownChecks,
   type TableDefinition,
 } from '../schema/definition.ts'
+import type { KeyTiming } from '../schema/definition-parts.ts'
 import type { IndexMethod } from '../schema/index-keys.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -48,6 +54,7 @@ interface IndexSyntax {
   readonly where?: WrittenExpression | null
   readonly method?: IndexMethod
   readonly isUnique: boolean
+  readonly timing?: KeyTiming | undefined
   readonly at: number
 }
 
@@ -96,10 +103,14 @@ export function withConstraint(
   }
 }
 
-function checkClusterVersion(what: string, { inputs }: TableDdlContext): void {
-  if (inputs.environment.clusterVersion >= CONSTRAINT_FORMS_LEVEL) return
+function checkClusterVersion(
+  what: string,
+  { inputs }: TableDdlContext,
+  level = CONSTRAINT_FORMS_LEVEL,
+): void {
+  if (inputs.environment.clusterVersion >= level) return
   throw new SqlFailure('NOT_SUPPORTED', [
-    `${what} before cluster version ${CONSTRAINT_FORMS_LEVEL}`,
+    `${what} before cluster version ${level}`,
     'finish upgrading the cluster',
   ])
 }
@@ -182,11 +193,25 @@ export function withIndex(
     name: indexName(table, syntax, numbered(names), ending, ddl),
     columns: ids,
     isUnique,
+    ...deferrableFields(table, syntax, ddl),
     state: ddl.hasRows ? 'filling' : 'ready',
     problem: '',
   }
   const index = isOrdered ? keyed : withMethod(table, keyed, method, syntax, ddl.inputs)
   return withStoredIndex(table, index, ddl, at)
+}
+
+function deferrableFields(
+  { kind }: TableDefinition,
+  { timing = 'immediate', at }: IndexSyntax,
+  ddl: TableDdlContext,
+): Partial<IndexDefinition> {
+  if (timing === 'immediate') return {}
+  checkClusterVersion('UNIQUE … DEFERRABLE', ddl, DEFERRABLE_UNIQUE_LEVEL)
+  // Expired rows keep their entries for a while.
+  if (kind === 'stream')
+    throw new SqlFailure('NOT_SUPPORTED', ['UNIQUE … DEFERRABLE on a STREAM table', ''], at)
+  return { isUnique: false, timing }
 }
 
 /** The B-tree operator classes that are not the default of a type. P26: they have no effect under the collation C. */

@@ -89,8 +89,8 @@ function isForeignKey({ kind }: ConstraintSyntax): boolean {
 
 function columnsText(constraint: ConstraintSyntax | undefined): string {
   if (constraint?.kind !== 'primary key' && constraint?.kind !== 'unique') return ''
-  const { columns, included = [] } = constraint
-  return JSON.stringify([columns, included].map((names) => names.map(({ text }) => text)))
+  const { columns, included = [], timing = 'immediate' } = constraint
+  return JSON.stringify([timing, [columns, included].map((names) => names.map(({ text }) => text))])
 }
 
 /** Whether the same statement would create both tables. */
@@ -114,6 +114,7 @@ export function columnConstraints(column: ColumnSyntax): readonly ConstraintSynt
   const { name, isPrimaryKey, primaryKeyName, isUnique, uniqueName, checks, at } = column
   const constraints: ConstraintSyntax[] = []
   if (isPrimaryKey) constraints.push({ kind: 'primary key', name: primaryKeyName, columns: [name], at })
-  if (isUnique) constraints.push({ kind: 'unique', name: uniqueName, columns: [name], at })
+  if (isUnique)
+    constraints.push({ kind: 'unique', name: uniqueName, columns: [name], timing: column.uniqueTiming, at })
   return [...constraints, ...checks]
 }

@@ -170,6 +170,8 @@ function referencedKey(
   const index =
     unique.find(({ state }) => state === 'ready') ?? unique.find(({ state }) => state === 'filling')
   if (index !== undefined) return { parentColumns, parentIndex: index.id }
+  if (indexes.some((each) => each.timing !== undefined && isExact(each.columns)))
+    throw new SqlFailure('DEFERRABLE_REFERENCED_KEY', [name])
   return invalid(`there is no unique constraint matching given keys for referenced table "${name}"`)
 }
 

@@ -3,7 +3,6 @@
  * the message.
  */
 
-import { mergeErrors } from './subjects/merge.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { accountErrors } from './subjects/accounts.ts'
@@ -19,6 +18,7 @@ import { fileErrors } from './subjects/files.ts'
 import { foreignKeyErrors } from './subjects/foreign-keys.ts'
 import { jobErrors } from './subjects/jobs.ts'
 import { lockErrors } from './subjects/locks.ts'
+import { mergeErrors } from './subjects/merge.ts'
 import { migrationErrors } from './subjects/migrations.ts'
 import { namespaceErrors } from './subjects/namespaces.ts'
 import { numberErrors } from './subjects/numbers.ts'

@@ -1,6 +1,7 @@
 /** Grammar of column definitions and table constraints, for CREATE TABLE and ALTER TABLE. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import type { KeyTiming } from '../schema/definition-parts.ts'
 import { plainCall } from './calls.ts'
 import { parseReferences, parseTiming } from './foreign-keys.ts'
 import { parseIndexOptions, parseNulls, parseWritten } from './indexes.ts'
@@ -76,7 +77,7 @@ function parseColumnPart(
       reader.expect('key')
       column.isPrimaryKey = true
       column.primaryKeyName = name
-      if (reader.dialect === 'postgres') parseColumnKeyOptions(reader)
+      if (reader.dialect === 'postgres') parseColumnKeyOptions(reader, false)
       return true
     case 'unique':
       reader.advance()
@@ -84,7 +85,7 @@ function parseColumnPart(
       column.isUnique = true
       if (reader.dialect === 'classic') return true
       column.uniqueName = name
-      parseColumnKeyOptions(reader)
+      column.uniqueTiming = parseColumnKeyOptions(reader, true)
       return true
     case 'auto_increment':
     case 'autoincrement':
@@ -188,8 +189,9 @@ export function isConstraintNext(reader: TokenReader): boolean {
 export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   const { at } = reader
   const name = reader.take('constraint') ? reader.name('a constraint name').text : ''
-  const constraint = parseConstraintBody(reader, name, at)
-  refuseDeferrable(reader)
+  const body = parseConstraintBody(reader, name, at)
+  const timing = parseKeyTiming(reader, body.kind === 'unique')
+  const constraint = body.kind === 'unique' && timing !== 'immediate' ? { ...body, timing } : body
   if (reader.dialect === 'classic' || !reader.takeAll('not valid')) return constraint
   if (constraint.kind !== 'check')
     return reader.unsupported(`${constraint.kind.toUpperCase()} … NOT VALID`, '', at)
@@ -197,19 +199,21 @@ export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   return { ...constraint, isNotValid: true }
 }
 
-function parseColumnKeyOptions(reader: TokenReader): void {
+function parseColumnKeyOptions(reader: TokenReader, isUnique: boolean): KeyTiming {
   if (reader.is('with') || reader.is('using')) parseIndexOptions(reader)
-  refuseDeferrable(reader)
+  return parseKeyTiming(reader, isUnique)
 }
 
-function refuseDeferrable(reader: TokenReader): void {
-  if (reader.dialect === 'postgres') {
-    reader.takeAll('not deferrable')
-    reader.takeAll('initially immediate')
-  }
+/** A foreign key has parsed its own timing by now. */
+function parseKeyTiming(reader: TokenReader, isUnique: boolean): KeyTiming {
   const { at } = reader
+  const timing = parseTiming(reader)
   if (reader.takeAll('not enforced')) reader.unsupported('NOT ENFORCED', '', at)
-  if (parseTiming(reader) !== null) reader.unsupported('DEFERRABLE', 'only foreign keys can be deferred', at)
+  if (reader.dialect === 'classic' && timing !== null)
+    reader.unsupported('DEFERRABLE', 'only foreign keys can be deferred', at)
+  if (timing !== null && timing !== 'immediate' && !isUnique)
+    reader.unsupported('DEFERRABLE', 'only foreign keys and unique constraints can be deferred', at)
+  return timing ?? 'immediate'
 }
 
 /** Looks ahead into the column list of a key for the forms that PostgreSQL 18 added. */

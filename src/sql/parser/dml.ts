@@ -1,10 +1,10 @@
 /** Grammar of INSERT, UPDATE and DELETE. */
 
-import { parseMerge } from './merge.ts'
 import { parseRestoredUser } from './accounts.ts'
 import { parseAssignments, parseTargets, withWholeColumns } from './assignments.ts'
 import { parseSources } from './from-clause.ts'
 import { parseIndexKeys } from './indexes.ts'
+import { parseMerge } from './merge.ts'
 import { NO_TABLES, parseItems } from './queries.ts'
 import type {
   ConflictSyntax,

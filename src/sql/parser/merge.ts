@@ -4,7 +4,13 @@ import { SqlFailure } from '../errors/failure.ts'
 import { parseAssignments, parseTargets, withWholeColumns } from './assignments.ts'
 import { parseJoinedSource } from './from-clause.ts'
 import { NO_TABLES, queryOf } from './queries.ts'
-import type { ExpressionSyntax, MergeAction, MergeClauseSyntax, MergeSyntax, WithClause } from './query-syntax.ts'
+import type {
+  ExpressionSyntax,
+  MergeAction,
+  MergeClauseSyntax,
+  MergeSyntax,
+  WithClause,
+} from './query-syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 

@@ -256,10 +256,7 @@ function parseExplain(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('explain')
   const options = parseExplainOptions(reader)
-  if (
-    reader.dialect === 'postgres' &&
-    ['execute', 'declare', 'create', 'refresh'].includes(reader.word)
-  )
+  if (reader.dialect === 'postgres' && ['execute', 'declare', 'create', 'refresh'].includes(reader.word))
     reader.unsupported(`EXPLAIN ${reader.word.toUpperCase()}`, 'explain the statement itself')
   if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')
   const statement = parseKnown(reader)

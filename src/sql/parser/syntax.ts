@@ -81,6 +81,7 @@ export interface ColumnSyntax extends Positioned {
   /** The names that CONSTRAINT gives to these two; otherwise ''. */
   readonly primaryKeyName: string
   readonly uniqueName: string
+  readonly uniqueTiming?: KeyTiming
   /** The options of GENERATED … AS IDENTITY; null for other columns. */
   readonly identity: SequenceOptions | null
   /** GENERATED ALWAYS AS (…) STORED. */
@@ -100,6 +101,8 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         readonly included?: readonly Name[]
         /** USING INDEX, in which case `columns` is empty. */
         readonly index?: Name
+        /** Only a unique constraint can have one. */
+        readonly timing?: KeyTiming | undefined
       }
     | {
         readonly kind: 'check'
@@ -274,10 +277,7 @@ export type StatementSyntax = Positioned &
     | {
         readonly kind: 'execute as'
         readonly user: number
-        readonly statement: Extract<
-          StatementSyntax,
-          { readonly kind: 'select' | WriteSyntax['kind'] }
-        >
+        readonly statement: Extract<StatementSyntax, { readonly kind: 'select' | WriteSyntax['kind'] }>
       }
     /** Only `postgres` records the modes. */
     | { readonly kind: 'begin'; readonly modes?: readonly SettingChange[] }

@@ -336,7 +336,12 @@ class Explainer {
   }
 }
 
-const WRITE_TEXTS = { insert: 'Insert into', update: 'Update', delete: 'Delete from', merge: 'Merge into' } as const
+const WRITE_TEXTS = {
+  insert: 'Insert into',
+  update: 'Update',
+  delete: 'Delete from',
+  merge: 'Merge into',
+} as const
 
 function markText({ table, strength, wait }: RowMark): string {
   return `${tableText(table)} for ${strength}${wait === 'wait' ? '' : ` ${wait}`}`

@@ -5,7 +5,7 @@ import { printName } from '../names/print-name.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { Definitions, ForeignKeyDefinition, TableDefinition } from '../schema/definition.ts'
 
-const TIMINGS = {
+export const TIMINGS = {
   immediate: '',
   deferrable: ' DEFERRABLE',
   deferred: ' DEFERRABLE INITIALLY DEFERRED',

@@ -21,6 +21,7 @@ import type { SequenceDefinition } from '../schema/objects.ts'
 import { columnTypeText, optionsText } from './describe.ts'
 import { printText } from './expression.ts'
 import type { DdlPrinter } from './expression-ddl.ts'
+import { TIMINGS } from './foreign-key-text.ts'
 import { operatorClassClause, storageClause } from './index-clauses.ts'
 
 export function commentOn(target: string, comment: string | undefined): string[] {
@@ -105,7 +106,7 @@ export class TableDdl {
       ...(has('indexes') && table.primaryKey.length > 0
         ? [`PRIMARY KEY (${list(table.primaryKey)})${this.#include(table.primaryKeyIncluded)}`]
         : []),
-      ...indexes.map((index) => `UNIQUE (${list(index.columns)})${this.#include(index.included)}`),
+      ...indexes.map((index) => this.#unique(index)),
       ...table.checks
         .filter(({ state }) => has('constraints') && state !== 'failed')
         .map(({ name, condition }) => `CONSTRAINT ${printName(name)} CHECK (${this.#expression(condition)})`),
@@ -155,10 +156,7 @@ export class TableDdl {
           ]),
       ...liveIndexes(table)
         .filter((index) => this.#isConstraint(index))
-        .map(
-          ({ name, columns, included }) =>
-            `${named(name)}UNIQUE (${list(columns)})${this.#include(included)}`,
-        ),
+        .map((index) => named(index.name) + this.#unique(index)),
       ...table.checks
         .filter(({ state }) => state !== 'failed')
         .map(({ name, condition }) => `${named(name)}CHECK (${this.#expression(condition)})`),
@@ -185,9 +183,13 @@ export class TableDdl {
   }
 
   /** `classic` does not tell a plain unique index from a constraint. */
-  #isConstraint({ isUnique, isConstraint, keys, predicate }: IndexDefinition): boolean {
-    if (this.#printer.dialect === 'postgres') return isConstraint === true
+  #isConstraint({ isUnique, isConstraint, timing, keys, predicate }: IndexDefinition): boolean {
+    if (this.#printer.dialect === 'postgres' || timing !== undefined) return isConstraint === true
     return isUnique && keys === undefined && predicate === undefined
+  }
+
+  #unique({ columns, included, timing }: IndexDefinition): string {
+    return `UNIQUE (${columns.map((id) => this.#column(id)).join(', ')})${this.#include(included)}${TIMINGS[timing ?? 'immediate']}`
   }
 
   #index(index: IndexDefinition): string {

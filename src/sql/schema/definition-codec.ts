@@ -188,6 +188,7 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   declaredMethod: [21, oneOf(['gin', 'gist', 'brin'])],
   storageParameters: [22, listOf(STRING), 'note'],
   dependsOn: [23, listOf(DEPENDENCY), 'note'],
+  timing: [24, oneOf(['deferrable', 'deferred'])],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
   ...NUMBERED,

@@ -56,6 +56,12 @@ export const VECTOR_METRICS = ['cosine', 'l2', 'dot'] as const
 export type KeyAction = (typeof KEY_ACTIONS)[number]
 export type KeyTiming = (typeof KEY_TIMINGS)[number]
 
+/** What SET CONSTRAINTS needs of a foreign key, or of the index of a deferrable unique constraint. */
+export interface DeferrableConstraint {
+  readonly oid?: number
+  readonly timing: KeyTiming
+}
+
 export type VectorMetric = (typeof VECTOR_METRICS)[number]
 
 /** F1: an expression that only the gateway node evaluates. It is bound again from its text. */

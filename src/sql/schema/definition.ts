@@ -108,6 +108,8 @@ export interface IndexDefinition extends Numbered {
   /** It was declared as a UNIQUE constraint. */
   readonly isConstraint?: boolean
   readonly constraintComment?: string
+  /** F14: that constraint is deferrable. `isUnique` is then false, as a statement can see duplicates. */
+  readonly timing?: Exclude<KeyTiming, 'immediate'>
   /** One for each of `columns`. If absent, all are plain columns in ascending order, with NULLs last. */
   readonly keys?: readonly IndexKeyDefinition[]
   /** The condition of a partial index. */

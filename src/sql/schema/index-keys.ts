@@ -4,6 +4,7 @@ import { columnsOf } from '../expression/expression.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { IndexDefinition, StoredExpression, TableDefinition } from './definition.ts'
+import type { DeferrableConstraint } from './definition-parts.ts'
 
 export const INDEX_METHODS = ['btree', 'hash', 'gin', 'gist', 'brin'] as const
 export type IndexMethod = (typeof INDEX_METHODS)[number]
@@ -41,6 +42,16 @@ export function uniqueKeysOf(table: TableDefinition | null): readonly (readonly 
   return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
 }
 
+/** F14: whether it is the index of a deferrable unique constraint. */
+export function isDeferrable(index: IndexDefinition): index is IndexDefinition & DeferrableConstraint {
+  return index.timing !== undefined
+}
+
+/** Whether committed rows have distinct values in it. Unless `isUnique` is set, no query may rely on that. */
+export function isDeclaredUnique(index: IndexDefinition): boolean {
+  return index.isUnique || index.timing !== undefined
+}
+
 /** The key expressions and the predicate. */
 export function indexExpressions({ keys = [], predicate }: IndexDefinition): readonly StoredExpression[] {
   return [...keys.map(({ expression }) => expression), predicate].filter((each) => each !== undefined)
@@ -55,6 +66,6 @@ export function indexedColumns(index: IndexDefinition): ReadonlySet<number> {
 
 /** The name is free at once. The entries are removed later, and then the definition. */
 export function droppedIndex(index: IndexDefinition): IndexDefinition {
-  const { keys, predicate, included, isConstraint, isHidden, extractors, dependsOn, ...rest } = index
+  const { keys, predicate, included, isConstraint, timing, isHidden, extractors, dependsOn, ...rest } = index
   return { ...rest, name: '', state: 'dropped', problem: '' }
 }

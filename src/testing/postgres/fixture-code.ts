@@ -8,6 +8,8 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE FUNCTION open_tasks() RETURNS bigint LANGUAGE sql AS 'SELECT 0';
   CREATE TABLE tasks (id integer PRIMARY KEY, hours effort, state state DEFAULT 'open');
   CREATE TABLE history (line text PRIMARY KEY);
+  CREATE TABLE ranks (task integer PRIMARY KEY, rank integer UNIQUE DEFERRABLE INITIALLY DEFERRED);
+  INSERT INTO ranks VALUES (1, 1), (2, 2);
   INSERT INTO tasks VALUES (1, 2);
   ALTER DOMAIN effort ADD CONSTRAINT short CHECK (VALUE < 9) NOT VALID;
   CREATE FUNCTION label(t text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN code.trimmed(t); END';

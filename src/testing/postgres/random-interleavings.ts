@@ -49,6 +49,8 @@ function randomStatement(random: SeededChoices, isolation: Isolation): string {
     `UPDATE p SET u = ${value} WHERE id = ${id}`,
     `INSERT INTO p VALUES (${changed}, ${value})`,
     `INSERT INTO p VALUES (${id}, NULL) ON CONFLICT (id) DO UPDATE SET n = p.n + 1 RETURNING n`,
+    `MERGE INTO p USING (SELECT ${changed} AS id) s ON p.id = s.id WHEN MATCHED AND n > ${value} THEN DELETE ` +
+      `WHEN MATCHED AND n <> 2 THEN UPDATE SET n = n + ${value} WHEN NOT MATCHED THEN INSERT VALUES (s.id)`,
     `DELETE FROM p WHERE id = ${changed}`,
     `INSERT INTO c VALUES (${other}, ${referenced})`,
     `UPDATE c SET p = ${referenced} WHERE id = ${other}`,

@@ -8,7 +8,12 @@ import type { JsonRows } from './json-rows.ts'
 type Verb = Extract<StatementResult, { kind: 'changed' }>['verb']
 
 const VERBS: readonly Verb[] = ['insert', 'update', 'delete', 'merge']
-const DONE: Readonly<Record<Verb, string>> = { insert: 'Inserted', update: 'Updated', delete: 'Deleted', merge: 'Merged' }
+const DONE: Readonly<Record<Verb, string>> = {
+  insert: 'Inserted',
+  update: 'Updated',
+  delete: 'Deleted',
+  merge: 'Merged',
+}
 
 /** The error that clients match on. Undefined members are omitted. */
 export interface EnvelopeError {

@@ -55,6 +55,17 @@ export const constraintErrors = {
     text: 'duplicate key value violates unique constraint "{2}"',
     fields: { ...IN_TABLE, constraint: '{2}', detail: 'Key ({3})=({4}) already exists.' },
   },
+  DEFERRABLE_ARBITER: {
+    number: 4310,
+    state: '55000',
+    text: 'ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters',
+    hint: 'name the columns of another constraint, or use MERGE',
+  },
+  DEFERRABLE_REFERENCED_KEY: {
+    number: 4311,
+    state: '55000',
+    text: 'cannot use a deferrable unique constraint for referenced table "{0}"',
+  },
   NOT_NULL_VIOLATION: {
     number: 1001,
     state: '23502',

@@ -1,13 +1,12 @@
 /** Compiles a plan tree into operators, once for all executions, and runs it. Columns that nothing uses are dropped. */
 
-import { compileMerge } from './merge-rows.ts'
-import type { WriteOperation } from '../../binder/write-operation.ts'
-import type { WriteNode } from '../../planner/plan.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
+import type { WriteOperation } from '../../binder/write-operation.ts'
 import { hasLongCall, maySuspend, noteLongConstants } from '../../expression-binder/hoist.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import { bytesOfBound, withPlanningLimit } from '../../expression-binder/plan-size.ts'
+import type { WriteNode } from '../../planner/plan.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../pipeline/operator.ts'
@@ -18,6 +17,7 @@ import { compileJoin } from './join.ts'
 import { compileLateral } from './lateral.ts'
 import type { CompileNode, Needed } from './layout.ts'
 import { compileLock } from './lock-rows.ts'
+import { compileMerge } from './merge-rows.ts'
 import {
   type CompiledNode,
   type Execution,
@@ -149,8 +149,8 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
       return compileLock(node, needed, compile)
     case 'write':
       return node.write.verb === 'merge'
- ? compileMerge(node, node.write, compile)
- : compileWrite(node as WriteNode<WriteOperation>, needed, compile)
+        ? compileMerge(node, node.write, compile)
+        : compileWrite(node as WriteNode<WriteOperation>, needed, compile)
     case 'join':
       return compileJoin(node, needed, compile)
     case 'lateral':

@@ -166,7 +166,8 @@ class MergeRun {
   #choose(isMatched: boolean): CompiledAction | null {
     const [row, { frame }] = [this.#row, this.#operator]
     const clause = this.#plan.clauses.find(
-      (each) => each.isMatched === isMatched && (each.condition === null || each.condition(row, frame) === true),
+      (each) =>
+        each.isMatched === isMatched && (each.condition === null || each.condition(row, frame) === true),
     )
     return clause?.action ?? null
   }
@@ -176,9 +177,14 @@ class MergeRun {
     const target = { ...this.#plan.merge, isDeleted: false }
     const newest = new Map<ByteString, Tuple | null>()
     for (const verb of ['update', 'delete']) {
-      const keys = [...new Set(candidates.flatMap(({ action, key }) => (action.write.verb === verb ? key : [])))]
+      const keys = [
+        ...new Set(candidates.flatMap(({ action, key }) => (action.write.verb === verb ? key : []))),
+      ]
       if (keys.length === 0) continue
-      const mark = rowMarkOf(target, { strength: verb === 'update' ? 'no key update' : 'update', wait: 'wait' })
+      const mark = rowMarkOf(target, {
+        strength: verb === 'update' ? 'no key update' : 'update',
+        wait: 'wait',
+      })
       const found = yield* this.#writer.lock(mark, keys, keys.length)
       for (const [i, key] of keys.entries()) newest.set(key, found[i] ?? null)
     }
@@ -243,7 +249,8 @@ class MergeRun {
 
   /** Splits the pending rows into those that can be written together. Only row triggers can observe their order. */
   #parts(): readonly (readonly PendingRow[])[] {
-    const keepsOrder = this.#isOneByOne || triggersOf(this.#plan.merge.table).some(({ level }) => level === 'row')
+    const keepsOrder =
+      this.#isOneByOne || triggersOf(this.#plan.merge.table).some(({ level }) => level === 'row')
     const ordered = keepsOrder
       ? this.#pending
       : WRITE_ORDER.flatMap((verb) => this.#pending.filter(({ action }) => action.write.verb === verb))
@@ -252,7 +259,8 @@ class MergeRun {
       const { write } = row.action
       const last = this.#isOneByOne ? undefined : parts.at(-1)
       const first = last?.[0]
-      if (first?.action.write === write && (write.verb !== 'update' || first.cells === row.cells)) last?.push(row)
+      if (first?.action.write === write && (write.verb !== 'update' || first.cells === row.cells))
+        last?.push(row)
       else parts.push([row])
     }
     return parts

@@ -44,7 +44,11 @@ export const [BATCH_ROWS, BATCH_BYTES] = [1_000, 2 * 1024 * 1024]
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
 type Written = readonly (Tuple | null)[]
 
-export function compileWrite(node: WriteNode<WriteOperation>, needed: Needed, compile: CompileNode): CompiledNode {
+export function compileWrite(
+  node: WriteNode<WriteOperation>,
+  needed: Needed,
+  compile: CompileNode,
+): CompiledNode {
   const { write, key } = node
   const input = compile(node.input, withColumnsOf([key, write.form, ...write.values], needed))
   const layout = new Layout(input.columns)
