@@ -2,8 +2,8 @@
  * Enforcement of deferrable unique constraints (F14). Their indexes have an entry for each row, as those that are not
  * unique do. New values are noted as they are written, and each must have at most one entry when its check is due.
  *
- * The check locks the value, so that two transactions cannot both find it free. It also waits for whoever is changing
- * another row with that value, since that row may be about to give it up.
+ * A check that passes locks the value, so that two transactions cannot both find it free. One that fails first waits
+ * for whoever is changing the other row, since that row may be about to give the value up.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -75,7 +75,6 @@ export class DeferrableKeys {
     for (const [index, { rows, constraint, prefixes }] of this.#unchecked) {
       if (!isDue(constraint)) continue
       this.#unchecked.delete(index)
-      for (const prefix of prefixes) rows.lockRecord(prefix, 'update')
       if (locks.isMissingSome) continue
       const sharedBy = new Map<ByteString, readonly ByteString[]>()
       store.needEach([...prefixes], (prefix) => {
@@ -88,7 +87,10 @@ export class DeferrableKeys {
           )
       })
       const [keys] = sharedBy.values()
-      if (keys === undefined) continue
+      if (keys === undefined) {
+        for (const prefix of prefixes) rows.lockRecord(prefix, 'update')
+        continue
+      }
       for (const key of keys) rows.awaitWriters(rows.keyspace.row(key))
       const key = keys[0] as ByteString
       const row = new StoredRow(meter).set(

@@ -98,12 +98,13 @@ WITH m AS (MERGE INTO stock USING moves ON true WHEN MATCHED THEN DELETE) SELECT
 CREATE PROCEDURE atomic() BEGIN ATOMIC MERGE INTO stock USING moves ON true WHEN MATCHED THEN DELETE; END;
 --> refused
 BEGIN READ ONLY;
-MERGE INTO stock USING moves ON false WHEN MATCHED THEN DO NOTHING;
+MERGE INTO stock USING moves ON false WHEN MATCHED THEN DELETE;
+--> error 25006
 ROLLBACK;
 
 -- Identity, generated and array columns.
 CREATE TABLE made (id int GENERATED ALWAYS AS IDENTITY, a int, twice int GENERATED ALWAYS AS (2 * a) STORED, tags int[], word text DEFAULT regexp_replace('ab', 'b', 'c'));
-MERGE INTO made USING generate_series(1, 3) g ON a = g WHEN NOT MATCHED AND g = 2 THEN INSERT DEFAULT VALUES WHEN NOT MATCHED THEN INSERT (a, tags[1], word) VALUES (g, g, 'given');
+MERGE INTO made USING generate_series(1, 3) g ON false WHEN NOT MATCHED AND g = 2 THEN INSERT DEFAULT VALUES WHEN NOT MATCHED THEN INSERT (a, tags[1], word) VALUES (g, g, 'given');
 MERGE INTO made USING (SELECT 9 AS g) s ON false WHEN NOT MATCHED THEN INSERT (id) VALUES (g);
 --> error 428C9
 MERGE INTO made USING (SELECT 9 AS g) s ON false WHEN NOT MATCHED THEN INSERT (id, a) OVERRIDING SYSTEM VALUE VALUES (g, g);
@@ -114,8 +115,8 @@ MERGE INTO made USING (SELECT 9 AS g) s ON true
   WHEN MATCHED AND a = 3 THEN UPDATE SET id = DEFAULT, twice = DEFAULT, word = DEFAULT;
 SELECT * FROM made;
 --> id integer | a integer | twice integer | tags integer[] | word text
---> 1 | NULL | NULL | NULL | ac
---> 2 | 5 | 10 | {1,9} | given
+--> 1 | 5 | 10 | {1,9} | given
+--> 2 | NULL | NULL | NULL | ac
 --> 4 | 3 | 6 | {3} | ac
 --> 9 | 9 | 18 | NULL | ac
 
