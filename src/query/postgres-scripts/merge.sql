@@ -11,6 +11,7 @@ MERGE INTO stock s USING moves m ON s.id = m.id
   WHEN MATCHED AND n + delta = 0 THEN DELETE
   WHEN MATCHED THEN UPDATE SET n = n + delta
   WHEN NOT MATCHED THEN INSERT VALUES (id, delta);
+--> MERGE 3
 SELECT * FROM stock;
 --> id integer | n integer | code text
 --> 1 | 15 | a
@@ -20,15 +21,23 @@ SELECT * FROM stock;
 
 -- Sources.
 WITH big AS (SELECT * FROM moves WHERE delta > 5) MERGE INTO stock USING big ON stock.id = big.id WHEN MATCHED THEN UPDATE SET code = 'big';
+--> MERGE 1
 MERGE INTO stock t USING moves a JOIN moves b ON b.id = a.id + 1 ON t.id = b.id WHEN MATCHED THEN UPDATE SET n = a.delta;
+--> MERGE 1
 MERGE INTO stock USING generate_series(7, 8) g ON id = g WHEN NOT MATCHED THEN INSERT (id, n) VALUES (g, DEFAULT);
+--> MERGE 2
 MERGE INTO stock USING (VALUES (9, 9, 'nine')) v ON false WHEN NOT MATCHED THEN INSERT VALUES (v.*);
+--> MERGE 1
 MERGE INTO stock t USING stock s ON t.id = s.id + 1 WHEN MATCHED AND t.id > 7 THEN UPDATE SET (n, code) = (SELECT s.n + 1, s.id::text);
+--> MERGE 2
 WITH gone AS (DELETE FROM moves WHERE delta < 0 RETURNING *) MERGE INTO stock t USING gone ON t.id = gone.id WHEN NOT MATCHED AND gone.id > 0 THEN INSERT VALUES (gone.id, delta);
+--> MERGE 2
 MERGE INTO stock t USING moves m ON t.id = m.id AND EXISTS (SELECT FROM moves o WHERE o.id > t.id)
   WHEN MATCHED AND n > (SELECT min(delta) FROM moves) THEN UPDATE SET n = (SELECT count(*) FROM stock WHERE id > t.id)
   WHEN NOT MATCHED THEN INSERT VALUES (m.id + 100);
+--> MERGE 2
 WITH stock AS (SELECT 1 AS one) MERGE INTO stock t USING stock ON id = one WHEN MATCHED THEN UPDATE SET n = DEFAULT;
+--> MERGE 1
 SELECT * FROM stock;
 --> id integer | n integer | code text
 --> 1 | 7 | a
@@ -48,6 +57,7 @@ MERGE INTO stock USING (VALUES (1), (1)) v (k) ON id = k WHEN MATCHED THEN UPDAT
 MERGE INTO stock USING (VALUES (1, 1), (1, 2)) v (k, w) ON id = k WHEN MATCHED AND w = 1 THEN DELETE WHEN MATCHED THEN UPDATE SET n = 1;
 --> error 21000
 MERGE INTO stock USING (VALUES (1, 1), (1, 2)) v (k, w) ON id = k WHEN MATCHED AND w = 1 THEN UPDATE SET n = 1 WHEN MATCHED THEN DO NOTHING;
+--> MERGE 1
 MERGE INTO stock USING (VALUES (50), (50)) v (k) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k);
 --> error 23505
 MERGE INTO stock USING (VALUES (1), (50)) v (k) ON id = k WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (k, 1000);
@@ -58,6 +68,7 @@ MERGE INTO stock USING (VALUES (1), (3), (4), (60)) v (k) ON id = k
   WHEN MATCHED AND k = 1 THEN UPDATE SET code = 'z'
   WHEN MATCHED THEN DELETE
   WHEN NOT MATCHED THEN INSERT VALUES (k, 0, 'd');
+--> MERGE 4
 SELECT * FROM stock WHERE id IN (1, 3, 4, 50, 60);
 --> id integer | n integer | code text
 --> 1 | 1 | z
@@ -105,14 +116,17 @@ ROLLBACK;
 -- Identity, generated and array columns.
 CREATE TABLE made (id int GENERATED ALWAYS AS IDENTITY, a int, twice int GENERATED ALWAYS AS (2 * a) STORED, tags int[], word text DEFAULT regexp_replace('ab', 'b', 'c'));
 MERGE INTO made USING generate_series(1, 3) g ON false WHEN NOT MATCHED AND g = 2 THEN INSERT DEFAULT VALUES WHEN NOT MATCHED THEN INSERT (a, tags[1], word) VALUES (g, g, 'given');
+--> MERGE 3
 MERGE INTO made USING (SELECT 9 AS g) s ON false WHEN NOT MATCHED THEN INSERT (id) VALUES (g);
 --> error 428C9
 MERGE INTO made USING (SELECT 9 AS g) s ON false WHEN NOT MATCHED THEN INSERT (id, a) OVERRIDING SYSTEM VALUE VALUES (g, g);
+--> MERGE 1
 MERGE INTO made USING (SELECT 9 AS g) s ON true WHEN MATCHED THEN UPDATE SET twice = 1;
 --> error 428C9
 MERGE INTO made USING (SELECT 9 AS g) s ON true
   WHEN MATCHED AND a = 1 THEN UPDATE SET a = 5, tags[2] = g
   WHEN MATCHED AND a = 3 THEN UPDATE SET id = DEFAULT, twice = DEFAULT, word = DEFAULT;
+--> MERGE 2
 SELECT * FROM made;
 --> id integer | a integer | twice integer | tags integer[] | word text
 --> 1 | 5 | 10 | {1,9} | given
@@ -123,7 +137,9 @@ SELECT * FROM made;
 -- Parameters and routines.
 PREPARE put (int, int) AS MERGE INTO stock USING (SELECT $1 AS k) s ON id = k WHEN MATCHED THEN UPDATE SET n = n + $2 WHEN NOT MATCHED THEN INSERT VALUES (k, $2);
 EXECUTE put (70, 1);
+--> MERGE 1
 EXECUTE put (70, 2);
+--> MERGE 1
 CREATE FUNCTION drop_item(wanted int) RETURNS text LANGUAGE plpgsql AS $$ DECLARE rows int; BEGIN
   MERGE INTO stock USING (SELECT wanted AS k) s ON id = k WHEN MATCHED THEN DELETE; GET DIAGNOSTICS rows = ROW_COUNT; RETURN FOUND || ' ' || rows; END $$;
 CREATE FUNCTION bump(k int) RETURNS int LANGUAGE sql AS $$ MERGE INTO stock USING (SELECT) s ON id = k WHEN MATCHED THEN UPDATE SET n = n + 1; SELECT n FROM stock WHERE id = k $$;
@@ -132,6 +148,7 @@ SELECT bump(70), drop_item(70), drop_item(70);
 --> 4 | true 1 | false 0
 CREATE FUNCTION counted() RETURNS int LANGUAGE sql AS 'SELECT count(*)::int FROM stock WHERE id >= 200';
 MERGE INTO stock USING generate_series(200, 202) g ON false WHEN NOT MATCHED THEN INSERT VALUES (g, counted());
+--> MERGE 3
 SELECT id, n FROM stock WHERE id >= 200;
 --> id integer | n integer
 --> 200 | 0
@@ -141,9 +158,11 @@ SELECT id, n FROM stock WHERE id >= 200;
 -- Foreign keys hold for the statement.
 CREATE TABLE tree (id int PRIMARY KEY, parent int REFERENCES tree ON DELETE CASCADE ON UPDATE CASCADE);
 MERGE INTO tree USING (VALUES (3, 2), (2, 1), (1, NULL), (5, NULL), (6, 5)) v (k, p) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k, p);
+--> MERGE 5
 MERGE INTO tree USING (VALUES (2), (7)) v (k) ON id = k WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (k, 99);
 --> error 23503
 MERGE INTO tree USING (VALUES (2), (5)) v (k) ON id = k WHEN MATCHED AND k = 2 THEN DELETE WHEN MATCHED THEN UPDATE SET id = 50;
+--> MERGE 2
 SELECT * FROM tree;
 --> id integer | parent integer
 --> 1 | NULL
@@ -163,6 +182,7 @@ CREATE TRIGGER ar AFTER INSERT OR UPDATE OF b OR DELETE ON watched FOR EACH ROW 
 CREATE TRIGGER st AFTER INSERT OR UPDATE OR DELETE ON watched EXECUTE FUNCTION note();
 MERGE INTO watched USING generate_series(1, 5) g ON id = g
   WHEN MATCHED AND g = 2 THEN DELETE WHEN MATCHED AND g = 3 THEN UPDATE SET b = 1 WHEN MATCHED THEN UPDATE SET a = g WHEN NOT MATCHED THEN INSERT VALUES (g);
+--> MERGE 5
 SELECT line FROM log ORDER BY at;
 --> line text
 --> bs INSERT
@@ -183,6 +203,7 @@ SELECT line FROM log ORDER BY at;
 --> st INSERT
 -- A row that a trigger has skipped can get another action.
 MERGE INTO watched USING (VALUES (1, -1), (1, 8)) v (k, w) ON id = k WHEN MATCHED THEN UPDATE SET a = w;
+--> MERGE 1
 SELECT * FROM watched;
 --> id integer | a integer | b integer
 --> 1 | 8 | 0
@@ -203,6 +224,7 @@ INSERT INTO doc VALUES (1, 1), (2, 2), (3, 3), (9, 9);
 GRANT INSERT, UPDATE ON doc TO merge_clerk;
 SET ROLE merge_clerk;
 MERGE INTO doc USING (SELECT 4 AS k) s ON false WHEN NOT MATCHED THEN INSERT VALUES (k, 1);
+--> MERGE 1
 MERGE INTO doc USING (SELECT 4 AS k) s ON id = k WHEN MATCHED THEN UPDATE SET level = 1;
 --> error 42501
 MERGE INTO doc USING (SELECT 4 AS k) s ON false WHEN MATCHED AND (SELECT level = 1) THEN UPDATE SET level = 1;
@@ -234,8 +256,10 @@ MERGE INTO doc USING (SELECT 6 AS k) s ON id = k WHEN NOT MATCHED THEN INSERT VA
 MERGE INTO doc USING (SELECT 9 AS k) s ON id = k WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (k, 1);
 --> error 23505
 MERGE INTO doc USING (SELECT 0 AS k) s ON 1 / (level - 9) = 5 WHEN MATCHED THEN DELETE;
+--> MERGE 0
 MERGE INTO doc USING (VALUES (1), (2), (3), (7)) s (k) ON id = k
   WHEN MATCHED AND level = 1 THEN DELETE WHEN MATCHED AND level = 2 THEN UPDATE SET level = 4 WHEN NOT MATCHED THEN INSERT VALUES (k, 8);
+--> MERGE 3
 RESET ROLE;
 SELECT * FROM doc;
 --> id integer | level integer

@@ -10,7 +10,7 @@ import { bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
-import { chargeNodes } from '../expression-binder/plan-size.ts'
+import { chargeCopies } from '../expression-binder/plan-size.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
 import type { ExpressionSyntax, MergeAction, MergeSyntax } from '../parser/query-syntax.ts'
 import { isExpanded, valuesOf } from '../parser/walk.ts'
@@ -67,7 +67,7 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
     const scope = isMatched ? matched : unmatched
     const head = { isMatched, condition: condition && bindCondition(condition, scope, 'WHEN') }
     // An action can get a cell for each column, however short its text is.
-    chargeNodes(inputs, table.columns.length)
+    chargeCopies(inputs, table.columns.length)
     if (action === null) return { ...head, verb: null, assignments: [] }
     const { verb } = action
     if (verb === 'insert') return { ...head, verb, assignments: insertedValues(action, table, scope, at) }

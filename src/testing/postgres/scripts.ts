@@ -73,7 +73,7 @@ function cellText(cell: string | null): string {
 export function answerLines(text: string, answer: WireAnswer): string[] {
   if ('error' in answer) return [`${MARK} error ${answer.error.C}`]
   const { columns, tag } = answer
-  if (columns === null) return /^(INSERT|UPDATE|DELETE) /.test(tag) ? [`${MARK} ${tag}`] : []
+  if (columns === null) return /^(INSERT|UPDATE|DELETE|MERGE) /.test(tag) ? [`${MARK} ${tag}`] : []
   const rows = answer.rows.map((row) => row.map(cellText).join(' | '))
   const lines = [columns.map(columnText).join(' | '), ...(/ORDER BY/i.test(text) ? rows : rows.sort())]
   return lines.map((line) => `${MARK} ${line}`.trimEnd())
