@@ -18,7 +18,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   insert: 'INSERT INTO t values (1)',
   update: 'UPDATE t SET a = 1',
   delete: 'DELETE FROM t',
-  merge: 'MERGE INTO t USING s ON a WHEN MATCHED THEN DELETE',
+  merge: 'MERGE INTO t USING s ON a when matched then delete',
   'execute as': "EXECUTE AS USER 'ann' (select 1)",
   begin: 'BEGIN',
   commit: 'COMMIT',

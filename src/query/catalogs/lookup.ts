@@ -410,7 +410,8 @@ export class SchemaLookup implements CatalogLookup {
     }
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
-    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}${TIMINGS[found.index.timing ?? 'immediate']}`
+    const timing = TIMINGS[found.index.timing ?? 'immediate']
+    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}${timing}`
   }
 
   triggerText(oid: number, isPretty: boolean): string | null {

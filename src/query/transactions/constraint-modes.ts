@@ -1,4 +1,4 @@
-/** Constraint modes (P12): which foreign keys and unique constraints a transaction defers, after its SET CONSTRAINTS statements. */
+/** Constraint modes (P12): which constraints a transaction defers, after its SET CONSTRAINTS statements. */
 
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 

@@ -60,7 +60,10 @@ export class TableWalk {
   readonly #index: number | undefined
   #range: StorageKeyRange
 
-  /** The write set, as it is now, takes precedence over the committed rows. With `index`, it reads that one's entries. */
+  /**
+   * The write set, as it is now, takes precedence over the committed rows. With the id of an index, the walk reads its
+   * entries instead of the rows.
+   */
   constructor({ reads, call }: TransactionWork, table: TableDefinition, index?: number) {
     this.#reads = reads
     this.#call = call

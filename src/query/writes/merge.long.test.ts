@@ -35,7 +35,8 @@ test('F13, P23: a large MERGE runs in batches, and finds a second action on the 
     'INSERT INTO c SELECT id FROM t',
   )
   const merge = (key: string): string => `MERGE INTO t USING generate_series(1, ${10 * MANY}) g ON id = ${key}
-    WHEN MATCHED AND g % 2 = 0 THEN DELETE WHEN MATCHED THEN UPDATE SET n = 1 WHEN NOT MATCHED THEN INSERT VALUES (g, 2)`
+    WHEN MATCHED AND g % 2 = 0 THEN DELETE WHEN MATCHED THEN UPDATE SET n = 1
+    WHEN NOT MATCHED THEN INSERT VALUES (g, 2)`
   for (const repeated of [1, 2])
     assert.equal(await run(session, merge(`CASE g WHEN ${10 * MANY} THEN ${repeated} ELSE g END`)), '21000')
   assert.equal(await run(session, 'SELECT count(*), sum(n) FROM t'), `${MANY},0`)

@@ -189,7 +189,8 @@ export class TableDdl {
   }
 
   #unique({ columns, included, timing }: IndexDefinition): string {
-    return `UNIQUE (${columns.map((id) => this.#column(id)).join(', ')})${this.#include(included)}${TIMINGS[timing ?? 'immediate']}`
+    const names = columns.map((id) => this.#column(id)).join(', ')
+    return `UNIQUE (${names})${this.#include(included)}${TIMINGS[timing ?? 'immediate']}`
   }
 
   #index(index: IndexDefinition): string {
