@@ -30,7 +30,7 @@ import type { TableTask } from './missing-tables.ts'
 const OBJECTS = `SELECT object_type, namespace_id, object_name, CAST(next_value AS TEXT) FROM system.definitions
   WHERE object_type <> 'table'`
 
-/** Privileges and the rows of a materialized view return only with an object that this run has recreated: one of their first so many dependencies. */
+/** These kinds return only with an object that this run has recreated: one of their first so many dependencies. */
 const SUBJECTS: Readonly<Partial<Record<ObjectDdl['kind'], number>>> = {
   privileges: 1,
   'default privileges': 2,

@@ -18,8 +18,8 @@ const BATCH_LENGTH = 512 * 1024
 /** The most keys that the lookup for one batch may probe: the cross product of the key columns' values. */
 const BATCH_KEYS = 2_000
 
-/** Give up on a table that has accepted no row and refused this many, each sent on its own. */
 const ANY_CONFLICT = ' ON CONFLICT DO NOTHING'
+/** Give up on a table that has accepted no row and refused this many, each sent on its own. */
 const REFUSED_MAX = 100
 
 /** Values in SQL text form, in column order. */

@@ -9,6 +9,7 @@ import {
   triggersOf,
 } from './definition.ts'
 import { gatewayExpressionsOf } from './gateway-expressions.ts'
+import { isMaterialized } from './materialized-views.ts'
 import type { SchemaObject } from './objects.ts'
 import { conditionsOfPolicy, policiesOf } from './policies.ts'
 
@@ -61,7 +62,7 @@ export function authorsIn(definition: AnyDefinition): readonly number[] {
   const code = [
     ...triggersOf(definition),
     ...policiesOf(definition).flatMap(conditionsOfPolicy),
-    ...(definition.materialized ? [definition.materialized.query] : []),
+    ...(isMaterialized(definition) ? [definition.materialized.query] : []),
     ...versions.flatMap(gatewayExpressionsOf).map(({ gateway }) => gateway),
   ]
   return [...new Set(code.map(({ author }) => author))]
