@@ -26,6 +26,7 @@ import {
 import { canonicalDatabase, databaseOf, isBuiltInTemplate } from '../sql/schema/namespace-names.ts'
 import { limitingAuthor, ROOT_AUTHOR, SERVICE_AUTHOR } from '../sql/schema/objects.ts'
 import {
+  isTemporaryTarget,
   lookUpIndex,
   lookUpPrimaryKey,
   lookUpRelation,
@@ -48,6 +49,7 @@ import {
   roleMayEnter,
 } from './privileges/object-access.ts'
 import { schemaQuotaFailure } from './privileges/schema-changes.ts'
+import { authorizeTemporary } from './privileges/temporary-access.ts'
 
 /** The use of a relation that a statement names. */
 export interface NamedUse extends RelationAccess {
@@ -137,6 +139,7 @@ export function authorizeStatement(
 function authorizeNewTable(actor: Actor, statement: CreateTableSyntax, resolution: NameResolution): void {
   const { definitions, environment } = resolution
   const { table, at } = statement
+  if (isTemporaryTarget(resolution, table)) return authorizeTemporary(actor, environment.database)
   const namespace = (): string => targetNamespace(resolution, table)?.name ?? searchedName(resolution, table)
   if ((requestedKind(statement) || newTableKind(statement, actor, namespace())) === 'shared') {
     if (!usesGrantsIn(actor, environment)) throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], at)
@@ -377,7 +380,7 @@ function firstPrivilege(write: WriteSyntax): number {
   return maskOf(write.kind === 'merge' ? (write.clauses[0]?.action?.verb ?? 'select') : write.kind)
 }
 
-function writesIn(statement: StatementSyntax): readonly WriteSyntax[] {
+export function writesIn(statement: StatementSyntax): readonly WriteSyntax[] {
   switch (statement.kind) {
     case 'select':
       return writesInWith(statement.query)

@@ -5,8 +5,9 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import { maskOf } from '../sql/privileges/securable.ts'
 import { type Definitions, isOwned } from '../sql/schema/definition.ts'
 import { canonicalDatabase } from '../sql/schema/namespace-names.ts'
-import { ROOT_AUTHOR } from '../sql/schema/objects.ts'
+import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../sql/schema/objects.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
+import { isTemporaryChange } from '../sql/schema/temporary-changes.ts'
 import { usesGrantsIn } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 import { authorizeChangeByGrants } from './privileges/granted-changes.ts'
@@ -20,6 +21,7 @@ import {
 } from './privileges/holders.ts'
 import { withFirstAccess } from './privileges/new-objects.ts'
 import { authorizeChangeByRole } from './privileges/schema-changes.ts'
+import { removedNames } from './privileges/temporary-access.ts'
 
 export interface ProposedChange extends SchemaChange {
   /** For statements on privileges, whose rules are their own: the runner has authorized all of it. */
@@ -57,9 +59,13 @@ export function authorizedChange<Change extends Partial<ProposedChange>>(
   const { kind, at } = parsed.statement
   if (change.isAuthorized) return change
   if (isAllowedByRole(call, change, committed)) {
-    if (!definitions.hasPrivileges || environment.clusterVersion < ROLES_LEVEL) return change
+    // F11: a temporary object belongs to its creator.
+    const owner =
+      !isAdministrator(actor.role) && isTemporaryChange(change, definitions) ? SERVICE_AUTHOR : ROOT_AUTHOR
+    if (owner === ROOT_AUTHOR && (!definitions.hasPrivileges || environment.clusterVersion < ROLES_LEVEL))
+      return change
     const role = actor.holders?.[0]?.privileges.oid ?? accountRoleOid(actor, definitions)
-    return withFirstAccess(change, definitions, { owner: ROOT_AUTHOR, role })
+    return withFirstAccess(change, definitions, { owner, role })
   }
   authorizeChangeByGrants(actor, change, definitions, ON_TABLES[kind] ?? 0, at)
   const { namespaces = [], tables = [], objects = [] } = change
@@ -93,7 +99,9 @@ function isAllowedByRole(
   }
   try {
     const byRole = withoutGrants(actor)
-    if (mayUseGrants) executor.authorizeCall({ actor: byRole, parsed }, call)
+    // F11: whether a service may drop something depends on what its name means in the newest schema.
+    if (mayUseGrants || removedNames(parsed.statement) !== null)
+      executor.authorizeCall({ actor: byRole, parsed }, call)
     if (mayUseGrants && parsed.statement.kind === 'drop extension') return false
     authorizeChangeByRole(byRole, change, definitions, committed, parsed.statement.at)
     return true

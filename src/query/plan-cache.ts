@@ -1,7 +1,7 @@
 /**
  * Plan cache. Statements that differ only in their literals have the same syntax tree. They share a plan as long as the
- * schema is unchanged and their literals satisfy the plan's assumptions. Other literals get another variant (O2).
- * A plan lives as long as its tree, and the parser bounds the number of those.
+ * schema that they can name is unchanged and their literals satisfy the plan's assumptions. Other literals get another
+ * variant (O2). A plan lives as long as its tree, and the parser bounds the number of those.
  * All accounts share the plans, so each use of one is authorized. Only a plan on a table with row-level security
  * belongs to its roles (F28).
  */
@@ -25,9 +25,9 @@ import {
 } from '../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
-import type { Definitions } from '../sql/schema/definition.ts'
 import { isMaterialized } from '../sql/schema/materialized-views.ts'
 import { temporaryLength } from '../sql/schema/routines.ts'
+import { visibleVersion } from '../sql/schema/temporary.ts'
 import type { Value } from '../sql/types/value.ts'
 import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
@@ -54,7 +54,7 @@ interface CacheEntry<Plan> {
   readonly isSerializable: boolean
   readonly key: InputsKey
   /** If the plan depends on the roles: their privilegeKey(), and the schema that their privileges came from. */
-  readonly roles: { readonly key: string; readonly definitions: Definitions } | null
+  readonly roles: { readonly key: string; readonly version: object } | null
   /** The literals of the views that the plan uses. */
   readonly added: Pick<StatementInputs, 'types' | 'values'>
   /** The memory that planning was charged for. */
@@ -73,17 +73,45 @@ export interface BoundPlan<Plan> {
   readonly inputs: StatementInputs
 }
 
+/** The most recently used variant of a statement is first. */
+type PlanVariants<Plan> = WeakMap<StatementSyntax, CacheEntry<Plan>[]>
+
+/** Plans that share a bound on their memory. */
+class PlanShelf<Plan> {
+  /** The estimated memory of the plans made since it was last emptied. */
+  bytes = 0
+  /** By visibleVersion(). */
+  #entries = new WeakMap<object, PlanVariants<Plan>>()
+
+  entriesOf(version: object): PlanVariants<Plan> {
+    let entries = this.#entries.get(version)
+    if (entries === undefined) {
+      entries = new WeakMap()
+      this.#entries.set(version, entries)
+    }
+    return entries
+  }
+
+  clear(): void {
+    this.bytes = 0
+    this.#entries = new WeakMap()
+  }
+}
+
+function newestVersionOf(call: PlannedCall): object {
+  return visibleVersion({ definitions: newestSchemaOf(call), environment: call.environment })
+}
+
 export class PlanCache<Plan> {
   readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
   readonly #usesOf: (plan: Plan) => StatementUses | null
   readonly #checks: PlanChecks<Plan>
   readonly #maxBytes: number
-  /** The definitions of all cached plans. Installing a snapshot creates an equal one with new objects. */
-  #definitions: Definitions | null = null
-  /** The most recently used variant is first. */
-  #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>[]>()
-  /** The estimated memory of the plans made since the cache was last emptied. */
-  #bytes = 0
+  /** The permanent schema of all cached plans. Installing a snapshot creates an equal one with new objects. */
+  #version: object | null = null
+  readonly #shared = new PlanShelf<Plan>()
+  /** F11: the plans of the sessions that have a temporary schema, which must not displace those of the others. */
+  readonly #temporary = new PlanShelf<Plan>()
 
   /** `make` throws SqlFailure. `sharers` is the number of caches that divide the memory of one. */
   constructor(
@@ -117,12 +145,15 @@ export class PlanCache<Plan> {
   #find(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
     const { parsed, parameters, definitions, namespace, environment } = call
     const inputs = inputsOf(parsed.literals, parameters, meter, environment, definitions)
-    if (definitions !== this.#definitions || this.#bytes > this.#maxBytes) {
-      this.#bytes = 0
-      this.#definitions = definitions
-      this.#entries = new WeakMap()
+    if (definitions.permanentVersion !== this.#version) {
+      this.#version = definitions.permanentVersion
+      this.#shared.clear()
+      this.#temporary.clear()
     }
-    const variants = this.#entries.get(parsed.statement) ?? []
+    const shelf = environment.temporary === undefined ? this.#shared : this.#temporary
+    if (shelf.bytes > this.#maxBytes) shelf.clear()
+    const entries = shelf.entriesOf(visibleVersion(call))
+    const variants = entries.get(parsed.statement) ?? []
     for (let at = 0; at < variants.length; at++) {
       const cached = variants[at] as CacheEntry<Plan>
       if (!this.#serves(cached, call, inputs)) continue
@@ -138,7 +169,7 @@ export class PlanCache<Plan> {
     const bytes = inputs.meter.heldBytes - held
     // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
     // The closures of a plan may keep the values with which it was made.
-    this.#bytes +=
+    shelf.bytes +=
       bytes +
       2 * temporaryLength(environment) +
       (parsed.text.length <= limits.sqlPreparedLength
@@ -158,7 +189,7 @@ export class PlanCache<Plan> {
         added,
         bytes,
       }
-      this.#entries.set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
+      entries.set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
     }
     return { plan, inputs }
   }
@@ -173,7 +204,7 @@ export class PlanCache<Plan> {
     const plan = this.#planWith(call, inputs, policyReader)
     // The plan may keep its inputs, which must not keep the call in memory.
     read = null
-    const roles = dependsOnRoles ? { key: privilegeKey(call.actor), definitions: newestSchemaOf(call) } : null
+    const roles = dependsOnRoles ? { key: privilegeKey(call.actor), version: newestVersionOf(call) } : null
     return { plan, roles }
   }
 
@@ -195,7 +226,7 @@ export class PlanCache<Plan> {
       wasSerializable === isSerializable(call) &&
       isSameEnvironment(environment, call.environment) &&
       (roles === null ||
-        (roles.key === privilegeKey(call.actor) && roles.definitions === newestSchemaOf(call))) &&
+        (roles.key === privilegeKey(call.actor) && roles.version === newestVersionOf(call))) &&
       fitsInputs(key, inputs, values) &&
       isCurrent?.(plan) !== false &&
       suits?.(plan, values, call) !== false

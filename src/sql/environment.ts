@@ -32,6 +32,15 @@ export interface SqlEnvironment {
   readonly dependsOn?: readonly { readonly oid: number }[] | undefined
   /** The session's routines in pg_temp. Read them with temporaryRoutinesOf(): their type belongs to a higher layer. */
   readonly temporaryRoutines?: readonly object[] | undefined
+  /** F11: set in `postgres` once the session has needed a temporary schema. */
+  readonly temporary?: TemporaryScope | undefined
+}
+
+export interface TemporaryScope {
+  /** It need not exist. */
+  readonly namespace: string
+  /** F26: the name of the role that would own a new temporary object. */
+  readonly owner: string
 }
 
 export const CLASSIC: SqlEnvironment = {
@@ -52,6 +61,8 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.clusterVersion === b.clusterVersion &&
       a.database === b.database &&
       a.temporaryRoutines === b.temporaryRoutines &&
+      a.temporary?.namespace === b.temporary?.namespace &&
+      a.temporary?.owner === b.temporary?.owner &&
       a.isAdministrator === b.isAdministrator &&
       a.hasOtherUser === b.hasOtherUser &&
       a.timeZone === b.timeZone &&
@@ -109,6 +120,9 @@ export const ROUTINES_LEVEL = 17
 
 /** The cluster version that adds roles, owners, grants and policies (F24). */
 export const ROLES_LEVEL = 17
+
+/** The cluster version that adds temporary tables, views and sequences (F11). */
+export const TEMPORARY_LEVEL = 17
 
 /** The cluster version that adds GIN indexes (F19), and accepts GiST and BRIN (F21). */
 export const GIN_LEVEL = 17

@@ -28,6 +28,7 @@ import { RealDisk } from '../../server/seams/real-disk.ts'
 import { RealJobs } from '../../server/seams/real-jobs.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
 import { Listings } from '../../services/listings.ts'
+import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -146,7 +147,7 @@ export class OfflineNode implements OfflineKeys {
   }
 
   get definitions(): Definitions {
-    return this.#node.engine.tables.definitions
+    return permanentSchema(this.#node.engine.tables.definitions)
   }
 
   get storages(): readonly StorageDefinition[] {

@@ -7,6 +7,8 @@ import { codedError } from '../../lib/coded-error.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { type GroupIdentity, META_GROUP } from '../../protocol/shards.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
+import { temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
+import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
 import type { CommandContext } from '../context.ts'
 import { workOf } from '../write-plans/backfill.ts'
 import type { CatalogHead } from './sharding.ts'
@@ -54,6 +56,10 @@ const STATE_RULES: Readonly<Record<string, StateRule>> = {
     databases.commit()
   },
   tables({ tables }, { group, counts, lastId }) {
+    // F11: a shard would never learn that the meta group has dropped these.
+    const temporary = group === META_GROUP ? [] : temporaryNamespacesOf(tables.definitions)
+    if (temporary.length > 0)
+      tables.change(temporaryRemoval(tables.definitions, temporary), 0, ({ id }) => id)
     for (const { id } of tables.definitions.tables.filter(
       (table) => group !== META_GROUP || isOwned(table),
     )) {

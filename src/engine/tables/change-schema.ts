@@ -8,6 +8,7 @@ import { namesClash } from '../../sql/names/name-match.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
+import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { topicOf } from '../../sql/schema/topics.ts'
 import type { CommandContext } from '../context.ts'
 import { scheduleLinkSweep } from '../files/file-links.ts'
@@ -111,7 +112,8 @@ export function replaceDefinitions(
   }
   for (const { id } of change.tables) scheduleTableTasks(context, definitions.tableById(id))
   context.touch()
-  context.effects.schema()
+  // F11: no live query or topic can depend on a temporary object.
+  if (!isTemporaryChange(change, definitions)) context.effects.schema()
   return null
 }
 

@@ -363,7 +363,10 @@ export class Tables {
   }
 
   #adopt(): void {
-    if (this.#schema.objectEpoch !== this.#committedSchema.objectEpoch) this.sequences.keepOnly(this.#schema)
+    const { epoch, objectEpoch } = this.#committedSchema
+    // F11: temporary sequences are dropped without a new epoch.
+    if (this.#schema.objectEpoch !== objectEpoch || this.#schema.epoch === epoch)
+      this.sequences.keepOnly(this.#schema)
     this.#committedSchema = this.#schema
     for (const id of this.#dropped) this.#counters.delete(id)
     this.#dropped = []

@@ -14,6 +14,7 @@ import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
+import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
@@ -139,7 +140,7 @@ function* tables(objects: CatalogObjects): Generator<RowParts> {
   for (const { kind, namespace, name } of objects.relations()) {
     if (kind !== 'r' && kind !== 'v') continue
     const facts = {
-      table_type: kind === 'r' ? 'BASE TABLE' : 'VIEW',
+      table_type: isTemporaryNamespace(namespace) ? 'LOCAL TEMPORARY' : kind === 'r' ? 'BASE TABLE' : 'VIEW',
       is_insertable_into: yesOrNo(kind === 'r'),
     }
     yield [named(objects, 'table', namespace, name), facts, { is_typed: 'NO' }]

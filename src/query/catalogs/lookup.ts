@@ -53,6 +53,7 @@ import {
   searchedFor,
 } from '../../sql/schema/resolver.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
+import { printedSchema } from '../../sql/schema/temporary.ts'
 import { isTypeOwner, typeIdentity, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import {
   builtinTypes,
@@ -215,7 +216,7 @@ export class SchemaLookup implements CatalogLookup {
   #qualified(object: Placed, isAlways = false): string {
     const name = quoteIdentifier(object.name)
     if (!isAlways && this.#isOnPath(object)) return name
-    return `${quoteIdentifier(this.#objects.schemaName(object.namespace))}.${name}`
+    return `${quoteIdentifier(printedSchema(this.#objects.reader.definitions, object.namespace))}.${name}`
   }
 
   typeText(oid: number, modifier: number | null): string | null {

@@ -56,6 +56,7 @@ import {
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
+import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
@@ -167,6 +168,7 @@ export class CatalogObjects {
     const { definitions, environment, actor } = this.reader
     if (member.kind === 'system') return SYSTEM_SCHEMAS.includes(member.namespace)
     if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
+    if (isOtherTemporary(environment, member.namespace)) return false
     if (isTypeObject(member)) return mayUseType(actor, definitions, member)
     const table = member.kind === 'sequence' ? definitions.tableByOid(member.owner?.oid ?? 0) : null
     return maySee(actor, definitions, member) || (table !== null && maySee(actor, definitions, table))

@@ -10,6 +10,7 @@ import { isMaterialized } from '../../sql/schema/materialized-views.ts'
 import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { viewOptions } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
@@ -208,7 +209,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       reloptions: relation.index?.storageParameters ?? optionsOfView(relation),
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
-      relpersistence: 'p',
+      relpersistence: kind !== 'c' && isTemporaryObject(member) ? 't' : 'p',
       relkind: kind,
       relnatts: table?.columns.length ?? columnsOf(relation).length,
       relchecks: table === null ? 0 : ownChecks(table).length,

@@ -38,7 +38,7 @@ const LOWEST_ROLES: Readonly<Record<PrivilegeKind, LowestRoles>> = {
   column: OF_COLUMN,
   sequence: { USAGE: 'service', SELECT: 'service', UPDATE: 'service' },
   schema: { USAGE: 'user', CREATE: 'service' },
-  database: { CONNECT: 'user', CREATE: 'dba', TEMPORARY: 'user', TEMP: 'user' },
+  database: { CONNECT: 'user', CREATE: 'dba', TEMPORARY: 'service', TEMP: 'service' },
   function: { EXECUTE: 'user' },
   type: { USAGE: 'user' },
   role: { MEMBER: 'dba', USAGE: 'dba' },

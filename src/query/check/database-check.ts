@@ -8,6 +8,7 @@
 import { errorOf } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
+import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
@@ -124,7 +125,7 @@ class DatabaseCheck implements CheckProgress {
   /** A null `name` stands for all tables and views. */
   start(name: QualifiedName | null, shards: ShardFacts): void {
     this.#continueAfter(() => {
-      const { definitions } = this.#call
+      const definitions = permanentSchema(this.#call.definitions)
       const tables = name === null ? definitions.tables : [storedRelationOf(this.#call, name)]
       const views = name === null ? definitions.objects.filter((object) => object.kind === 'view') : []
       this.#left = [...tables, ...views].reverse()

@@ -40,9 +40,6 @@ export function performAction(call: ActionCall): void {
       if (action.name === null) block.portals.closeSince(0)
       else if (!block.portals.close(action.name)) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
       break
-    case 'discard temp':
-      call.state.session.temporaryRoutines = undefined
-      break
     case 'listen':
       listener.listen(action.channel)
       break

@@ -188,6 +188,7 @@ export class ConnectionSession implements SqlConnection {
     state.session.holder?.close()
     while (state.runs.length > 0) state.runs.at(-1)?.drop()
     state.block.end(false)
+    state.session.temporarySchema?.drop()
     state.block.portals.closeSince(0)
     state.listener.close()
     state.statements.remove(null)

@@ -54,6 +54,7 @@ const BUFFERED_BYTES = limits.queryBytes / 2
 export interface LoadedTable extends CopyTarget {
   /** Its name in the statement, which each step resolves and authorizes again. */
   readonly written: QualifiedName
+  readonly isTemporary: boolean
   readonly columns: readonly ColumnDefinition[]
   /** As of the lookup of the table. */
   readonly routing: RoutingState

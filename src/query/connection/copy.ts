@@ -8,6 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { CopyAction } from '../../sql/parser/session-syntax.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
 import type { RunStatement } from '../call.ts'
 import { writeOf } from '../effect.ts'
@@ -85,6 +86,7 @@ function* targetOf(
     target = {
       name: table.name,
       oid: table.oid ?? 0,
+      isTemporary: isTemporaryObject(table),
       columns,
       written,
       routing: routingStateOf(call),
@@ -98,7 +100,7 @@ function* targetOf(
 
 function* copyFrom(run: RoutineRun, { state, parsed }: ActionCall, action: CopyAction): Routine<number> {
   const target = yield* targetOf(run, action, parsed)
-  if (run.session.isReadOnly) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
+  if (run.session.isReadOnly && !target.isTemporary) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
   const input = new CopyInput(run, must(state.output?.copy, 'channel for COPY'), action.format, target)
   return yield* new CopyLoad(run, parsed, target, input).load()
 }

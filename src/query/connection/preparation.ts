@@ -6,6 +6,7 @@ import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import type { RunStatement } from '../call.ts'
 import { parseMessage } from '../parse-message.ts'
@@ -63,7 +64,10 @@ export function validate(state: ConnectionState, statement: Prepared, done: Repo
     return done(state.reportOf(error))
   }
   const { definitions, environment, parameters } = statement.description
-  if (definitions === state.definitions && isSameEnvironment(environment, state.environment))
+  if (
+    visibleVersion({ definitions, environment }) === visibleVersion(state) &&
+    isSameEnvironment(environment, state.environment)
+  )
     return done(null)
   const replace = (description: Description): void => {
     statement.resultType?.check(description.columns ?? [])

@@ -15,6 +15,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import {
@@ -134,9 +135,11 @@ function tablesOf(
     const named = namespace === '' ? null : lookUpNamespace(call, namespace)
     if (namespace !== '' && named === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
     const all = named === null ? definitions.tables : definitions.tablesOf(named.name)
-    return all.filter((each) => each.kind !== 'stream')
+    return all.filter((each) => each.kind !== 'stream' && !isTemporaryObject(each))
   }
   const found = findTable(definitions, call.namespace, { ...table, at }, [], call.environment)
+  if (isTemporaryObject(found))
+    throw new SqlFailure('NOT_SUPPORTED', ['this statement on a temporary table', ''], at)
   if (kind === 'compact' && (found.kind === 'system' || found.kind === 'stream'))
     throw new SqlFailure('CANNOT_COMPACT', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
   if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)

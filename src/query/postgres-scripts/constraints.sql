@@ -158,7 +158,5 @@ ALTER TABLE rare ADD UNIQUE (body) USING INDEX TABLESPACE pg_default;
 --> refused
 ALTER INDEX rare RENAME TO common;
 --> refused
-CREATE TABLE pg_temp.scratch (n int);
---> refused
 CREATE SCHEMA AUTHORIZATION CURRENT_USER;
 --> refused

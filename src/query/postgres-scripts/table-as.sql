@@ -57,8 +57,6 @@ SELECT * FROM (SELECT 1 INTO nested) s;
 --> error 42601
 SELECT 1 UNION SELECT 2 INTO second;
 --> error 42601
-SELECT 1 INTO TEMP scratch;
---> refused
 
 BEGIN;
 INSERT INTO source (id, name) VALUES (3, 'c');
@@ -76,6 +74,4 @@ TABLE undone;
 
 CREATE SCHEMA first;
 SET search_path = first, public;
-CREATE TABLE source AS TABLE source;
---> refused
-CREATE TABLE source AS SELECT id FROM public.source;
+CREATE TABLE source AS SELECT id FROM source;

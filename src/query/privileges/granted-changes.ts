@@ -22,6 +22,7 @@ import type {
   SchemaChange,
   TableReplacement,
 } from '../../sql/schema/schema-change.ts'
+import { temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
 import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial } from './denials.ts'
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
@@ -152,7 +153,7 @@ class GrantedChange {
       sqlObjects: objects.filter(({ oid }) => definitions.objectByOid(oid) === null).length,
     }
     const counts = {
-      sqlNamespaces: definitions.namespaces.length,
+      sqlNamespaces: definitions.namespaces.length - temporaryNamespacesOf(definitions).length,
       sqlTables: definitions.tableCount,
       sqlObjects: definitions.objects.length,
     }

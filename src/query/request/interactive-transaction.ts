@@ -295,6 +295,7 @@ export class InteractiveTransaction {
     block.end(false)
     const release = (): void => {
       session.holder?.close()
+      session.temporarySchema?.drop()
       host.backends.remove(this.#key)
       this.#client.closeSession(this.#session)
       this.#releaseAccount()

@@ -96,7 +96,8 @@ export function withAccounts(
     })
   }
   const finish = (): void => {
-    if (call.tables.definitions !== call.definitions) return done({ kind: 'again' })
+    if (call.tables.definitions.permanentVersion !== call.definitions.permanentVersion)
+      return done({ kind: 'again' })
     try {
       then(accounts)
     } catch (error) {

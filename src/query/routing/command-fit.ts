@@ -42,7 +42,7 @@ export class CommandFit {
           written.add(child.id)
       }
     }
-    return this.#hasWriteSets && usesSession(uses) ? noWritePlan(verb) : null
+    return this.#hasWriteSets && (usesSession(uses) || writesUntilCommit(uses)) ? noWritePlan(verb) : null
   }
 
   addQuery(plan: QueryPlan, statement: StatementSyntax): SqlFailure | null {
@@ -82,6 +82,11 @@ export function noWritePlan(kind: string): SqlFailure {
 export function usesSession(uses: StatementUses): boolean {
   const { notifications, advisoryLocks, changesSettings, routines } = uses
   return notifications ?? advisoryLocks ?? changesSettings ?? routines !== undefined
+}
+
+/** F11: whether it writes a table with ON COMMIT DELETE ROWS. Only a write set can hold those rows. */
+export function writesUntilCommit({ relations }: StatementUses): boolean {
+  return relations.some(({ relation, use }) => use === 'write to' && 'onCommit' in relation)
 }
 
 /** Replicas find the rows of a query as they find those of a write. */

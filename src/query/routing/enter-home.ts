@@ -7,6 +7,7 @@ import { actorOf } from '../../api/actor.ts'
 import { NestedError } from '../../api/command-error.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import { linearizableInShard } from '../host.ts'
 import { absentShard, type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
@@ -43,6 +44,14 @@ export function enterHome(
   const home = homeOf(uses)
   const { anchor, foreign } = home
   const usesShard = isInShard(anchor) || isInShard(foreign)
+  // F11: the shards know nothing of temporary tables.
+  const temporary = usesShard
+    ? uses.relations
+        .map(({ relation }) => relation)
+        .filter(isTable)
+        .find(isTemporaryObject)
+    : undefined
+  if (temporary !== undefined) checkSameGroup(isInShard(anchor) ? anchor : foreign, temporary)
   if (usesShard) given.session.usesOwnShard ||= given.actor.owner === actorOf(given.session.principal)?.owner
   const call =
     usesShard && given.options.minRevision ? { ...given, options: linearizableInShard(given.options) } : given

@@ -6,6 +6,7 @@
 import { locksRows, type StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { isStoredSystemTable } from '../reads/table-sources.ts'
 import { type HomeAnchor, isInShard } from '../transactions/transaction.ts'
 
@@ -69,5 +70,6 @@ function remedyFor(other: HomeAnchor, isRead: boolean): string {
 function nameOf(anchor: HomeAnchor): string {
   if (typeof anchor === 'string') return anchor
   const { kind, namespace, name } = anchor
+  if (isTemporaryObject(anchor)) return `temporary table '${name}'`
   return `${kind === 'system' ? kind : kind.toUpperCase()} table '${namespace}.${name}'`
 }

@@ -13,7 +13,7 @@ import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
-import { usesSession } from './command-fit.ts'
+import { usesSession, writesUntilCommit } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
 
 export type SqlWriteRoute =
@@ -128,6 +128,7 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   const { uses } = statement.plan
   // P19: notifications travel in a commit.
   if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
+  if (writesUntilCommit(uses) && mayOpenTransaction(state)) return 'transaction'
   if (statement.kind === 'write plan' && statement.foreignUse !== 'rows') {
     if (isOpen) return 'local run'
     if (statement.foreignUse !== 'sequences' && !uses.triggers) return 'write plan'

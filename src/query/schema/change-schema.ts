@@ -9,6 +9,7 @@ import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
+import { checkTemporaryRules } from '../../sql/ddl/temporary-rules.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -22,6 +23,7 @@ import {
   SCHEMA_LIMITS,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
+import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { authorizedChange, authorOf } from '../authorize-change.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -49,16 +51,20 @@ const ARRAY = 0x2a
  */
 export function changeSchema(
   host: QueryHost,
-  call: StatementCall,
+  given: StatementCall,
   planned: Partial<PlannedChange>,
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
-  const { transaction, definitions } = call
+  const { transaction, definitions } = given
+  // F11: temporary objects leave nothing behind, not even in the audit log.
+  const { note: _note, ...options } = given.options
+  const call = isTemporaryChange(planned, definitions) ? { ...given, options } : given
   let change: Partial<PlannedChange>
   try {
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
     checkTypeUsers(call, change)
+    checkTemporaryRules(definitions, change)
   } catch (error) {
     const outcome = { kind: 'error', error: errorOf(host, error) } as const
     // F24: this node may not have applied a GRANT yet.

@@ -12,6 +12,7 @@ import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
+import { visibleVersion } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
@@ -37,7 +38,8 @@ export function confirmUnchanged(
   message: string,
   done: StatementCallback,
 ): void {
-  confirmSchema(host, call, (definitions) => definitions, messageResult(message), done)
+  const versionOf = (definitions: Definitions): object => visibleVersion({ ...call, definitions })
+  confirmSchema(host, call, versionOf, messageResult(message), done)
 }
 
 /** The sequence of an identity column is part of that column. */

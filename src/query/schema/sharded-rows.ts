@@ -37,7 +37,8 @@ export function whenUnlockedInShards(
     if (outcome.kind === 'error') return done(outcome)
     if (outcome.answer.includes(true))
       return done(failed(new SqlFailure('LOCK_BUSY', [`relation "${table.name}"`])))
-    if (call.tables.definitions !== definitions) return done({ kind: 'again' })
+    if (call.tables.definitions.permanentVersion !== definitions.permanentVersion)
+      return done({ kind: 'again' })
     try {
       change()
     } catch (error) {

@@ -1,11 +1,11 @@
 /** CREATE TABLE AS and SELECT INTO: a CREATE TABLE and an INSERT … SELECT in one transaction. */
 
 import { errorOf } from '../../api/command-error.ts'
-import { must } from '../../lib/assert.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { InsertSyntax, Name, QuerySyntax } from '../../sql/parser/query-syntax.ts'
 import type { ColumnSyntax, CreateTableSyntax, TableContents } from '../../sql/parser/syntax.ts'
 import { tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
@@ -14,7 +14,7 @@ import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
 import { type EnteredHome, enterHome } from '../routing/enter-home.ts'
-import { failed, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { runQueryWrite, withQueryPlan } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
@@ -119,6 +119,28 @@ export function insertOf(table: InsertSyntax['table'], query: QuerySyntax): Inse
   }
 }
 
+/** Qualifies the names in the query that the new table would hide. `call` has the schema without that table. */
+function withHiddenNames(call: StatementCall, insert: InsertSyntax): InsertSyntax {
+  const { definitions, environment } = call
+  const names = [
+    ...tablesInFrom(insert, environment.dialect),
+    ...writesInWith(insert).map(({ table }) => table),
+  ]
+  const qualified = new Map<unknown, QualifiedName>()
+  for (const name of names) {
+    const found = name.namespace === '' && name.name === insert.table.name ? lookUpRelation(call, name) : null
+    if (found !== null) qualified.set(name, { ...name, namespace: schemaName(definitions, found.namespace) })
+  }
+  const copy = (node: unknown): unknown => {
+    if (typeof node !== 'object' || node === null) return node
+    if (Array.isArray(node)) return node.map(copy)
+    return (
+      qualified.get(node) ?? Object.fromEntries(Object.entries(node).map(([key, part]) => [key, copy(part)]))
+    )
+  }
+  return qualified.size === 0 ? insert : (copy(insert) as InsertSyntax)
+}
+
 /** `before` has the schema without the new table. */
 function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, done: StatementCallback): void {
   const { tables } = before.transaction
@@ -126,24 +148,15 @@ function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, do
     ...before,
     tables,
     definitions: tables.definitions,
-    parsed: { ...before.parsed, statement: insert },
+    parsed: { ...before.parsed, statement: withHiddenNames(before, insert) },
   }
-  const created = must(lookUpRelation(call, insert.table), 'created table')
-  const names = [
-    ...tablesInFrom(insert, call.environment.dialect),
-    ...writesInWith(insert).map(({ table }) => table),
-  ]
-  const hidden = names.find((name) => lookUpRelation(call, name) === created)
-  if (hidden === undefined)
-    return withQueryPlan(deps, call, done, (query) => {
-      let home: Pick<EnteredHome, 'call'> | null = { call }
-      try {
-        if (deps.host.hosts.hasShards) home = enterHome(deps, call, query.prepared.plan.uses, done)
-      } catch (error) {
-        return done({ kind: 'error', error: errorOf(deps.host, error) })
-      }
-      if (home !== null) runQueryWrite(deps, home.call, query, done)
-    })
-  const what = 'a new table that hides a table of its query on the search path'
-  done(failed(new SqlFailure('NOT_SUPPORTED', [what, 'qualify the name in the query'], hidden.at)))
+  withQueryPlan(deps, call, done, (query) => {
+    let home: Pick<EnteredHome, 'call'> | null = { call }
+    try {
+      if (deps.host.hosts.hasShards) home = enterHome(deps, call, query.prepared.plan.uses, done)
+    } catch (error) {
+      return done({ kind: 'error', error: errorOf(deps.host, error) })
+    }
+    if (home !== null) runQueryWrite(deps, home.call, query, done)
+  })
 }

@@ -8,6 +8,7 @@ import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { queriesUsing, viewsUsing, withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
+import { temporaryAmong } from '../../sql/ddl/temporary-rules.ts'
 import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
@@ -15,17 +16,20 @@ import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
+import { temporaryName } from '../../sql/parser/temporary.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
+import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
+import { isReadyForTemporary } from './temporary-objects.ts'
 
 /** The most views that a message names. */
 const LISTED = 20
@@ -40,6 +44,9 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
   if (known !== null && known.kind !== 'view')
     throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
   const { hasSideEffects, ...query } = defineView(statement, call, known, new GatewayContext(host, call))
+  const oids = query.dependsOn.map(({ oid }) => oid)
+  if (!isTemporaryNamespace(namespace) && temporaryAmong(definitions, oids) !== undefined)
+    return createAsTemporary(host, call, statement, done)
   if (known === null) checkNewName(call, namespace, { text: name, at })
   // Routines have an author, and so do the views that use them or have side effects.
   const hasAuthor =
@@ -62,6 +69,20 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,
   )
   changeSchema(host, call, { objects: [{ oid: after.oid, after }] }, done, () => done(answer))
+}
+
+/** F11: a view that uses a temporary object is temporary itself. */
+const createAsTemporary: RunnerOf<'create view'> = (host, call, statement, done) => {
+  const view = temporaryName(statement.view)
+  if (!isReadyForTemporary(host, call, done)) return
+  const message = `view "${view.name}" will be a temporary view`
+  createView(host, call, { ...statement, view }, (outcome) =>
+    done(
+      outcome.kind === 'result'
+        ? messageResult(message, { severity: 'NOTICE', code: '00000', message })
+        : outcome,
+    ),
+  )
 }
 
 export const alterView: RunnerOf<'alter view'> = (host, call, { view: name, ifExists, change }, done) => {

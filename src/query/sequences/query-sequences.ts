@@ -25,6 +25,7 @@ import {
   noteDrawn,
   sequenceOf,
 } from '../../sql/schema/sequence-counter.ts'
+import { isOtherTemporary, isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
@@ -148,6 +149,7 @@ export class QuerySequences implements WaitingSequences {
     }
     const actor = refreshed(this.#call.actor, executor.newestDefinitions)
     const sequence = sequenceOf(definitions, oid)
+    if (isOtherTemporary(this.#call.environment, sequence.namespace)) throw new SqlFailure('OTHER_TEMPORARY')
     // F27: an author needs no CONNECT, so an OID must not take its code into another database.
     const isForeign = dialect === 'postgres' && databaseOf(sequence.namespace) !== canonicalDatabase(database)
     authorizeSequenceUse(isForeign ? withoutGrants(actor) : actor, definitions, sequence, needed)
@@ -159,7 +161,7 @@ export class QuerySequences implements WaitingSequences {
     const { session } = call
     const draw = drawOf(sequence, change)
     const { oid, count, replacement } = draw
-    if (session.isReadOnly && changesCounter(draw))
+    if (session.isReadOnly && changesCounter(draw) && !isTemporaryObject(sequence))
       throw new SqlFailure('READ_ONLY', ['nextval() or setval()'])
     if (this.#blocks.size === SEQUENCES_MAX && !this.#blocks.has(oid))
       yield* requests.send<void>(this.returnUnused)

@@ -6,6 +6,7 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
 import type { RunnerOf } from '../call.ts'
 import { sharesDatabase } from '../privileges/holders.ts'
@@ -26,7 +27,9 @@ export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, 
   const all =
     statement.tables.length > 0
       ? named.filter(isTable)
-      : definitions.tables.filter(({ namespace }) => databaseOf(namespace) === database)
+      : definitions.tables.filter(
+          ({ namespace }) => databaseOf(namespace) === database && !isOtherTemporary(environment, namespace),
+        )
   // As in PostgreSQL, a table that the user may not maintain is skipped, and so is any other kind of relation.
   const tables = [...new Set(all)].filter(
     (table) => table.kind === 'shared' && mayUse(actor, definitions, table, { use: 'alter' }),

@@ -9,9 +9,12 @@ export const discardAll: RunnerOf<'discard all'> = (_host, { session }, _stateme
   session.resetAll()
   session.sequenceValues.clear()
   session.connection.discard()
-  const outcome = messageResult('DISCARD ALL')
-  if (session.holder === null) done(outcome)
-  else session.holder.unlockAll(() => done(outcome))
+  const { temporarySchema } = session
+  session.temporarySchema = null
+  const answer = (): void => done(messageResult('DISCARD ALL'))
+  const finish = (): void => (temporarySchema === null ? answer() : temporarySchema.drop(answer))
+  if (session.holder === null) finish()
+  else session.holder.unlockAll(finish)
 }
 
 export function deallocate({ session }: StatementCall, { name }: SyntaxOf<'deallocate'>): void {

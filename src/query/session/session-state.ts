@@ -39,6 +39,7 @@ import {
   SETTINGS,
 } from './setting-table.ts'
 import { quantityText } from './setting-values.ts'
+import type { TemporarySchema } from './temporary-schema.ts'
 
 /** The settings that differ from their defaults, by name in lower case. */
 type SettingValues = ReadonlyMap<string, string>
@@ -119,6 +120,8 @@ export class SessionState implements GatewaySession {
   blockActor: Actor | null = null
   /** Null until the session first needs a lock. */
   holder: Holder | null = null
+  /** F11: null until the session first creates a temporary object. */
+  temporarySchema: TemporarySchema | null = null
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */
   transactionMs: number | null = null
   /** Likewise for statement_timestamp(): when the current message began to run. */
@@ -156,6 +159,7 @@ export class SessionState implements GatewaySession {
     user: string | undefined
     role: Actor['role']
     values: SettingValues
+    temporarySchema: TemporarySchema | null
     environment: SqlEnvironment
   } | null = null
   #temporaryRoutines: readonly RoutineDefinition[] | undefined
@@ -270,12 +274,14 @@ export class SessionState implements GatewaySession {
     const currentUser = name === undefined || name === actorOf(this.principal)?.user ? undefined : name
     const role = actor?.role ?? (name === undefined ? roleOf(this.principal) : 'none')
     const values = this.#values
+    const { temporarySchema } = this
     const cached = this.#cached
     if (
       cached?.values === values &&
       cached.namespace === namespace &&
       cached.user === currentUser &&
       cached.role === role &&
+      cached.temporarySchema === temporarySchema &&
       cached.environment.dialect === dialect &&
       (dialect === 'classic' || cached.environment.database === (database ?? DEFAULT_DATABASE)) &&
       (dialect === 'classic' || cached.environment.temporaryRoutines === this.#lentRoutines) &&
@@ -295,11 +301,12 @@ export class SessionState implements GatewaySession {
         timeZone,
         intervalStyle,
         temporaryRoutines: this.#lentRoutines,
+        temporary: temporarySchema?.scopeOf(environment.database, user, role),
         isAdministrator: isAtLeast(role, 'dba'),
       }
     }
     if (currentUser !== undefined) environment = { ...environment, hasOtherUser: true }
-    this.#cached = { namespace, user: currentUser, role, values, environment }
+    this.#cached = { namespace, user: currentUser, role, values, temporarySchema, environment }
     return environment
   }
 

@@ -48,7 +48,7 @@ export class Describer {
   readonly #admission = new CacheAdmission()
   #cachedTypes = 0
   #cachedLength = 0
-  #definitions: Definitions | null = null
+  #version: object | null = null
 
   constructor(services: StatementServices) {
     this.#services = services
@@ -84,15 +84,18 @@ export class Describer {
 
   #cached(call: StatementCall, oids: readonly number[]): Description {
     const { parsed, definitions, environment } = call
-    if (!CacheAdmission.isCacheable(parsed.text) || environment.temporaryRoutines !== undefined)
+    if (
+      !CacheAdmission.isCacheable(parsed.text) ||
+      (environment.temporaryRoutines ?? environment.temporary) !== undefined
+    )
       return this.#plan(call, oids)
     if (
-      definitions !== this.#definitions ||
+      definitions.permanentVersion !== this.#version ||
       this.#cache.size >= limits.sqlShapes ||
       this.#cachedTypes > CACHED_TYPES ||
       this.#cachedLength > CACHED_LENGTH
     ) {
-      this.#definitions = definitions
+      this.#version = definitions.permanentVersion
       this.#cache.clear()
       this.#cachedTypes = 0
       this.#cachedLength = 0

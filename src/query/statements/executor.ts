@@ -65,14 +65,15 @@ import { changeSettings } from '../session/change-settings.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { catchesUp } from '../write-sets/index-catch-up.ts'
-import { isChange, isSchemaChange, mayRunCatalogStatement } from './changes.ts'
+import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
 import { measure } from './measure.ts'
 import { checkNestable } from './nesting.ts'
 import type { StatementServices } from './services.ts'
+import { checkSession } from './session-check.ts'
 import { propertyOf } from './spec.ts'
 import { statementNote } from './statement-note.ts'
-import { checkDatabase, checkRole, commandOf, endsTransaction, specOf } from './table.ts'
+import { checkDatabase, checkRole, endsTransaction, specOf } from './table.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
@@ -364,7 +365,7 @@ export class StatementExecutor implements SessionExecutor {
       const effective = this.#authorize(parsed, actor)
       const isAlone = this.isRequest && this.isWholeStep
       if (transaction !== null && !isAlone) checkSameOwner(effective, statement)
-      this.#checkWritable(parsed)
+      checkSession(this, parsed)
       const call = this.#call(effective, parsed)
       // A commit plans nothing.
       if (statement.kind !== 'commit' && catchesUp(call, done)) return
@@ -392,7 +393,7 @@ export class StatementExecutor implements SessionExecutor {
   callOf(parsed: ExecutableStatement, actor = this.currentActor()): StatementCall {
     if (actor === null) throw new SqlFailure('PRIVILEGES_CHANGED')
     const effective = this.#authorize(parsed, actor)
-    this.#checkWritable(parsed)
+    checkSession(this, parsed)
     return this.#call(effective, parsed)
   }
 
@@ -514,7 +515,7 @@ export class StatementExecutor implements SessionExecutor {
     resolution: NameResolution,
     isEarly = false,
   ): void {
-    checkRole(call.actor, call.parsed.statement, resolution.environment)
+    checkRole(call.actor, call.parsed.statement, resolution)
     this.authorizeNames(call, resolution, isEarly)
   }
 
@@ -524,10 +525,6 @@ export class StatementExecutor implements SessionExecutor {
     isEarly = false,
   ): void {
     authorizeStatement(actor, statement, resolution, propertyOf(specOf(statement).uses, statement), isEarly)
-  }
-
-  #checkWritable(parsed: ParsedStatement): void {
-    if (this.session.isReadOnly && isChange(parsed)) throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
   }
 
   #call(

@@ -3,7 +3,6 @@
 import type { Actor } from '../../api/actor.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
-import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import { hasDatabase } from '../../sql/schema/namespace-names.ts'
@@ -12,6 +11,7 @@ import { authorizeDatabase, usesGrantsIn } from '../authorization.ts'
 import type { StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import { isService } from '../privileges/holders.ts'
+import { removesOnlyTemporary } from '../privileges/temporary-access.ts'
 import { ADMINISTRATION_ROWS } from './rows/administration.ts'
 import { DATA_ROWS } from './rows/data.ts'
 import { ROLE_ROWS } from './rows/roles.ts'
@@ -68,16 +68,17 @@ export function tagOf(parsed: ParsedStatement, result: StatementResult): string 
 }
 
 /** Throws SqlFailure if the actor may not run statements of this kind. */
-export function checkRole(actor: Actor, statement: StatementSyntax, environment: SqlEnvironment): void {
+export function checkRole(actor: Actor, statement: StatementSyntax, resolution: NameResolution): void {
   const { role, byGrants } = specOf(statement)
   const required = propertyOf(role, statement)
   if (required === 'none' || isAtLeast(actor.role, required[0])) return
   if (
     byGrants === 'anywhere'
       ? actor.holders !== undefined
-      : byGrants === 'in database' && usesGrantsIn(actor, environment)
+      : byGrants === 'in database' && usesGrantsIn(actor, resolution.environment)
   )
     return
+  if (removesOnlyTemporary(actor, statement, resolution)) return
   throw new SqlFailure(required[0] === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [required[1]], statement.at)
 }
 

@@ -13,6 +13,7 @@ import {
 } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
+import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
 import { type ShardFacts, shardFact } from '../shards/shard-facts.ts'
@@ -138,7 +139,8 @@ function* stats(
     total_namespaces: definitions.namespaces.length,
     total_tables: count,
     ...(!Number.isNaN(rows) && { total_rows: rows }),
-    schema_bytes: definitions.bytes,
+    temporary_tables: tables.definitions.tableCount - permanentSchema(tables.definitions).tableCount,
+    schema_bytes: tables.definitions.bytes,
     last_seq: tables.lastSeq,
     revision,
     engine_level: engineLevel,

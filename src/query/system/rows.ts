@@ -2,6 +2,7 @@
 
 import type { Actor } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
+import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
@@ -25,7 +26,7 @@ const sources: {
   information_schema: informationSchemaTables,
 }
 
-/** Yields values in column order. The default schema is that of the time of the call. */
+/** Yields values in column order, without temporary objects. The default schema is that of the time of the call. */
 export function* systemRows(
   { namespace, name, columns }: TableDefinition,
   host: QueryHost,
@@ -35,7 +36,7 @@ export function* systemRows(
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, definitions, actor, shards)) {
+  for (const row of rows(host, permanentSchema(definitions), actor, shards)) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }

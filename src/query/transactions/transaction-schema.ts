@@ -103,11 +103,14 @@ export class TransactionSchema {
     }
   }
 
-  /** Null if the transaction has run no schema change. */
+  /** Null if the transaction has no schema change to commit. */
   toCommit(): SchemaCommit | null {
     const draft = this.#draft()
     if (draft.isEmpty) return null
     const { change, notes } = draft
+    // F11: temporary objects that were created and dropped again have no notes either.
+    if (notes.length + change.namespaces.length + change.tables.length + change.objects.length === 0)
+      return null
     const counters = change.objects.flatMap(({ oid, after }) =>
       after?.kind === 'sequence' && this.countsHere(oid) ? [[oid, this.counterOf(after)] as const] : [],
     )

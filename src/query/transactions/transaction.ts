@@ -166,7 +166,11 @@ export class Transaction implements ReadingTransaction {
     group.snapshot({ ...options, consistency, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
       if (typeof state === 'string') return done(clusterError(state))
       // M10: a shard is certain to have only the schema from before its barrier.
-      if (isShard && hosts.tables.definitions !== definitions && !this.#isEnded) {
+      if (
+        isShard &&
+        hosts.tables.definitions.permanentVersion !== definitions.permanentVersion &&
+        !this.#isEnded
+      ) {
         state.release()
         return this.start(isolation, options, done)
       }

@@ -6,6 +6,7 @@ import type { StatementCall } from '../call.ts'
 import { sharesByGrants } from '../privileges/holders.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { Transaction } from '../transactions/transaction.ts'
+import { applyOnCommit } from './on-commit.ts'
 import { finishPrivateTables } from './private-tables.ts'
 import { sendCommit } from './send-commit.ts'
 import { workOf } from './work.ts'
@@ -35,7 +36,11 @@ export function commitTransaction(
       done(null)
     })
   const refusal = transaction.commitRefusal()
+  const finish = (failure: FailedOutcome | null): void => {
+    if (failure !== null || call.session.temporarySchema === null) send(failure)
+    else applyOnCommit(workOf({ ...call, transaction }))(send)
+  }
   if (refusal !== null || state.writeSet.privateIds.length === 0 || transaction.isExactCopy)
-    return send(refusal && failed(refusal))
-  finishPrivateTables(workOf({ ...call, transaction }))(send)
+    return finish(refusal && failed(refusal))
+  finishPrivateTables(workOf({ ...call, transaction }))(finish)
 }

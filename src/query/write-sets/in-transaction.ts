@@ -2,6 +2,7 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
+import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { isDeadlock } from '../locks/lock-failures.ts'
@@ -51,7 +52,8 @@ export function inTransaction(
   }
   transaction.start(call.session.isolation, options, (error) => {
     if (error !== null) return end({ kind: 'error', error })
-    if (own.tables.definitions !== call.definitions) return end({ kind: 'again' })
+    if (visibleVersion({ ...call, definitions: own.tables.definitions }) !== visibleVersion(call))
+      return end({ kind: 'again' })
     runCatching(own, (inner, then) => runWithinLimits(inner, run, then), end)
   })
 }

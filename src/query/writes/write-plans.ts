@@ -4,6 +4,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
+import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { planWrite } from '../../sql/write-plan/plan-write.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { QueryHost } from '../host.ts'
@@ -29,9 +30,16 @@ export class WritePlans {
     if (planned.plan?.uses.triggers && !firesTriggers) return null
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
     for (const oid of planned.plan?.uses.drawsFrom ?? [])
-      if (!mayDrawFrom(call.actor, call.definitions, oid)) return null
+      if (!mayDrawFrom(call.actor, call.definitions, oid) || mayBeOfOtherSession(call, oid)) return null
     return planned.plan === null ? null : (planned as BoundPlan<PreparedWrite>)
   }
+}
+
+/** F11: a null `oid` stands for a computed one, which could be that of any sequence. */
+function mayBeOfOtherSession({ definitions, environment }: PlannedCall, oid: number | null): boolean {
+  return (oid === null ? definitions.objects : [definitions.objectByOid(oid)]).some(
+    (object) => object?.kind === 'sequence' && isOtherTemporary(environment, object.namespace),
+  )
 }
 
 /** Returns null for a SELECT, and for a write that needs something that write plans lack. */

@@ -5,6 +5,7 @@ import { collectionGc } from './collection-gc.ts'
 import { fileGc } from './file-gc.ts'
 import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
+import { temporaryGc } from './temporary-gc.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
 import { topicRetention } from './topic-retention.ts'
 import { leaseExpiry, ttlExpiryJobs } from './ttl-expiry.ts'
@@ -22,5 +23,6 @@ export function leaderJobs(state: AppliedState): LeaderJob[] {
     fileGc,
     ...inMetaGroup(topicRetention(state)),
     holderExpiry(state),
+    ...inMetaGroup(temporaryGc(state)),
   ]
 }

@@ -1,6 +1,7 @@
 /** Table lookup: resolves a table name, with suggestions if it is unknown. */
 
 import { nearestWord } from '../../lib/suggest.ts'
+import { permanentSchema } from '../ddl/permanent-schema.ts'
 import { CLASSIC, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
@@ -70,7 +71,7 @@ function nearestTable(resolution: NameResolution, schema: string, name: string):
   )
   if (near !== null) return `${printName(schema)}.${printName(near)}`
   const isClassic = environment.dialect === 'classic'
-  const namespaces = isClassic ? definitions.namespaces : schemasOf(resolution)
+  const namespaces = isClassic ? permanentSchema(definitions).namespaces : schemasOf(resolution)
   const other = namespaces.find((one) => definitions.table(one.name, name, environment.dialect) !== null)
   if (other === undefined) return null
   return `${printName(isClassic ? other.name : schemaName(definitions, other.name))}.${printName(name)}`

@@ -18,6 +18,7 @@ import { withDomainCopies } from './domain-columns.ts'
 import { withGeneration } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
+import { onCommitOf } from './temporary-rules.ts'
 
 /**
  * Throws SqlFailure. `id` is that of an existing table of this name, for comparison. A new table passes 0, and gets its
@@ -56,6 +57,7 @@ export function newTable(
     primaryKey: [],
     indexes: [],
     checks: [],
+    ...onCommitOf(statement, namespace),
     options,
     floorSeq: 0,
     expiredSeq: 0,

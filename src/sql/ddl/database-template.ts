@@ -36,6 +36,7 @@ import { systemNamespaces } from '../schema/system-tables.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
+import { permanentSchema } from './permanent-schema.ts'
 
 type Definition = TableDefinition | SchemaObject
 
@@ -50,7 +51,8 @@ export class DatabaseTemplate {
   readonly #ranks: ReadonlyMap<number, number>
 
   /** `environment` has the template as its database. Throws SqlFailure if that cannot be copied. */
-  constructor(definitions: Definitions, environment: SqlEnvironment, rowsOf: (id: number) => number) {
+  constructor(schema: Definitions, environment: SqlEnvironment, rowsOf: (id: number) => number) {
+    const definitions = permanentSchema(schema)
     this.#definitions = definitions
     this.#environment = environment
     this.#namespaces = schemasOf({ definitions, environment })

@@ -21,6 +21,7 @@ import {
 import { isPlainIndex } from '../schema/index-keys.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import { type NameResolution, targetNamespace } from '../schema/resolver.ts'
+import { isTemporaryObject } from '../schema/temporary.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { canReference } from '../types/referenced-values.ts'
@@ -110,7 +111,8 @@ function referencedTable(
   const isSelf =
     isNew &&
     matchName([table], name.name, inputs.environment.dialect) !== null &&
-    targetNamespace(resolution, name)?.name === table.namespace
+    (targetNamespace(resolution, name)?.name === table.namespace ||
+      (name.namespace === '' && isTemporaryObject(table)))
   const found = isSelf ? table : findRelation(resolution, name)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], name.at)
   refuseMaterializedView(found, name.at)

@@ -4,6 +4,7 @@ import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CreateTableSyntax, OptionSyntax } from '../parser/syntax.ts'
+import { ON_COMMIT } from '../parser/temporary.ts'
 import type { NamespaceDefinition, TableKind, TableOptions } from '../schema/definition.ts'
 import { ACCESS_LEVELS, COMPRESSIONS, type TableDefinition } from '../schema/definition.ts'
 
@@ -89,7 +90,7 @@ export function newTableOptions(
   const made = tableOptions(
     kind,
     first,
-    options.filter(({ name }) => name !== 'type'),
+    options.filter(({ name }) => name !== 'type' && name !== ON_COMMIT),
   )
   if (kind !== 'stream' || made.ttlSeconds > 0) return made
   throw new SqlFailure('INVALID_OPTION', ["STREAM tables must specify 'TTL_SECONDS'"], at)

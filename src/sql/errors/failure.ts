@@ -36,6 +36,7 @@ import { sessionErrors } from './subjects/sessions.ts'
 import { stringErrors } from './subjects/strings.ts'
 import { syntaxErrors } from './subjects/syntax.ts'
 import { tableErrors } from './subjects/tables.ts'
+import { temporaryErrors } from './subjects/temporary.ts'
 import { textSearchErrors } from './subjects/text-search.ts'
 import { timeErrors } from './subjects/times.ts'
 import { topicErrors } from './subjects/topics.ts'
@@ -70,6 +71,7 @@ const forms = {
   ...tableErrors,
   ...namespaceErrors,
   ...objectErrors,
+  ...temporaryErrors,
   ...viewErrors,
   ...triggerDefinitionErrors,
   ...sequenceErrors,

@@ -15,7 +15,7 @@ import { defineSet, type SetCall, type SetFunction, type SetRows } from '../func
 import { plainCall } from '../parser/calls.ts'
 import { isExtensionFunction } from '../parser/operands.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
-import { lookUpNamespace } from '../schema/resolver.ts'
+import { lookUp, lookUpNamespace } from '../schema/resolver.ts'
 import {
   PSEUDO_TYPES,
   type RoutineSignature,
@@ -126,6 +126,12 @@ function refuseUnmatched(
     throw new SqlFailure('NOT_SUPPORTED', [`${what} in a call of ${name}()`, ''], at)
   }
   if (schema === '') refuseUnsupportedFunction(name, at, 'postgres')
+  const type =
+    definitions && types.length === 1
+      ? lookUp({ definitions, environment }, { namespace: schema, name, at })
+      : null
+  if (type?.kind === 'domain')
+    throw new SqlFailure('NOT_SUPPORTED', ['a cast to a domain that is written as a call', 'use CAST'], at)
   refuseCipher({ definitions, environment }, name, schema, at)
   throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [shown], at)
 }

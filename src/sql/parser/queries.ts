@@ -23,6 +23,7 @@ import {
   type WithClause,
 } from './query-syntax.ts'
 import { parseTableTarget } from './table-target.ts'
+import { takeTemporary, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
 
 export const NO_TABLES: WithClause = { with: [], isRecursive: false }
@@ -242,10 +243,12 @@ function parseSelect(reader: TokenReader): SelectSyntax {
 
 function parseInto(reader: TokenReader): QualifiedName {
   const isModifier = /^(temp|temporary|unlogged|local|global)$/.test(reader.word)
-  if (isModifier && !AFTER_ITEMS.has(reader.peek()) && reader.peek() !== '.' && reader.kindAt() !== END)
+  const hasModifier =
+    isModifier && !AFTER_ITEMS.has(reader.peek()) && reader.peek() !== '.' && reader.kindAt() !== END
+  if (hasModifier && !takeTemporary(reader))
     reader.unsupported(`SELECT INTO ${reader.word.toUpperCase()}`, 'use an ordinary table')
   reader.take('table')
-  return reader.qualified()
+  return hasModifier ? temporaryName(reader.qualified()) : reader.qualified()
 }
 
 function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {

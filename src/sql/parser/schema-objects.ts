@@ -5,15 +5,18 @@ import { parseOptions, parseValue } from './options.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade, parseTables } from './tables.ts'
+import { takeCreateTemporary, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Returns null if another statement follows. */
 export function parseObjectStatement(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
   if (reader.dialect !== 'postgres') return null
-  if (reader.takeAll('create sequence') || reader.takeAll('create unlogged sequence')) {
+  const isTemporary = takeCreateTemporary(reader, 'create', 'sequence')
+  if (isTemporary || reader.takeAll('create sequence') || reader.takeAll('create unlogged sequence')) {
     const ifNotExists = reader.takeAll('if not exists')
-    const name = reader.qualified('a sequence name')
+    const written = reader.qualified('a sequence name')
+    const name = isTemporary ? temporaryName(written) : written
     return { kind: 'create sequence', name, ifNotExists, settings: parseSequenceOptions(reader), at }
   }
   if (reader.takeAll('alter sequence')) {

@@ -34,6 +34,7 @@ import {
 } from './storages.ts'
 import type { ExplainOptions, StatementSyntax } from './syntax.ts'
 import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
+import { takeTemporary } from './temporary.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseTopicStatement } from './topics.ts'
 import { parseTriggerStatement } from './triggers.ts'
@@ -171,6 +172,7 @@ function isUserNext(reader: TokenReader): boolean {
 function parseCreate(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.advance()
+  if (takeTemporary(reader)) return parseCreateTable(reader, at, true)
   // P26: UNLOGGED is a storage option. Every table is logged and replicated.
   reader.take('unlogged')
   if (isUserNext(reader)) return parseCreateUser(reader, at)

@@ -13,6 +13,7 @@ import type {
   StatementSyntax,
 } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
+import { parseOnCommit, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
 
 const KINDS = ['user', 'shared', 'stream'] as const
@@ -20,11 +21,11 @@ const LIKE_OPTIONS =
   'comments compression constraints defaults generated identity indexes statistics storage'.split(' ')
 
 /** Called after CREATE. */
-export function parseCreateTable(reader: TokenReader, at: number): CreateTableSyntax {
+export function parseCreateTable(reader: TokenReader, at: number, isTemporary = false): CreateTableSyntax {
   const tableKind = KINDS.find((kind) => reader.take(kind)) ?? ''
   reader.expect('table')
   const ifNotExists = reader.takeAll('if not exists')
-  const table = reader.qualified()
+  const table = isTemporary ? temporaryName(reader.qualified()) : reader.qualified()
   const columns: ColumnSyntax[] = []
   const constraints: ConstraintSyntax[] = []
   if (['as', 'with', 'without', 'using', 'tablespace', 'on'].includes(reader.word) || isNameListNext(reader))
@@ -126,7 +127,7 @@ export function parseTableOptions(reader: TokenReader): OptionSyntax[] {
     )
       continue
     else {
-      const option = parseLegacyClause(reader)
+      const option = parseOnCommit(reader) ?? parseLegacyClause(reader)
       if (option === null) break
       options.push(option)
     }

@@ -2,6 +2,7 @@
 
 import { END } from './lexer.ts'
 import type { StatementSyntax } from './syntax.ts'
+import { takeCreateTemporary } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
 
 type Hints = Readonly<Record<string, string>>
@@ -14,6 +15,7 @@ const TWO_PHASES = 'use COMMIT or ROLLBACK'
 const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
 export const PG_KALAM = "connect to Kvorum's PostgreSQL port instead of going through another server"
 const FOREIGN = `there are no foreign tables; to replace pg_kalam, ${PG_KALAM}`
+const TEMPORARY = 'the postgres dialect has temporary tables, views and sequences'
 const CURSORS = 'run the SELECT directly, and use LIMIT to read it in pages'
 const LISTS = 'use a CHECK constraint to restrict a column to a list of values'
 
@@ -40,8 +42,8 @@ const OBJECTS: Hints = {
   statistics: HOUSEKEEPING,
   database: 'use CREATE NAMESPACE to group tables',
   tablespace: 'use CREATE STORAGE to choose where the Parquet files of tables are written',
-  temp: 'use CREATE TABLE, and drop the table when you no longer need it',
-  temporary: 'use CREATE TABLE, and drop the table when you no longer need it',
+  temp: TEMPORARY,
+  temporary: TEMPORARY,
   local: '',
   global: '',
   unlogged: 'all tables are logged and replicated',
@@ -130,6 +132,7 @@ export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
   const keyword = word === 'create' || word === 'alter' || word === 'drop' ? word : ''
   if (reader.dialect === 'postgres' && reader.peek() === 'unlogged' && reader.peek(2) === 'table') return null
+  if (reader.dialect === 'postgres' && isTemporaryTableNext(reader)) return null
   const first = keyword === '' ? 0 : reader.peek() === 'or' ? 3 : 1
   const hints = keyword === '' ? STATEMENTS : OBJECTS
   const found = findWords(reader, first, hints)
@@ -144,6 +147,13 @@ export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
     hint,
     at,
   }
+}
+
+function isTemporaryTableNext(reader: TokenReader): boolean {
+  const { at } = reader
+  const isNext = takeCreateTemporary(reader, 'create', 'table')
+  reader.moveTo(at)
+  return isNext
 }
 
 /** The actions of a rule and the body of BEGIN ATOMIC contain semicolons. */

@@ -1,10 +1,11 @@
 /** Grammar of CREATE, ALTER and DROP VIEW. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { NameStatementSyntax, ViewChange, ViewSyntax } from './name-syntax.ts'
+import type { CreateViewSyntax, NameStatementSyntax, ViewChange, ViewSyntax } from './name-syntax.ts'
 import { parseOptions } from './options.ts'
 import type { OptionSyntax } from './syntax.ts'
 import { parseCascade, selectInto } from './tables.ts'
+import { takeCreateTemporary, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Returns null if another statement follows. */
@@ -12,6 +13,11 @@ export function parseViewStatement(reader: TokenReader): NameStatementSyntax | n
   const { at } = reader
   const isReplace = reader.takeAll('create or replace view')
   if (isReplace || reader.takeAll('create view')) return parseCreateView(reader, isReplace, at)
+  for (const words of ['create', 'create or replace']) {
+    if (!takeCreateTemporary(reader, words, 'view')) continue
+    const statement = parseCreateView(reader, words !== 'create', at)
+    return { ...statement, view: temporaryName(statement.view) }
+  }
   if (reader.takeAll('alter view')) {
     const ifExists = reader.takeAll('if exists')
     return {
@@ -30,7 +36,7 @@ export function parseViewStatement(reader: TokenReader): NameStatementSyntax | n
   return { kind: 'drop view', views, ifExists, isRestrict, isCascade: parseCascade(reader), at }
 }
 
-function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): NameStatementSyntax {
+function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): CreateViewSyntax {
   const view = reader.qualified('a view name')
   const columns = reader.is('(') ? reader.names() : []
   const options = reader.dialect === 'postgres' && reader.take('with') ? parseOptions(reader) : []

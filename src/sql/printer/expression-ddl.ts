@@ -10,7 +10,7 @@ import { SqlTokens } from '../parser/lexer.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
 import { type ExtensionName, extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { isGateway } from '../schema/gateway-expressions.ts'
-import { schemaName } from '../schema/namespace-names.ts'
+import { printedSchema } from '../schema/temporary.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
 import { declaredOid, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { postgresText } from '../types/postgres/text-form.ts'
@@ -44,7 +44,7 @@ export class DdlPrinter {
   }
 
   qualified({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
-    const schema = this.dialect === 'postgres' ? schemaName(this.#definitions, namespace) : namespace
+    const schema = this.dialect === 'postgres' ? printedSchema(this.#definitions, namespace) : namespace
     return `${printName(schema)}.${printName(name)}`
   }
 

@@ -11,6 +11,7 @@ import {
 } from '../schema/definition.ts'
 import { hasDatabase } from '../schema/namespace-names.ts'
 import type { RoleDefinition, SchemaObject } from '../schema/objects.ts'
+import { isTemporaryNamespace } from '../schema/temporary.ts'
 import {
   DATABASE_OWNER_ROLE,
   maskOf,
@@ -28,6 +29,7 @@ const CONNECT = maskOf('connect')
 const USAGE = maskOf('usage')
 
 const CREATE = maskOf('create')
+const TEMPORARY = maskOf('temporary')
 
 const cache = new WeakMap<Definitions, Map<number, RolePrivileges>>()
 const cacheOfAuthors = new WeakMap<Definitions, Map<number, RolePrivileges>>()
@@ -124,7 +126,10 @@ export class RolePrivileges {
     let mask = this.#masks.get(namespace)
     if (mask === undefined) {
       const schema = securableSchema(this.definitions.namespace(namespace.name, 'postgres') ?? namespace)
-      mask = this.mayConnect(schema.database) ? this.directlyOn(schema) : 0
+      if (!this.mayConnect(schema.database)) mask = 0
+      else if (!isTemporaryNamespace(namespace.name)) mask = this.directlyOn(schema)
+      // F11: only its own session can name a temporary schema.
+      else mask = (this.onDatabase(schema.database) & TEMPORARY) === 0 ? USAGE : USAGE | CREATE
       this.#masks.set(namespace, mask)
     }
     return mask

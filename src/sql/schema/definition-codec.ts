@@ -160,6 +160,7 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   defersKeys: [14, BOOLEAN],
   access: [15, ACCESS, 'note'],
   rowSecurity: [16, ROW_SECURITY],
+  onCommit: [17, oneOf(['delete', 'drop'])],
   materialized: [23, recordOf<Materialization>({ query: [1, CONDITION], isPopulated: [2, BOOLEAN] })],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {

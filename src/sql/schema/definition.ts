@@ -258,6 +258,8 @@ export interface TableDefinition extends Numbered {
   readonly rowSecurity?: RowSecurity
   /** F12: it is a materialized view. From cluster version 17 on. */
   readonly materialized?: Materialization
+  /** F11: ON COMMIT DELETE ROWS or DROP, for a temporary table. From cluster version 17 on. */
+  readonly onCommit?: 'delete' | 'drop'
   readonly options: TableOptions
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
@@ -306,8 +308,12 @@ export function isMember(definition: TableDefinition | SchemaObject): definition
 
 /** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
 export interface Definitions {
-  /** Increases with every change. */
+  /** Increases with every change, except for those of temporary objects that concern nobody else (F11). */
   readonly epoch: number
+  /** F11: the same object in all schemas that differ only in temporary objects and reserved OIDs. */
+  readonly permanentVersion: object
+  /** The same object for as long as the namespace and its members are unchanged. Null if it does not exist. */
+  versionOf(namespace: string): object | null
   /** F2: the epoch of the last committed change that could outdate a route or an authorization (rules-epoch.ts). */
   readonly rulesEpoch: number
   readonly tableCount: number

@@ -48,7 +48,11 @@ export function databaseOid(definitions: Definitions, database: string): number 
 export function namespaceName(database: string, schema: string): string {
   const name = canonicalDatabase(database)
   if (name === DEFAULT_DATABASE && !schema.includes('.')) return schema
-  return `${name.replaceAll('%', '%25').replaceAll('.', '%2E')}.${schema}`
+  return databasePrefix(name) + schema
+}
+
+export function databasePrefix(database: string): string {
+  return `${database.replaceAll('%', '%25').replaceAll('.', '%2E')}.`
 }
 
 export function databaseOf(namespace: string): string {

@@ -2,6 +2,7 @@
 
 import { columnsOf } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import type { Definitions } from './definition.ts'
 import { typeDependency } from './needed-objects.ts'
 import type { Dependency, SchemaObject, TopicSource } from './objects.ts'
 import { COMPOSITE_OIDS, consecutive } from './oids.ts'
@@ -62,6 +63,13 @@ export function oidsOfObject(object: SchemaObject): readonly number[] {
 
 export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
   return objectKindOf(object).needs?.(object) ?? []
+}
+
+/** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
+export function isIndependent(object: SchemaObject | null, definitions: Definitions): boolean {
+  if (object === null || definitions.objectByOid(object.oid) !== null) return false
+  const needsTable = dependenciesOf(object).some(({ oid }) => definitions.tableByOid(oid) !== null)
+  return objectKindOf(object).isIndependent === true && !needsTable
 }
 
 function typeDependencies(type: SqlType): readonly Dependency[] {

@@ -24,8 +24,9 @@ import {
   PUBLIC_SCHEMA,
   schemaName,
 } from './namespace-names.ts'
-import { isTypeObject } from './objects.ts'
+import { isTypeObject, ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from './objects.ts'
 import { systemNamespaces } from './system-tables.ts'
+import { isOtherTemporary, isTemporaryNamespace, ownTemporary, PG_TEMP } from './temporary.ts'
 
 export interface NameResolution {
   readonly definitions: Definitions
@@ -35,7 +36,19 @@ export interface NameResolution {
 }
 
 /** The namespace that a schema name refers to. The system namespaces are part of every database. */
-export function lookUpNamespace(
+export function lookUpNamespace(resolution: NameResolution, schema: string): NamespaceDefinition | null {
+  if (namesOwnTemporary(resolution, schema)) return ownTemporary(resolution)
+  const found = lookUpAnyNamespace(resolution, schema)
+  return found !== null && isTemporaryNamespace(found.name) ? null : found
+}
+
+function namesOwnTemporary({ environment: { dialect, temporary } }: NameResolution, schema: string): boolean {
+  return (
+    dialect === 'postgres' && (schema === PG_TEMP || temporary?.namespace.endsWith(`.${schema}`) === true)
+  )
+}
+
+function lookUpAnyNamespace(
   { definitions, environment }: NameResolution,
   schema: string,
 ): NamespaceDefinition | null {
@@ -56,7 +69,7 @@ export function lookUpNamespace(
 export function schemasOf({ definitions, environment }: NameResolution): readonly NamespaceDefinition[] {
   const database = canonicalDatabase(environment.database)
   const isGone = ({ name, isDropped }: NamespaceDefinition): boolean =>
-    isDropped === true && definitions.membersOf(name).length === 0
+    isOtherTemporary(environment, name) || (isDropped === true && definitions.membersOf(name).length === 0)
   return definitions.namespaces.filter((each) => databaseOf(each.name) === database && !isGone(each))
 }
 
@@ -74,9 +87,9 @@ export function searchedFor(resolution: NameResolution, name: QualifiedName): re
     return named === null ? [] : [named]
   }
   const path = pathNamespaces(resolution)
-  const catalog =
-    resolution.environment.dialect === 'postgres' ? lookUpNamespace(resolution, PG_CATALOG) : null
-  return catalog === null || path.includes(catalog) ? path : [catalog, ...path]
+  if (resolution.environment.dialect !== 'postgres') return path
+  const implicit = [ownTemporary(resolution), lookUpNamespace(resolution, PG_CATALOG)]
+  return [...implicit.flatMap((each) => (each === null || path.includes(each) ? [] : each)), ...path]
 }
 
 /** `classic` ignores the first of three parts unless it names a database, as it always has. */
@@ -99,13 +112,30 @@ export function lookUp(
   if (name.oid !== undefined)
     return definitions.tableByOid(name.oid) ?? (definitions.objectByOid(name.oid) as NamespaceMember | null)
   let first: NamespaceMember | null = null
+  let foreign: NamespaceMember | null = null
   for (const namespace of searchedFor(resolution, name)) {
     const member = definitions.member(namespace.name, name.name, environment.dialect)
     if (member === null || !accepts(member)) continue
-    if (environment.dependsOn?.some(({ oid }) => oid === member.oid) ?? true) return member
+    // F26: preferring either one could let a statement read or drop another table than its author meant.
+    if (foreign !== null)
+      throw new SqlFailure('TEMPORARY_SHADOWS', [name.name, schemaName(definitions, namespace.name)], name.at)
+    if (isTemporaryOfOtherRole(resolution, member)) foreign = member
+    else if (environment.dependsOn?.some(({ oid }) => oid === member.oid) ?? true) return member
     first ??= member
   }
   return first
+}
+
+/** Everyone may trust what an administrator has created. Stored text knows by OID what it means. */
+function isTemporaryOfOtherRole(
+  { definitions, environment }: NameResolution,
+  member: NamespaceMember,
+): boolean {
+  const { temporary, dependsOn } = environment
+  if (member.namespace !== temporary?.namespace || dependsOn !== undefined) return false
+  const { owner = ROOT_AUTHOR } = member.access ?? {}
+  const name = owner === SERVICE_AUTHOR ? SERVICE_ROLE : definitions.objectByOid(owner)?.name
+  return owner !== ROOT_AUTHOR && name !== temporary.owner
 }
 
 /** The table, view or sequence of this name. */
@@ -151,12 +181,26 @@ export function targetNamespace(
   return (name.namespace === '' ? pathNamespaces(resolution) : searchedFor(resolution, name))[0]
 }
 
+/** F11: whether CREATE would put `name` into the session's temporary schema, which need not exist yet. */
+export function isTemporaryTarget(
+  resolution: NameResolution,
+  { namespace }: Pick<QualifiedName, 'namespace'>,
+): boolean {
+  const schemas = namespace === '' ? resolution.environment.searchPath : [namespace]
+  const first = schemas.find(
+    (schema) => namesOwnTemporary(resolution, schema) || lookUpNamespace(resolution, schema) !== null,
+  )
+  return first !== undefined && namesOwnTemporary(resolution, first)
+}
+
 /** Like targetNamespace(). Throws SqlFailure if there is none, or if it is a system namespace. */
 export function creationNamespace(
   resolution: NameResolution,
   name: QualifiedName,
   at = name.at,
 ): NamespaceDefinition {
+  if (isTemporaryTarget(resolution, name) && ownTemporary(resolution) === null)
+    throw new SqlFailure('NOT_SUPPORTED', ['putting this object into a temporary schema', ''], name.at)
   const found = targetNamespace(resolution, name)
   if (found !== undefined && !systemNamespaces.has(found.name)) {
     const isPlain = aliasMode(resolution.definitions, searchedName(resolution, name)) === 'postgresql'
@@ -168,7 +212,6 @@ export function creationNamespace(
   if (isBuiltInTemplate(resolution.definitions, resolution.environment.database))
     throw new SqlFailure('BUILT_IN_TEMPLATE', [], name.at)
   if (name.namespace === '') throw new SqlFailure('NO_SCHEMA_SELECTED', [], name.at)
-  if (name.namespace === 'pg_temp') throw new SqlFailure('NOT_SUPPORTED', ['a temporary object', ''], name.at)
   throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
 }
 

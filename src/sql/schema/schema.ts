@@ -17,8 +17,9 @@ import {
 } from './definition.ts'
 import { finalDefinition, type SchemaApplyContext, seqsOf } from './final-definition.ts'
 import { NameMap } from './name-map.ts'
+import { entryOf, type NamespaceEntry, systemEntries } from './namespace-entry.ts'
 import { encodeObject } from './object-codec.ts'
-import { dependenciesOf, objectKindOf, oidsOfObject } from './object-kinds.ts'
+import { isIndependent, oidsOfObject } from './object-kinds.ts'
 import type {
   DatabaseDefinition,
   RoleDefinition,
@@ -45,7 +46,8 @@ import {
   parentsOf,
   routineKey,
 } from './schema-keys.ts'
-import { systemNamespaces } from './system-tables.ts'
+import { isTemporaryNamespace } from './temporary.ts'
+import { changesPermanent, isSelfContained, isTemporaryChange, permanentPart } from './temporary-changes.ts'
 
 /** What a change stores for each definition that it carries. */
 interface Completion {
@@ -74,34 +76,23 @@ export interface SavedObjects {
 const NO_TABLES: readonly TableDefinition[] = []
 const NO_OBJECTS: SavedObjects = { nextOid: 0, objectEpoch: 0, rulesEpoch: 0, objects: [] }
 
-interface NamespaceEntry extends Named {
-  readonly definition: NamespaceDefinition
-  readonly members: NameMap<NamespaceMember>
-}
-
 type Versions = readonly TableDefinition[]
 
 /** The versions kept per table for DESCRIBE … HISTORY, as long as all definitions stay below HISTORY_BYTES. */
 const VERSIONS_MAX = 100
 const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 
-const systemEntries = new NameMap<NamespaceEntry>()
-for (const { definition, tables } of systemNamespaces.values()) {
-  const members = new NameMap<NamespaceMember>()
-  for (const table of tables.values()) members.set(table)
-  systemEntries.set(entryOf(definition, members))
-}
-
 /** Immutable once it is returned: a change modifies a copy, which shares all that stays the same. */
 export class Schema implements Definitions, SavedObjects {
-  readonly epoch: number
+  epoch: number
+  permanentVersion: object = {}
   #objectEpoch: number
   #rulesEpoch: number
   #nextOid: number
   #bytes: number
   #group: GroupIdentity
   #namespaceCount: number
-  /** The number of definitions that have an owner or grants. */
+  /** The number of permanent definitions that have an owner or grants. */
   #accessCount: number
   readonly #namespaces: NameMap<NamespaceEntry>
   readonly #databases: SharedMap<string, DatabaseDefinition>
@@ -223,6 +214,10 @@ export class Schema implements Definitions, SavedObjects {
     return this.#find(name, dialect)?.definition ?? null
   }
 
+  versionOf(namespace: string): object | null {
+    return this.#namespaces.get(namespace, 'postgres')
+  }
+
   database(name: string): DatabaseDefinition | null {
     return this.#databases.get(name) ?? null
   }
@@ -333,10 +328,13 @@ export class Schema implements Definitions, SavedObjects {
     })
     if (typeof changed === 'string') return changed
     const next = changed.schema
-    const isOfPrivileges = changesPrivileges(change, this)
+    const isTemporary = isTemporaryChange(change, this)
+    if (isTemporary && next.#nextOid === this.#nextOid && isSelfContained(change, this))
+      [next.epoch, next.#objectEpoch] = [this.epoch, this.#objectEpoch]
+    const isOfPrivileges = !isTemporary && changesPrivileges(change, this)
     // F24: a schema change that was authorized before must be planned again.
     if (isOfPrivileges) next.#objectEpoch = next.epoch
-    if (isOfPrivileges || changesRules(change, this, next)) next.#rulesEpoch = next.epoch
+    if (isOfPrivileges || (!isTemporary && changesRules(change, this, next))) next.#rulesEpoch = next.epoch
     // A pending change must always be able to end. Both of its definitions were counted when it began.
     const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
     return endsPending ? changed : (next.excess(this) ?? changed)
@@ -361,10 +359,11 @@ export class Schema implements Definitions, SavedObjects {
     const next = new Schema(this.epoch + 1, this)
     next.#objectEpoch = next.epoch
     next.#nextOid += count
+    next.permanentVersion = this.permanentVersion
     return next
   }
 
-  /** M7: the change that takes a shard from `earlier` to this schema; null if no definition differs. */
+  /** M7: the change that takes a shard from `earlier` to this schema; null if no permanent definition differs. */
   changesSince(earlier: Schema): Required<SchemaChange> | null {
     const namespaces = this.#namespaces
       .changesSince(earlier.#namespaces)
@@ -377,9 +376,9 @@ export class Schema implements Definitions, SavedObjects {
     const objects = this.#objectsByOid
       .keysChangedSince(earlier.#objectsByOid)
       .map((oid) => ({ oid, after: this.objectByOid(oid) }))
-    if (namespaces.length + tables.length + objects.length === 0) return null
+    const change = permanentPart({ namespaces, tables, objects }, earlier)
     const { epoch, objectEpoch, rulesEpoch, nextOid } = this
-    return { namespaces, tables, objects, epoch, recorded: { epoch, objectEpoch, rulesEpoch, nextOid } }
+    return change && { ...change, epoch, recorded: { epoch, objectEpoch, rulesEpoch, nextOid } }
   }
 
   /** M8: only the values that depend on `_seq` are the shard's own. */
@@ -413,7 +412,8 @@ export class Schema implements Definitions, SavedObjects {
   #replaced(change: SchemaChange, complete: Completion): ChangedSchema | SchemaRefusal {
     const { namespaces, tables, objects = [] } = change
     const next = new Schema(this.epoch + 1, this)
-    if (!objects.every(({ after }) => this.#isIndependent(after))) next.#objectEpoch = next.epoch
+    if (!changesPermanent(change, this)) next.permanentVersion = this.permanentVersion
+    if (!objects.every(({ after }) => isIndependent(after, this))) next.#objectEpoch = next.epoch
     for (const { name, before, after } of namespaces) {
       const old = next.#namespaces.clashWith(after ?? { name, dialect: 'postgres' })
       if ((old?.definition.revision ?? 0) !== before) return 'again'
@@ -452,15 +452,8 @@ export class Schema implements Definitions, SavedObjects {
     )
   }
 
-  /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
-  #isIndependent(object: SchemaObject | null): boolean {
-    if (object === null || this.objectByOid(object.oid) !== null) return false
-    const { isIndependent = false } = objectKindOf(object)
-    return isIndependent && dependenciesOf(object).every(({ oid }) => this.tableByOid(oid) === null)
-  }
-
   #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
-    if (old === null) this.#namespaceCount++
+    if (old === null) this.#namespaceCount += Number(!isTemporaryNamespace(definition.name))
     else this.#namespaces.delete(old.name)
     this.#bytes += namespaceBytes(definition) - namespaceBytes(old?.definition)
     this.#accessCount += Number(hasAccess(definition)) - Number(hasAccess(old?.definition))
@@ -472,7 +465,7 @@ export class Schema implements Definitions, SavedObjects {
     const old = this.#namespaces.get(name, 'postgres')
     if (old === null) return true
     this.#namespaces.delete(old.name)
-    this.#namespaceCount--
+    this.#namespaceCount -= Number(!isTemporaryNamespace(old.name))
     this.#bytes -= namespaceBytes(old.definition)
     this.#accessCount -= Number(hasAccess(old.definition))
     return old.members.isEmpty
@@ -526,7 +519,7 @@ export class Schema implements Definitions, SavedObjects {
 
   #register(definition: TableDefinition | SchemaObject, oids: readonly number[]): boolean {
     for (const oid of oids) this.#byOid.set(oid, definition)
-    this.#accessCount += Number(hasAccess(definition))
+    this.#accessCount += Number(hasAccess(definition) && !isTemporaryNamespace(definition.namespace))
     if (definition.kind === 'role') {
       const isFree = this.role(definition.name) === null
       this.#roles.set(definition.name, definition)
@@ -558,7 +551,7 @@ export class Schema implements Definitions, SavedObjects {
 
   #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
     for (const oid of oids) this.#byOid.delete(oid)
-    this.#accessCount -= Number(hasAccess(definition))
+    this.#accessCount -= Number(hasAccess(definition) && !isTemporaryNamespace(definition.namespace))
     if (definition.kind === 'role') this.#roles.delete(definition.name)
     else if (definition.kind === 'database') this.#databases.delete(definition.name)
     else if (definition.kind === 'topic') this.#topics.delete(indexKey(definition.namespace, definition.name))
@@ -592,8 +585,4 @@ export class Schema implements Definitions, SavedObjects {
     const [now, then] = [sizes(this), sizes(before)]
     return SCHEMA_LIMITS.find((name) => now[name] > limits[name] && now[name] > then[name]) ?? null
   }
-}
-
-function entryOf(definition: NamespaceDefinition, members: NameMap<NamespaceMember>): NamespaceEntry {
-  return { name: definition.name, ...namedIn(definition.dialect ?? 'classic'), definition, members }
 }

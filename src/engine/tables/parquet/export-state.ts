@@ -9,6 +9,7 @@ import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { firstOwnNumber, type GroupIdentity, META_GROUP } from '../../../protocol/shards.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { isTemporaryNamespace } from '../../../sql/schema/temporary.ts'
 import { textAtLevel } from '../../legacy-errors.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
 import { ChangedDirectories } from './changed-directories.ts'
@@ -267,6 +268,8 @@ export class ExportState {
     const change = this.schemaJobOf(tableId)
     if (change !== null)
       this.putJob({ ...change, state: 'cancelled', message: 'the table was dropped' }, stampMs)
+    // F11: it has no files, and its jobs would push all others out of the history.
+    if (isTemporaryNamespace(namespace)) return
     const directory = this.directoryOf(tableId)
     const folder = directory?.folder ?? ''
     const job = { kind: 'cleanup', tableId, namespace, table: name, folder } as const

@@ -7,6 +7,7 @@ import { isSameEnvironment } from '../../../sql/environment.ts'
 import type { EvalFrame, Evaluate } from '../../../sql/expression/expression.ts'
 import type { EmbeddedSql, PlType } from '../../../sql/plpgsql/syntax.ts'
 import type { Definitions } from '../../../sql/schema/definition.ts'
+import { visibleVersion } from '../../../sql/schema/temporary.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { StatementCall } from '../../call.ts'
 import type { GatewayContext } from '../../gateway-context.ts'
@@ -20,7 +21,8 @@ const ENTRY_BYTES = 1_024
 
 export type BindingScope = Pick<StatementCall, 'definitions' | 'environment' | 'actor'>
 
-let cache = new WeakMap<Definitions, Bindings[]>()
+/** By visibleVersion(). */
+let cache = new WeakMap<object, Bindings[]>()
 let cachedBytes = 0
 
 export class Bindings {
@@ -50,7 +52,8 @@ export function bindingsOf(scope: BindingScope): Bindings {
     cache = new WeakMap()
     cachedBytes = 0
   }
-  const variants = cache.get(scope.definitions) ?? []
+  const version = visibleVersion(scope)
+  const variants = cache.get(version) ?? []
   for (const known of variants)
     if (
       privilegeKey(known.actor) === privilegeKey(scope.actor) &&
@@ -59,7 +62,7 @@ export function bindingsOf(scope: BindingScope): Bindings {
       return known
   const bindings = new Bindings(scope)
   bindings.count()
-  cache.set(scope.definitions, [bindings, ...variants.slice(0, VARIANTS_MAX - 1)])
+  cache.set(version, [bindings, ...variants.slice(0, VARIANTS_MAX - 1)])
   return bindings
 }
 

@@ -18,6 +18,7 @@ import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'
 import { dropTable } from '../../schema/tables.ts'
+import { mayBeTemporary } from '../../schema/temporary-objects.ts'
 import { alterTrigger, createTrigger, dropTrigger } from '../../schema/triggers.ts'
 import { alterType, createType } from '../../schema/types.ts'
 import { alterView, createView, dropView } from '../../schema/views.ts'
@@ -111,7 +112,7 @@ export const SCHEMA_ROWS = {
     takesSnapshot: ({ contents }) => contents !== undefined,
     audit: { targets: ({ table }) => [table], of: 'new object' },
     uses: createTableUses,
-    run: createAnyTable,
+    run: mayBeTemporary(({ table }) => table, createAnyTable),
   },
   'alter table': {
     role: 'none',
@@ -175,7 +176,7 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     audit: { targets: ({ view }) => [view], of: 'new object' },
     uses: ({ view, isReplace }) => (isReplace ? [{ name: view, use: 'alter' }] : []),
-    run: createView,
+    run: mayBeTemporary(({ view }) => view, createView),
   },
   'alter view': {
     role: ['service', 'alter views'],
@@ -212,7 +213,7 @@ export const SCHEMA_ROWS = {
     role: ['service', 'create sequences'],
     audit: { ...BY_NAME, of: 'new object' },
     uses: ({ settings }) => ownerUses(settings),
-    run: createSequence,
+    run: mayBeTemporary(({ name }) => name, createSequence),
   },
   'alter sequence': {
     ...OBJECT,
@@ -231,7 +232,7 @@ export const SCHEMA_ROWS = {
     ...OBJECT,
     role: ['service', 'create types'],
     audit: { ...BY_NAME, of: 'new object' },
-    run: createType,
+    run: mayBeTemporary(({ name }) => name, createType),
   },
   // It changes every table that uses the type, whatever its access level.
   'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
@@ -245,7 +246,7 @@ export const SCHEMA_ROWS = {
     ...OBJECT,
     role: ['service', 'create domains'],
     audit: { ...BY_NAME, of: 'new object' },
-    run: createDomain,
+    run: mayBeTemporary(({ name }) => name, createDomain),
   },
   'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
   'drop domain': {

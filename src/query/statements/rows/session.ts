@@ -7,6 +7,7 @@ import type { QueryHost } from '../../host.ts'
 import { LOCKING_PRIVILEGES } from '../../privileges/object-access.ts'
 import { messageResult, type StatementCallback } from '../../runtime/outcome.ts'
 import { set } from '../../schema/session-settings.ts'
+import { discardTemporary } from '../../schema/temporary-objects.ts'
 import { WIDE_STATEMENTS } from '../../session/setting-table.ts'
 import { analyze } from '../../session-statements/analyze.ts'
 import { deallocate, discardAll } from '../../session-statements/discard.ts'
@@ -120,7 +121,7 @@ export const SESSION_ROWS = {
     ...UTILITY,
     ...immediate('DISCARD SEQUENCES', ({ session }) => session.sequenceValues.clear()),
   },
-  'discard temp': { ...UTILITY, ...immediate('DISCARD TEMP'), isConnectionAction: true },
+  'discard temp': { ...UTILITY, run: discardTemporary },
   vacuum: {
     ...UTILITY,
     run: analyze,

@@ -2,6 +2,7 @@
 
 import { plainHost, splitHostPort } from '../../../lib/host-port.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { isOtherTemporary, ownTemporary } from '../../schema/temporary.ts'
 import { readInet } from '../../types/inet.ts'
 import type { Value } from '../../types/value.ts'
 import { define, type SqlFunction, strict } from '../function.ts'
@@ -71,10 +72,13 @@ export const serverSet: FunctionSet = {
     columnSize,
     ...WAL_POSITIONS,
     walFunction(3413, 'pg_wal_lsn_diff', 'text text -> numeric'),
-    // No node is a standby, and there are no temporary tables and no compiler.
+    // No node is a standby, and there is no compiler.
     constant(3414, 'pg_last_xact_replay_timestamp', '-> datetime', null),
-    constant(3415, 'pg_my_temp_schema', '-> oid', 0),
-    constant(3416, 'pg_is_other_temp_schema', 'oid -> boolean', false),
+    onGateway(3415, 'pg_my_temp_schema', '-> oid', 'statement', (gateway) => ownTemporary(gateway)?.oid ?? 0),
+    onGateway(3416, 'pg_is_other_temp_schema', 'oid -> boolean', 'statement', (gateway, [oid]) => {
+      const { name = '' } = gateway.definitions.namespaces.find((each) => each.oid === oid) ?? {}
+      return oid === null ? null : isOtherTemporary(gateway.environment, name)
+    }),
     constant(3417, 'pg_jit_available', '-> boolean', false),
     // Every statement reads the statistics again.
     constant(3418, 'pg_stat_clear_snapshot', '-> void', ''),

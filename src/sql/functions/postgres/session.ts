@@ -4,7 +4,8 @@ import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { type GatewayState, gatewayOf, SERVER_VERSION } from '../../expression/gateway-state.ts'
 import { PG_CATALOG, schemaName } from '../../schema/namespace-names.ts'
-import { pathNamespaces } from '../../schema/resolver.ts'
+import { isTemporaryTarget, pathNamespaces } from '../../schema/resolver.ts'
+import { ownTemporary, PG_TEMP } from '../../schema/temporary.ts'
 import type { Value } from '../../types/value.ts'
 import { define, type SqlFunction, type Stability, strict } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
@@ -36,7 +37,13 @@ function schemasOnPath(gateway: GatewayState, withImplicit: boolean): string[] {
   const names = pathNamespaces(gateway).map(({ name }) => schemaName(definitions, name))
   const isImplicit = !environment.searchPath.includes(PG_CATALOG)
   const explicit = isImplicit ? names.filter((name) => name !== PG_CATALOG) : names
-  return [...new Set(withImplicit && isImplicit ? [PG_CATALOG, ...explicit] : explicit)]
+  const own = ownTemporary(gateway)
+  // PostgreSQL would create the temporary schema here. Its alias serves as well.
+  if (own === null && isTemporaryTarget(gateway, { namespace: '' })) explicit.unshift(PG_TEMP)
+  const implicit = [own && schemaName(definitions, own.name), isImplicit ? PG_CATALOG : null].filter(
+    (name): name is string => withImplicit && name !== null && !explicit.includes(name),
+  )
+  return [...new Set([...implicit, ...explicit])]
 }
 
 const currentSetting: Evaluation = ({ session }, [name, isOptional = false]) => {

@@ -1,0 +1,57 @@
+/** Privileges on temporary objects (F11): who may create them, and who may drop them. */
+
+import type { Actor } from '../../api/actor.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { maskOf } from '../../sql/privileges/securable.ts'
+import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
+import { lookUp, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
+import { allows, isService } from './holders.ts'
+
+const TEMPORARY = maskOf('temporary')
+
+/** Throws SqlFailure. */
+export function authorizeTemporary(actor: Actor, database: string): void {
+  const name = canonicalDatabase(database)
+  if (!allows(actor, isService, (privileges) => (privileges.onDatabase(name) & TEMPORARY) !== 0))
+    throw new SqlFailure('TEMPORARY_DENIED', [database])
+}
+
+/** What a statement drops or empties, if that is reserved for administrators and owners; otherwise null. */
+export function removedNames(statement: StatementSyntax): readonly QualifiedName[] | null {
+  switch (statement.kind) {
+    case 'drop table':
+    case 'truncate':
+      return statement.tables
+    case 'drop view':
+      return statement.views
+    case 'drop sequence':
+    case 'drop type':
+    case 'drop domain':
+      return statement.names
+    default:
+      return null
+  }
+}
+
+/**
+ * Whether a service may run the statement because it removes only temporary objects. Scripts commonly begin with
+ * DROP TABLE IF EXISTS, so a name that means nothing counts as temporary there.
+ */
+export function removesOnlyTemporary(
+  { role }: Actor,
+  statement: StatementSyntax,
+  resolution: NameResolution,
+): boolean {
+  const names =
+    isService(role) && resolution.environment.dialect === 'postgres' ? removedNames(statement) : null
+  const find = statement.kind === 'drop type' || statement.kind === 'drop domain' ? lookUp : lookUpRelation
+  const mayBeMissing = 'ifExists' in statement && statement.ifExists && find === lookUpRelation
+  const isTemporary = (name: QualifiedName): boolean => {
+    const found = find(resolution, name)
+    return found === null ? mayBeMissing : isTemporaryObject(found)
+  }
+  return names?.every(isTemporary) ?? false
+}

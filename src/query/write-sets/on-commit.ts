@@ -1,0 +1,101 @@
+/**
+ * ON COMMIT (F11): what becomes of a transaction's temporary tables. The actions only take things out of the commit. A
+ * table with ON COMMIT DROP never reaches the cluster, and neither do the rows of one with ON COMMIT DELETE ROWS.
+ */
+
+import { errorOf } from '../../api/command-error.ts'
+import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import {
+  type Definitions,
+  emptied,
+  foreignKeysOf,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import type { SchemaChange } from '../../sql/schema/schema-change.ts'
+import { isTemporaryObject, temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
+import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
+import type { TransactionCall } from '../call.ts'
+import { checkDeferred } from './deferred-checks.ts'
+import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
+
+/** Must be the last step before the commit is sent, because it removes rows that deferred checks have to see. */
+export function applyOnCommit(run: TransactionWork): WorkStep {
+  const { transaction, isRequest } = run.call
+  const { writeSet, draft } = transaction.state
+  const definitions = transaction.schema.newest
+  const ids = new Set([...writeSet.tableIds, ...draft.change.tables.flatMap(({ after }) => after?.id ?? [])])
+  const tables = [...ids]
+    .flatMap((id) => definitions.tableById(id) ?? [])
+    .filter((table) => (isRequest ? isTemporaryObject(table) : table.onCommit !== undefined))
+  if (tables.length === 0 && !isRequest) return inSequence([])
+  const due = new Set(tables.flatMap((table) => constraintsOn(definitions, table)))
+  const check = checkDeferred(run, ({ oid }) => due.has(oid))
+  return inSequence([check, (done) => removeFromCommit(run, tables, done)])
+}
+
+/** The OIDs of the indexes and foreign keys that the rows of the table can violate. */
+function constraintsOn(definitions: Definitions, table: TableDefinition): (number | undefined)[] {
+  const incoming = definitions.tablesReferencing(table.oid ?? 0).flatMap(foreignKeysOf)
+  const keys = [...foreignKeysOf(table), ...incoming.filter(({ parent }) => parent === table.oid)]
+  return [...table.indexes, ...keys].map(({ oid }) => oid)
+}
+
+function removeFromCommit(
+  run: TransactionWork,
+  tables: readonly TableDefinition[],
+  done: Parameters<WorkStep>[0],
+): void {
+  const { host, call } = run
+  const { transaction } = call
+  const applied = host.hosts.tables
+  try {
+    const change = call.isRequest ? removalOfRequest(call) : removalOf(call, tables)
+    const { state } = transaction
+    const isChanged = change.namespaces.length + change.tables.length > 0
+    const nowMs = Math.floor(host.group.logTimeMs())
+    const draft = isChanged ? state.draft.with(applied.definitions, change, undefined, nowMs) : state.draft
+    if (!(draft instanceof SchemaDraft))
+      return transaction.schema.nextBlock(draft, call.options, (block) => {
+        if ('kind' in block) return done({ kind: 'error', error: block })
+        transaction.restore({ ...state, draft: state.draft.withBlock(applied.definitions, block) })
+        removeFromCommit(run, tables, done)
+      })
+    const writeSet = tables.reduce((rest, { id }) => rest.withWrites(id, null), state.writeSet)
+    transaction.update({ draft, writeSet })
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(host, error) })
+  }
+  done(null)
+}
+
+/**
+ * A repeated request gets the stored answers of its finished steps without running them (R13). No step may therefore
+ * rely on the temporary objects of an earlier one.
+ */
+function removalOfRequest({ transaction }: TransactionCall): SchemaChange {
+  const definitions = transaction.schema.newest
+  const created = new Set(transaction.state.draft.change.namespaces.map(({ name }) => name))
+  const own = temporaryNamespacesOf(definitions).filter(({ name }) => created.has(name))
+  return temporaryRemoval(definitions, own)
+}
+
+/** Throws SqlFailure. */
+function removalOf({ transaction }: TransactionCall, tables: readonly TableDefinition[]): SchemaChange {
+  const definitions = transaction.schema.newest
+  const replacements = tables.flatMap((table) => {
+    const replacement = { id: table.id, before: table.version, isEmpty: false }
+    if (table.onCommit === 'drop') return { ...replacement, after: null, isEmptied: false }
+    checkChildren(definitions, table)
+    // P23: a private table has stored rows already. They go with its id.
+    if (!transaction.state.writeSet.isPrivate(table.id)) return []
+    return { ...replacement, after: emptied(table), isEmptied: true }
+  })
+  return { namespaces: [], ...withDependents(definitions, { tables: replacements }, true) }
+}
+
+function checkChildren(definitions: Definitions, { oid = 0, name }: TableDefinition): void {
+  const child = definitions.tablesReferencing(oid).find(({ onCommit }) => onCommit !== 'delete')
+  if (child !== undefined) throw new SqlFailure('ON_COMMIT_KEY', [child.name, name])
+}
